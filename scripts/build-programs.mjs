@@ -45,12 +45,12 @@ const programs = {
 };
 
 /**
- * The components of a cluster, which start together, are CommonJS modules, because only for those Node.js 20
- * can use compiled code of an earlier start (load-program.cjs). `dist/NAME.mjs` loads them.
+ * The components of a cluster, which start together, and the command line are CommonJS modules, because only
+ * for those Node.js 20 can use compiled code of an earlier start (load-program.cjs). `dist/NAME.mjs` loads them.
  */
 const components = new Set([
   ...['apiserver', 'chaos', 'cloud-controller-manager', 'controller-manager', 'dashboard', 'dns', 'endpoint'],
-  ...['etcd-raft', 'hollow-kubelet', 'kube-proxy', 'kubelet', 'scheduler'],
+  ...['etcd-raft', 'hollow-kubelet', 'kube-proxy', 'kubelab', 'kubelet', 'scheduler'],
 ]);
 
 const loadComponent = (file) => `import { createRequire } from 'node:module';

@@ -2,7 +2,14 @@
 // earlier start, which takes a third of the time that compiling takes. That code is in `FILE.cache` beside
 // each file. If it is missing, or belongs to another version of Node.js or to other flags, the file is
 // compiled.
-const { readFileSync, renameSync, rmSync, statSync, writeFileSync } = require('node:fs');
+
+// V8 refuses compiled code unless all its flags are the same as when the code was made. That includes the
+// code of Node.js' own modules, which is made without flags. The heap has its size by now, so this flag can
+// return to its default, before any of those modules is loaded.
+if (process.execArgv.some((flag) => flag.startsWith('--max-semi-space-size=')))
+  require('node:v8').setFlagsFromString('--max-semi-space-size=0');
+
+const { accessSync, constants: modes, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const { dirname, sep } = require('node:path');
 const { pathToFileURL } = require('node:url');
@@ -11,37 +18,39 @@ const { crc32 } = require('node:zlib');
 
 /**
  * The code is kept after this time, because it should include the functions that a start needs. Garbage
- * collections in an idle process (idle-collection.adapter.ts) remove them.
+ * collections in an idle process (idle-collection.adapter.ts) remove them. A process that ends earlier, such
+ * as `--help`, keeps provisional code, which one that runs for longer replaces.
  */
 const keepAfterMs = 10_000;
 
 /**
- * V8 checks only the length of compiled code. Damaged code, for example after a power failure, or code for another
- * processor would end each process that loads it.
+ * V8 checks only the length of compiled code. Damaged code, for example after a power failure, or code for
+ * another processor would end each process that loads it.
  */
 const checksumOf = (code) => crc32(code, crc32(`${process.version} ${process.arch}`));
-const checksumBytes = 4;
+/** The code is followed by its checksum, and by a byte that is 1 if it is provisional. */
+const trailerBytes = 5;
 
-/** The compiled code with its checksum at the end. */
 function readIfWhole(path) {
   try {
     const file = readFileSync(path);
-    const end = file.length - checksumBytes;
+    const end = file.length - trailerBytes;
     const code = file.subarray(0, end);
-    return file.readUInt32LE(end) === checksumOf(code) ? code : undefined;
+    return file.readUInt32LE(end) === checksumOf(code) ? { code, provisional: file.at(-1) === 1 } : undefined;
   } catch {
     return undefined; // The first start, an empty file, or one of another user.
   }
 }
 
 /** Several processes may write the same file, so it is replaced as a whole. */
-function keep(script, path) {
+function keep(script, path, { provisional }) {
   const own = `${path}.${process.pid}`;
   try {
+    accessSync(dirname(path), modes.W_OK);
     const code = script.createCachedData();
-    const checksum = Buffer.alloc(checksumBytes);
-    checksum.writeUInt32LE(checksumOf(code));
-    writeFileSync(own, Buffer.concat([code, checksum]), { mode: 0o644 });
+    const trailer = Buffer.alloc(trailerBytes, provisional ? 1 : 0);
+    trailer.writeUInt32LE(checksumOf(code));
+    writeFileSync(own, Buffer.concat([code, trailer]), { mode: 0o644 });
     renameSync(own, path);
   } catch {
     // The folder cannot be written, for example in a container. Later starts compile again.
@@ -49,19 +58,28 @@ function keep(script, path) {
   }
 }
 
+/** Functions that keep the code of files for which there is none. */
+const atExit = new Set();
+process.once('exit', () => {
+  for (const keepCode of atExit) keepCode();
+});
+
 function compiled(path) {
   const cache = `${path}.cache`;
-  const cachedData = readIfWhole(cache);
+  const kept = readIfWhole(cache);
   const text = readFileSync(path, 'latin1'); // The build escapes all other characters.
   const script = new Script(`(function (exports, require, module, __filename, __dirname) { ${text}\n})`, {
     filename: pathToFileURL(path).href,
-    cachedData,
+    cachedData: kept?.code,
     importModuleDynamically: constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
-  if (cachedData === undefined || script.cachedDataRejected === true)
+  const isMissing = kept === undefined || script.cachedDataRejected === true;
+  const keepProvisional = () => keep(script, cache, { provisional: true });
+  if (isMissing) atExit.add(keepProvisional);
+  if (isMissing || kept.provisional)
     setTimeout(() => {
-      const since = statSync(cache, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-      if (since < performance.timeOrigin) keep(script, cache);
+      atExit.delete(keepProvisional);
+      keep(script, cache, { provisional: false });
     }, keepAfterMs).unref();
   return script;
 }

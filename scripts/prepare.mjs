@@ -102,19 +102,19 @@ function run(command, args, failure) {
 function sources() {
   const found = [
     join(root, 'package-lock.json'),
-    join(root, 'tsconfig.json'),
     join(root, 'tsconfig.base.json'),
-    ...['build-programs.mjs', 'licenses.mjs'].map((name) => join(root, 'scripts', name)),
+    ...['build-programs.mjs', 'licenses.mjs', 'load-program.cjs', 'stacks.mjs'].map((name) =>
+      join(root, 'scripts', name),
+    ),
   ];
-  const tops = readdirSync(root, { withFileTypes: true }).filter((top) => top.isDirectory());
-  for (const top of tops) {
-    if (top.name.startsWith('.') || top.name === 'node_modules') continue;
-    for (const file of readdirSync(join(root, top.name), { withFileTypes: true, recursive: true })) {
-      const path = join(file.parentPath ?? file.path, file.name);
-      if (!file.isFile() || path.includes('/dist/') || path.includes('/node_modules/')) continue;
-      if (/\.(c?ts|tsx)$/.test(file.name) || file.name === 'tsconfig.json') found.push(path);
+  const visit = (folder) => {
+    for (const file of readdirSync(folder, { withFileTypes: true })) {
+      if (/^(\.|dist$|node_modules$)/.test(file.name)) continue;
+      if (file.isDirectory()) visit(`${folder}/${file.name}`);
+      else if (/\.(c?ts|tsx)$|^tsconfig\.json$/.test(file.name)) found.push(`${folder}/${file.name}`);
     }
-  }
+  };
+  visit(root);
   return found.sort();
 }
 
@@ -132,9 +132,8 @@ function pageSources() {
 function hashOf(files) {
   const hash = createHash('sha256');
   for (const file of files) {
-    if (!existsSync(file)) continue;
-    const { size, mtimeMs } = statSync(file);
-    hash.update(`${file}\0${size}\0${mtimeMs}\0`);
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats !== undefined) hash.update(`${file}\0${stats.size}\0${stats.mtimeMs}\0`);
   }
   return hash.digest('hex');
 }

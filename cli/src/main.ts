@@ -127,18 +127,22 @@ const host: CommandHost = {
 // A reader that closes the pipe (`kubelab trace | head`) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
 
-try {
-  // Exits explicitly, because a cluster started in the background is a child process
-  // that would keep this one alive.
-  const code = await createProgram(host, (early) => process.exit(early)).run(process.argv.slice(2));
-  // Writes to a pipe are asynchronous. Without this, long output would be truncated.
-  await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));
-  process.exit(code);
-} catch (error) {
-  if (!(error instanceof UsageError || error instanceof DiskError || error instanceof NetworkError))
-    throw error;
-  const isMissing = error instanceof DiskError && error.code === 'notFound';
-  const message = isMissing ? `there is no ${error.path}` : error.message;
-  process.stderr.write(`kubelab: ${terminalLine(message)}\n`);
-  process.exit(error instanceof UsageError ? error.exitCode : 1);
+async function main(): Promise<void> {
+  try {
+    // Exits explicitly, because a cluster started in the background is a child process
+    // that would keep this one alive.
+    const code = await createProgram(host, (early) => process.exit(early)).run(process.argv.slice(2));
+    // Writes to a pipe are asynchronous. Without this, long output would be truncated.
+    await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));
+    process.exit(code);
+  } catch (error) {
+    if (!(error instanceof UsageError || error instanceof DiskError || error instanceof NetworkError))
+      throw error;
+    const isMissing = error instanceof DiskError && error.code === 'notFound';
+    const message = isMissing ? `there is no ${error.path}` : error.message;
+    process.stderr.write(`kubelab: ${terminalLine(message)}\n`);
+    process.exit(error instanceof UsageError ? error.exitCode : 1);
+  }
 }
+
+void main();

@@ -221,6 +221,7 @@ function addSetUpContainers(program: Command, host: CommandHost, data: () => str
 }
 
 interface UpOptions {
+  readonly prepared?: boolean;
   readonly nodes?: number;
   readonly hollowNodes?: number;
   readonly runtime?: RuntimeName;
@@ -280,6 +281,7 @@ function addUp(program: Command, host: CommandHost, data: () => string, exit: (c
     )
     .option('--until-exit-of <pid>', 'stop the cluster when this process ends', wholeNumber)
     .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
+    .addOption(new Option('--prepared').hideHelp())
     .addHelpText('after', defaultsNote)
     .addHelpText(
       'after',
@@ -294,7 +296,7 @@ function addUp(program: Command, host: CommandHost, data: () => string, exit: (c
       const before = await readCluster(host.world, dataDirectory);
       const nodes = options.nodes ?? before?.nodes ?? defaultNodes;
       const [runtime, { up, upDetached }] = await Promise.all([
-        runtimeFor(options, { before, nodes }, machineOf(host)),
+        runtimeFor(options, { before, nodes }, machineOf(host, options)),
         import('./commands/up.js'),
       ]);
       const cluster = {
@@ -318,8 +320,8 @@ function addUp(program: Command, host: CommandHost, data: () => string, exit: (c
     });
 }
 
-const machineOf = ({ world, terminal }: CommandHost) => ({
-  missing: async () => (await import('@kubelab/kubelet')).missingForNamespaces(world),
+const machineOf = ({ world, terminal }: CommandHost, { prepared }: UpOptions) => ({
+  missing: async () => (prepared ? [] : (await import('@kubelab/kubelet')).missingForNamespaces(world)),
   tell: (line: string) => terminal.progress(line),
 });
 

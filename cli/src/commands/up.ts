@@ -1,7 +1,7 @@
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths, writeCluster } from '../cluster-file.js';
 import { lockCluster } from '../cluster-lock.js';
-import { preparePki } from '../cluster-pki.js';
+import { loadOperatorTls, preparePki } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { clusterFlag } from '../data-directory.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../kubeconfig/merged.js';
@@ -26,6 +26,8 @@ const exitsMax = 3;
 export interface UpOptions extends Lifetime {
   /** Adds a context to the user's own kubeconfig until the cluster ends. */
   readonly mergeKubeconfig: boolean;
+  /** `up --detach` has just checked the machine and made the certificates for this process. */
+  readonly prepared?: boolean;
 }
 
 /**
@@ -39,7 +41,7 @@ export async function up(
 ): Promise<RunningCluster> {
   const { world, terminal } = host;
   const startedMs = world.clock.monotonicMs();
-  const { tls, release } = await prepare(host, cluster);
+  const { tls, release } = await prepare(host, cluster, lifetime);
   await writeCluster(world, cluster);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
@@ -86,16 +88,18 @@ function startHere(host: CommandHost, cluster: ClusterOptions, tls: TlsMaterial)
 async function prepare(
   host: CommandHost,
   cluster: ClusterOptions,
+  { prepared = false }: UpOptions,
 ): Promise<{ readonly tls: TlsMaterial; release(): Promise<void> }> {
   const { world, terminal } = host;
   const { dataDirectory, port } = cluster;
-  await preflight(world, cluster);
+  if (!prepared) await preflight(world, cluster);
   const lock = await lockCluster(host, dataDirectory, {
     holder: `the cluster at port ${port}`,
     advice: "'kubelab status' shows that cluster, 'kubelab down' ends it. For a second one, use --name NAME",
   });
-  const tls = await preparePki(world, cluster);
-  await requireFreePorts(world, cluster, tls);
+  const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
+  const tls = known ?? (await preparePki(world, cluster));
+  await requireFreePorts(cluster);
   const addresses = await claimAddresses(world, cluster, tls);
   if (addresses === undefined && cluster.runtime === 'namespace' && !isRootless(host, cluster))
     await requireOwnPodRange(world, cluster);
@@ -120,8 +124,8 @@ export async function upDetached(
   const { untilExitOf } = options;
   const { world, terminal } = host;
   const startedMs = world.clock.monotonicMs();
-  const { tls, release } = await prepare(host, cluster);
-  // The background process prepares the cluster again before it writes anything.
+  const { tls, release } = await prepare(host, cluster, options);
+  // The background process takes the folder and the addresses again before it writes anything.
   await release();
   const paths = clusterPaths(cluster.dataDirectory);
   const outputPath = `${paths.logs}/up.out`;
@@ -135,6 +139,7 @@ export async function upDetached(
         ...supervisorFlags,
         host.cliEntry,
         'up',
+        '--prepared',
         '--port',
         String(port),
         '--nodes',

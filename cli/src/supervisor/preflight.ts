@@ -14,6 +14,7 @@ import {
   subnetClaimAddress,
   subnetOf,
 } from '../topology.js';
+import { isPortInUse } from './port.adapter.js';
 
 const spaceBytesMin = 64 * 2 ** 20;
 
@@ -93,38 +94,18 @@ async function requireWritable(world: World, directory: string): Promise<void> {
   );
 }
 
-/**
- * Checks every port of the cluster by listening on it for a moment. The certificate is only needed to listen.
- */
-export async function requireFreePorts(
-  world: World,
-  cluster: ClusterOptions,
-  tls: TlsMaterial,
-): Promise<void> {
+/** Checks every port of the cluster by listening on it for a moment. */
+export async function requireFreePorts(cluster: ClusterOptions): Promise<void> {
   const wanted = [
     ...components(cluster).flatMap((spec) => spec.ports.map((port) => ({ port, name: spec.name }))),
     { port: ports(cluster.port).supervisor.port, name: 'the supervisor' },
   ];
-  await Promise.all(
-    wanted.map(async ({ port, name }) => {
-      try {
-        const address = { host: '127.0.0.1', port };
-        const listener = await world.network.listen({
-          address,
-          tls,
-          messageBytesMax: 1024,
-          accept: (c) => c.close(1001, ''),
-        });
-        await listener.close();
-      } catch (error) {
-        if (!(error instanceof NetworkError) || error.code !== 'addressInUse') throw error;
-        throw new UsageError(
-          `port ${port} on 127.0.0.1, which ${name} needs, is in use. If a cluster already runs, 'kubelab down' ends it; ` +
-            `else choose other ports with --port, for example --port ${cluster.port + 1000}`,
-        );
-      }
-    }),
-  );
+  for (const { port, name } of wanted)
+    if (await isPortInUse({ host: '127.0.0.1', port }))
+      throw new UsageError(
+        `port ${port} on 127.0.0.1, which ${name} needs, is in use. If a cluster already runs, 'kubelab down' ends it; ` +
+          `else choose other ports with --port, for example --port ${cluster.port + 1000}`,
+      );
 }
 
 /**

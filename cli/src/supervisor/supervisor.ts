@@ -2,7 +2,7 @@ import { electedKinds, roleOf } from '@kubelab/chaos';
 import { operatorsGroup } from '@kubelab/component';
 import { stopAllPods } from '@kubelab/kubelet';
 import { noBytes, serveWire, type WireContext, WireError, type WireService } from '@kubelab/wire';
-import type { Address, TlsMaterial } from '@kubelab/world';
+import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { isRecord } from '../cluster-file.js';
 import { replaceCertificate } from '../cluster-pki.js';
 import { type ClusterOptions, components, ports } from '../topology.js';
@@ -14,6 +14,8 @@ import { instancesOf } from './targets.js';
 
 /** The time that a component has to end before it gets SIGKILL. */
 const stopGraceMs = 4_000;
+/** The next components are stopped after this time, even if earlier ones have not ended. */
+const stageMsMax = 1_000;
 const controlActions: readonly ControlAction[] = [
   ...(['kill', 'pause', 'resume', 'restart', 'stop', 'start', 'renew', 'expire'] as const),
 ];
@@ -70,7 +72,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     return stopped;
   };
   const stopEverything = async () => {
-    await Promise.all([...processes.values()].map((managed) => managed.stop(stopGraceMs)));
+    await stopInOrder(context.world, [...processes.values()]);
     await endPods(cluster, host);
     prober.close();
     await server.close(0);
@@ -83,6 +85,27 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   });
   await Promise.all([...processes.values()].map((managed) => managed.start()));
   return { address: server.address, progress: progress.next, shutdown, done };
+}
+
+/**
+ * Stops the clients of the API, then the apiservers, then the store. Otherwise leaders would wait in vain for
+ * an apiserver that releases their leases.
+ */
+async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): Promise<void> {
+  const stageOf = ({ spec }: ManagedProcess) => ['apiserver', 'etcd-raft'].indexOf(spec.kind) + 1;
+  const stops: Promise<void>[] = [];
+  for (const stage of [0, 1, 2]) {
+    const stopping = all.filter((one) => stageOf(one) === stage).map((one) => one.stop(stopGraceMs));
+    stops.push(...stopping);
+    await new Promise<void>((next) => {
+      const late = timers.setTimeout(next, stageMsMax);
+      void Promise.allSettled(stopping).then(() => {
+        late.cancel();
+        next();
+      });
+    });
+  }
+  await Promise.all(stops);
 }
 
 const apiOf = ({ port }: ClusterOptions) => `https://127.0.0.1:${port}`;

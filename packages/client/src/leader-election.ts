@@ -23,6 +23,11 @@ export const electionTimes = {
   /** Interval at which others read the lease. */
   lookPeriodMs: 4_000,
 } as const;
+/**
+ * Until an instance has seen the lease, its pauses grow by this much, up to retryPeriodMs. The first attempts
+ * in a new cluster fail because the namespace is missing, or because another instance created the lease.
+ */
+const firstPauseStepMs = 50;
 /** Time limit for releasing the lease, because the apiservers may have stopped too. */
 const releaseDeadlineMs = 5_000;
 const namespace = 'kube-system';
@@ -60,6 +65,7 @@ export class LeaderElector {
   readonly #time: ObservedTime;
   #leading: AbortController | undefined;
   #renewedMs = 0;
+  #firstPauseMs = 0;
   #observed: { readonly version: string; readonly atMs: number } | undefined;
   #lease: Lease | undefined;
   #holder: { readonly address: string; readonly watch: ProcessWatch } | undefined;
@@ -125,6 +131,10 @@ export class LeaderElector {
    */
   #pauseMs(): number {
     const { lookPeriodMs, retryPeriodMs } = electionTimes;
+    if (this.#lease === undefined) {
+      this.#firstPauseMs = Math.min(retryPeriodMs, this.#firstPauseMs + firstPauseStepMs);
+      return this.#firstPauseMs;
+    }
     const leftMs = this.#heldByAnother() ? this.#leftMs() : 0;
     return leftMs > 0 ? Math.min(lookPeriodMs, leftMs + 1) : retryPeriodMs;
   }

@@ -26,15 +26,25 @@ const enough = 1.2;
  * quiet, and again only after it has grown.
  */
 export function collectWhenQuiet({ timers }: Pick<World, 'timers'>): void {
-  // Node.js has no other way to request a collection.
-  setFlagsFromString('--expose-gc');
-  const gc: () => void = runInNewContext('gc');
+  let gc: (() => void) | undefined;
   // The first collection empties pages of the heap, and only the second one returns them to the system.
   const collect = () => {
+    gc ??= garbageCollector();
     gc();
     gc();
   };
   timers.setInterval(idleCollector(collect, usedMemory), checkEveryMs);
+}
+
+/**
+ * Node.js has no other way to request a collection. The flag must not stay set, because V8 would then refuse
+ * all compiled code that was made without it (scripts/load-program.cjs).
+ */
+function garbageCollector(): () => void {
+  setFlagsFromString('--expose-gc');
+  const gc: () => void = runInNewContext('gc');
+  setFlagsFromString('--no-expose-gc');
+  return gc;
 }
 
 interface UsedMemory {

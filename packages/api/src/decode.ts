@@ -1,5 +1,5 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
-import { deepClone, isObject, type JsonObject } from './json.js';
+import { deepClone, isObject, type JsonObject, setField } from './json.js';
 import { groupVersionOf } from './kinds.js';
 import { canonicalTime } from './names.js';
 import { parseQuantity } from './quantity.js';
@@ -93,9 +93,15 @@ class Walk {
     if (!isObject(value)) throw this.#wrong(value, typeName.split('.').at(-1) ?? typeName, path);
     const fields = objectType(typeName);
     const result: JsonObject = {};
-    for (const [name, given] of Object.entries(value)) {
-      const here = path === '' ? name : `${path}.${name}`;
+    for (const name in value) {
+      const given = value[name];
       const field = fields.get(name);
+      // Most fields are strings, which need no path because they have no error.
+      if (typeof given === 'string' && field?.type.is === 'scalar' && field.type.scalar === 'string') {
+        result[name] = given;
+        continue;
+      }
+      const here = path === '' ? name : `${path}.${name}`;
       if (field === undefined) this.unknownFields.push(here);
       else if (given !== null && given !== undefined) {
         const isUnion = typeName === schemaOfSchemas && schemaUnions.has(name);
@@ -138,11 +144,12 @@ class Walk {
       case 'list':
         if (!Array.isArray(value)) throw this.#wrong(value, 'list', path);
         return value.map((item, at) => this.#item(type.of, item, `${path}[${at}]`));
-      case 'map':
+      case 'map': {
         if (!isObject(value)) throw this.#wrong(value, 'map', path);
-        return Object.fromEntries(
-          Object.entries(value).map(([key, item]) => [key, this.#item(type.of, item, `${path}.${key}`)]),
-        );
+        const map: JsonObject = {};
+        for (const key in value) setField(map, key, this.#item(type.of, value[key], `${path}.${key}`));
+        return map;
+      }
       case 'object':
         return this.object(type.name, value, path);
       default:

@@ -1,6 +1,6 @@
 import type { KubeObject } from './contract.js';
 import { decodeText } from './encoding.js';
-import { jsonText, parseExact } from './exact-json.js';
+import { parseExact } from './exact-json.js';
 import { statusErrors } from './status-errors.js';
 
 export type JsonObject = Record<string, unknown>;
@@ -32,18 +32,39 @@ export function parseJsonStrictly(bytes: Uint8Array): { value: unknown; duplicat
 /** Like parseJsonStrictly, for a body that is already decoded. */
 export function parseTextStrictly(text: string): { value: unknown; duplicates: string[] } {
   const value = parseBodyText(text);
-  // Most clients send the text that JSON.stringify returns. If a key were repeated, the text would be longer.
-  const isPlain = jsonText(value) === withoutGoEscapes(text.trimEnd());
-  return { value, duplicates: isPlain ? [] : duplicateFields(text) };
+  // JSON.parse keeps one of repeated keys, so the value then has fewer keys than the text.
+  return { value, duplicates: keysIn(value) === keysInText(text) ? [] : duplicateFields(text) };
 }
 
-const goEscapes: Readonly<Record<string, string>> = { '\\u0026': '&', '\\u003c': '<', '\\u003e': '>' };
+function keysIn(value: unknown): number {
+  let keys = 0;
+  if (Array.isArray(value)) for (const item of value) keys += keysIn(item);
+  else if (isObject(value)) for (const key in value) keys += 1 + keysIn(value[key]);
+  return keys;
+}
 
-/** Go's encoder, and so kubectl, escapes these characters in strings, and JSON.stringify does not. */
-function withoutGoEscapes(text: string): string {
-  return text.includes('\\u00')
-    ? text.replace(/\\u00(?:26|3c|3e)/g, (found) => goEscapes[found] ?? found)
-    : text;
+const colon = 0x3a;
+const quote = 0x22;
+const backslash = 0x5c;
+
+/** Counts the colons outside of strings. `text` must be valid JSON. */
+function keysInText(text: string): number {
+  let keys = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    const code = text.charCodeAt(at);
+    if (code === colon) keys += 1;
+    else if (code === quote) at = endOfString(text, at);
+  }
+  return keys;
+}
+
+/** Returns the position of the next quote that is not escaped. */
+function endOfString(text: string, start: number): number {
+  for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
+    let escapes = 0;
+    while (text.charCodeAt(end - 1 - escapes) === backslash) escapes += 1;
+    if (escapes % 2 === 0) return end;
+  }
 }
 
 function bodyText(bytes: Uint8Array): string {
@@ -66,7 +87,10 @@ function parseBodyText(text: string): unknown {
 
 export function isDeeperThan(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
-  return levels <= 0 || Object.values(value).some((item) => isDeeperThan(item, levels - 1));
+  if (levels <= 0) return true;
+  if (Array.isArray(value)) return value.some((item) => isDeeperThan(item, levels - 1));
+  if (isObject(value)) for (const key in value) if (isDeeperThan(value[key], levels - 1)) return true;
+  return false;
 }
 
 /**
@@ -131,8 +155,8 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, at) => deepEqual(item, b[at]));
   if (!isObject(a) || !isObject(b)) return false;
-  for (const key of Object.keys(a)) if (!deepEqual(a[key], b[key])) return false;
-  for (const key of Object.keys(b)) if (b[key] !== undefined && !Object.hasOwn(a, key)) return false;
+  for (const key in a) if (!deepEqual(a[key], b[key])) return false;
+  for (const key in b) if (b[key] !== undefined && !Object.hasOwn(a, key)) return false;
   return true;
 }
 
@@ -149,12 +173,21 @@ export function equalityText(value: unknown): string {
   return JSON.stringify(value, sorted) ?? 'undefined';
 }
 
-/** Copies a JSON value. Needs an eighth of the time of structuredClone. */
+/** Copies a JSON value. Spreading each object would take three times as long. */
 export function deepClone<T>(value: T): T;
 export function deepClone(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(deepClone);
   if (!isObject(value)) return value;
-  const copy = { ...value };
-  for (const key of Object.keys(copy)) if (typeof copy[key] === 'object') copy[key] = deepClone(copy[key]);
+  const copy: JsonObject = {};
+  for (const key in value) {
+    const item = value[key];
+    setField(copy, key, typeof item === 'object' ? deepClone(item) : item);
+  }
   return copy;
+}
+
+/** Sets a field whose name a client has chosen. To assign `__proto__` would change the object's prototype. */
+export function setField(object: JsonObject, name: string, value: unknown): void {
+  if (name !== '__proto__') object[name] = value;
+  else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
 }

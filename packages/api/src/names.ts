@@ -7,10 +7,9 @@ const generatedNameMax = 63;
 
 /** Appends random characters to a prefix: `web-` -> `web-x7k2p`. */
 export function generateName(prefix: string, random: { int(maxExclusive: number): number }): string {
-  const suffix = Array.from({ length: generatedLength }, () => alphabet[random.int(alphabet.length)]).join(
-    '',
-  );
-  return `${prefix.slice(0, generatedNameMax - generatedLength)}${suffix}`;
+  let name = prefix.slice(0, generatedNameMax - generatedLength);
+  for (let added = 0; added < generatedLength; added += 1) name += alphabet[random.int(alphabet.length)];
+  return name;
 }
 
 /** A short stable hash of a value: FNV-1a over its JSON with sorted keys, in characters that labels allow. */

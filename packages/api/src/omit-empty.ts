@@ -8,11 +8,11 @@ import { type FieldType, objectType } from './schema.js';
  */
 export function omitEmpty(typeName: string, object: JsonObject): void {
   const fields = objectType(typeName);
-  for (const name of Object.keys(object)) {
+  for (const name in object) {
     const value = object[name];
-    const field = fields.get(name);
     // An empty managedFields has a meaning: it resets the ownership of fields.
-    if (field === undefined || typeof value !== 'object' || name === 'managedFields') continue;
+    const field = typeof value !== 'object' || name === 'managedFields' ? undefined : fields.get(name);
+    if (field === undefined) continue;
     omitInside(field.type, value);
     if (!field.required && isEmptyContainer(field.type, value)) delete object[name];
   }
@@ -22,7 +22,7 @@ function omitInside(type: FieldType, value: unknown): void {
   if (type.is === 'object' && isObject(value)) omitEmpty(type.name, value);
   if (type.is !== 'list' && type.is !== 'map') return;
   if (type.of.is === 'scalar' || typeof value !== 'object' || value === null) return;
-  for (const item of Object.values(value)) omitInside(type.of, item);
+  for (const item of Array.isArray(value) ? value : Object.values(value)) omitInside(type.of, item);
 }
 
 function isEmptyContainer(type: FieldType, value: unknown): boolean {

@@ -17,15 +17,15 @@ export function withoutZeros<T extends JsonObject>(typeName: string, object: T):
 
 function strip(typeName: string, object: JsonObject, skipped = none): JsonObject {
   const types = objectType(typeName);
-  const optional = optionalValues(typeName);
   let result = object;
-  for (const name of Object.keys(object)) {
+  for (const name in object) {
     const value = object[name];
     const isContainer = typeof value === 'object' && value !== null;
     if ((!isContainer && !isZero(value)) || skipped.has(name)) continue;
     const field = types.get(name);
     if (field === undefined) continue;
-    const next = isContainer ? stripValue(field.type, value) : optional.has(name) ? undefined : value;
+    if (!isContainer && !optionalValues(typeName).has(name)) continue;
+    const next = isContainer ? stripValue(field.type, value) : undefined;
     if (next === value) continue;
     if (result === object) result = { ...object };
     if (next === undefined) delete result[name];

@@ -68,5 +68,6 @@ export function traceIdOf(trace: Traceparent | undefined): string | undefined {
 }
 
 function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
+  // To read `bytes.buffer` would move the bytes out of V8's heap, which takes longer.
+  return Buffer.from(bytes).toString('hex');
 }

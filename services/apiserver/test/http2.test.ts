@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { Agent, type RequestOptions, request } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
+import { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import { createSimulation } from '@kubelab/world';
@@ -231,7 +232,7 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
       await world.timers.sleep(50_000);
     }
   }
-  const refused = t.rejects(readBody({ world }, trickle(), 1_000_000, share), {
+  const refused = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, share), {
     code: 504,
     message: 'Timeout: request did not complete within the allotted timeout',
   });

@@ -1,5 +1,5 @@
 import { jsonText, parseExact } from '../exact-json.js';
-import { deepEqual, isObject, type JsonObject } from '../json.js';
+import { deepEqual, isObject, type JsonObject, setField } from '../json.js';
 import { type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 
 /**
@@ -13,8 +13,9 @@ export type FieldSet = { readonly [element: string]: FieldSet };
 export const emptySet: FieldSet = {};
 const self = '.';
 
-/** Fields without an owner: the identity of an object, and fields that the server writes. */
-const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind']);
+/** Fields without an owner, and the metadata, of which only a part has owners. */
+const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
+/** The identity of an object, and fields that the server writes. */
 const untrackedMetadata: ReadonlySet<string> = new Set([
   'name',
   'namespace',
@@ -30,14 +31,12 @@ const untrackedMetadata: ReadonlySet<string> = new Set([
 
 /** Returns all paths that an object sets. */
 export function fieldsOf(typeName: string, object: JsonObject): FieldSet {
-  const top = Object.entries(object).filter(([name]) => !untracked.has(name));
-  const tracked = top.map(([name, value]): [string, unknown] => {
-    if (name !== 'metadata' || !isObject(value)) return [name, value];
-    return [name, Object.fromEntries(Object.entries(value).filter(([key]) => !untrackedMetadata.has(key)))];
-  });
-  const set = objectSet(typeName, Object.fromEntries(tracked));
-  const { 'f:metadata': metadata, ...rest } = set;
-  return metadata === undefined || isEmpty(metadata) ? rest : { ...rest, 'f:metadata': metadata };
+  const set = objectSet(typeName, without(object, untracked));
+  const { metadata } = object;
+  if (!isObject(metadata)) return set;
+  const owned = objectSet(typeName, { metadata: without(metadata, untrackedMetadata) })['f:metadata'];
+  if (owned !== undefined && !isEmpty(owned)) set['f:metadata'] = owned;
+  return set;
 }
 
 interface NamedField {
@@ -64,7 +63,7 @@ function objectSet(
   set: Record<string, FieldSet> = {},
 ): Record<string, FieldSet> {
   const fields = elementsOf(typeName);
-  for (const name of Object.keys(object)) {
+  for (const name in object) {
     const known = fields.get(name);
     if (known === undefined) set[`f:${name}`] = emptySet;
     else {
@@ -145,7 +144,8 @@ export function withoutContainers(set: FieldSet, isItem = false): FieldSet {
 }
 
 export function isEmpty(set: FieldSet): boolean {
-  return Object.keys(set).length === 0;
+  for (const _ in set) return false;
+  return true;
 }
 
 /**
@@ -157,6 +157,8 @@ function isMember(set: FieldSet | undefined): boolean {
 }
 
 export function union(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmpty(a)) return b;
+  if (isEmpty(b)) return a;
   const result: Record<string, FieldSet> = { ...a };
   for (const [key, set] of Object.entries(b)) {
     const known = result[key];
@@ -177,6 +179,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
 
 /** Returns the members of `a` that are not members of `b`. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmpty(b)) return a;
   const result: Record<string, FieldSet> = {};
   for (const [key, set] of Object.entries(a)) {
     const other = b[key];
@@ -207,10 +210,15 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 
 /** Returns the paths of all members, such as [`f:spec`, `f:replicas`]. */
 export function paths(set: FieldSet, prefix: readonly string[] = []): string[][] {
-  return Object.entries(set).flatMap(([key, inner]) => {
-    if (key === self) return [[...prefix]];
-    return isEmpty(inner) ? [[...prefix, key]] : paths(inner, [...prefix, key]);
-  });
+  const found: string[][] = [];
+  const visit = (node: FieldSet, path: readonly string[]) => {
+    for (const [key, inner] of Object.entries(node))
+      if (key === self) found.push([...path]);
+      else if (isEmpty(inner)) found.push([...path, key]);
+      else visit(inner, [...path, key]);
+  };
+  visit(set, prefix);
+  return found;
 }
 
 /** Formats a path like in conflict errors: `.spec.template.spec.containers[name="c"].image`. */
@@ -240,6 +248,7 @@ export function compareObjects(
       removed: emptySet,
     };
   }
+  // Most writes change only a part of an object, so equal top-level fields are skipped.
   const same = new Set(Object.keys(after).filter((name) => deepEqual(before[name], after[name])));
   const old = fieldsOf(typeName, without(before, same));
   const now = fieldsOf(typeName, without(after, same));
@@ -249,9 +258,10 @@ export function compareObjects(
   return { changed: union(difference(now, old), setOf(differing)), removed: difference(old, now) };
 }
 
-/** Most writes change only a part of an object, so equal top-level fields are skipped. */
 function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
-  return Object.fromEntries(Object.entries(object).filter(([name]) => !names.has(name)));
+  const rest: JsonObject = {};
+  for (const name in object) if (!names.has(name)) setField(rest, name, object[name]);
+  return rest;
 }
 
 /** Each path is a member. The set grows in place, because a union copies both sets. */

@@ -129,7 +129,10 @@ export function qualifiedNameErrors(key: string, field: string): FieldError[] {
 }
 
 export function qualifiedNameDetails(key: string): string[] {
-  if (key.length <= 63 && qualifiedName.test(key)) return [];
+  const slash = key.indexOf('/');
+  const last = key.slice(slash + 1);
+  const hasValidPrefix = slash < 0 || (slash <= 253 && subdomain.test(key.slice(0, slash)));
+  if (hasValidPrefix && last.length <= 63 && qualifiedName.test(last)) return [];
   const [first = '', second, ...more] = key.split('/');
   if (more.length > 0) {
     const optional = "with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')";

@@ -26,32 +26,62 @@ export function typeErrors(
   path: string,
   special: SpecialChecks = common,
 ): FieldError[] {
-  const { required, enums, ranges } = rulesOf(typeName);
   const errors: FieldError[] = [];
-  for (const [name, field] of objectType(typeName)) {
+  const hasSpecialChecks = special !== common;
+  for (const { name, type, isRequired, isExpected, values, range, key } of checksOf(typeName)) {
     const value = object[name];
-    const isRequired = required.includes(name);
-    // A missing object is checked like an empty one, so that errors name its
-    // required fields, like in Kubernetes.
-    const isExpected = (field.required || name === 'spec') && field.type.is === 'object';
-    // Most fields are absent.
+    // Most fields are absent, or are scalars without rules.
     if (value === undefined && !isRequired && !isExpected) continue;
     if (outside.has(name) && (path === '' || name === 'status' || name === 'metadata')) continue;
+    const check = hasSpecialChecks ? special.fields[key] : undefined;
+    const isMissing = isRequired && isEmpty(value);
+    if (!isMissing && type.is === 'scalar' && (values ?? range ?? check) === undefined) continue;
     const here = path === '' ? name : `${path}.${name}`;
-    if (isRequired && isEmpty(value)) {
-      errors.push(fieldErrors.required(here));
-      continue;
+    if (isMissing) errors.push(fieldErrors.required(here));
+    else if (value === undefined) errors.push(...valueErrors(type, {}, here, special));
+    else {
+      if (values !== undefined) errors.push(...enumErrors(values, value, here));
+      if (range !== undefined) errors.push(...rangeErrors(range, value, here));
+      errors.push(...(check?.(value, here) ?? valueErrors(type, value, here, special)));
     }
-    if (value === undefined) {
-      errors.push(...valueErrors(field.type, {}, here, special));
-      continue;
-    }
-    errors.push(...enumErrors(enums[name], value, here));
-    errors.push(...rangeErrors(ranges[name], value, here));
-    const check = special === common ? undefined : special.fields[`${shortType(typeName)}.${name}`];
-    errors.push(...(check?.(value, here) ?? valueErrors(field.type, value, here, special)));
   }
   return errors;
+}
+
+type Range = readonly [min: number, max?: number];
+
+/** A field with its rules. */
+interface FieldCheck {
+  readonly name: string;
+  readonly type: FieldType;
+  readonly isRequired: boolean;
+  /** If it is missing, it is checked like an empty object, so errors name its required fields. */
+  readonly isExpected: boolean;
+  readonly values: readonly string[] | undefined;
+  readonly range: Range | undefined;
+  /** The field's key in SpecialChecks. */
+  readonly key: string;
+}
+
+const checksByType = new Map<string, readonly FieldCheck[]>();
+
+function checksOf(typeName: string): readonly FieldCheck[] {
+  const known = checksByType.get(typeName);
+  if (known !== undefined) return known;
+  const { required, enums, ranges } = rulesOf(typeName);
+  const checks = [...objectType(typeName).values()].map(
+    ({ name, type, required: isAlways }): FieldCheck => ({
+      name,
+      type,
+      isRequired: required.includes(name),
+      isExpected: (isAlways || name === 'spec') && type.is === 'object',
+      values: enums[name],
+      range: ranges[name],
+      key: `${shortType(typeName)}.${name}`,
+    }),
+  );
+  checksByType.set(typeName, checks);
+  return checks;
 }
 
 function isEmpty(value: unknown): boolean {
@@ -82,8 +112,7 @@ function valueErrors(type: FieldType, value: unknown, path: string, special: Spe
   }
 }
 
-function enumErrors(values: readonly string[] | undefined, value: unknown, path: string): FieldError[] {
-  if (values === undefined) return [];
+function enumErrors(values: readonly string[], value: unknown, path: string): FieldError[] {
   if (!Array.isArray(value))
     return typeof value !== 'string' || values.includes(value)
       ? []
@@ -93,12 +122,8 @@ function enumErrors(values: readonly string[] | undefined, value: unknown, path:
   );
 }
 
-function rangeErrors(
-  range: readonly [min: number, max?: number] | undefined,
-  value: unknown,
-  path: string,
-): FieldError[] {
-  if (range === undefined || typeof value !== 'number') return [];
+function rangeErrors(range: Range, value: unknown, path: string): FieldError[] {
+  if (typeof value !== 'number') return [];
   const [min, max] = range;
   if (value >= min && (max === undefined || value <= max)) return [];
   const text =

@@ -77,7 +77,7 @@ export class Admission {
   /** Returns whether a plugin wants all of them to run again. */
   async #run(
     method: 'admit' | 'validate' | 'connect',
-    { operation }: ReviewedAttributes,
+    { operation, kind }: ReviewedAttributes,
     plugins: readonly AdmissionPlugin[],
     step: (plugin: AdmissionPlugin) => Admitted | undefined | Promise<Admitted>,
   ): Promise<boolean> {
@@ -87,6 +87,8 @@ export class Admission {
     let sinceMs = clock.monotonicMs();
     for (const plugin of plugins) {
       if (plugin[method] === undefined) continue;
+      if (plugin.kinds?.includes(kind) === false || plugin.operations?.includes(operation) === false)
+        continue;
       let rejected = 'true';
       try {
         const answer = step(plugin);
@@ -127,6 +129,7 @@ export class Admission {
 }
 
 export function together(first: Companions, second: Companions): Companions {
+  if (second === noCompanions) return first;
   return {
     compare: [...first.compare, ...second.compare],
     operations: [...first.operations, ...second.operations],

@@ -50,6 +50,10 @@ export type ReviewedAttributes = Attributes | ConnectAttributes;
  */
 export interface AdmissionPlugin {
   readonly name: string;
+  /** The plugin is not called for other kinds. Default: all kinds. */
+  readonly kinds?: readonly KindInfo[];
+  /** Nor for other operations. Default: all. */
+  readonly operations?: readonly ReviewedAttributes['operation'][];
   /**
    * Set for webhooks and policies: they see requests as the client sent them, but not the
    * changes that follow from an Eviction.

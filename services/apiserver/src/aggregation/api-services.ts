@@ -25,7 +25,7 @@ import type { Registry } from '../registry/registry.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { serverScope } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
-import { objectKey, textOf } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import {
   type Availability,
   defaultPort,
@@ -238,7 +238,7 @@ export class ApiServices {
   }
 
   #cached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
-    const found = this.#parts.registry.storage.cache(kind).get(textOf(objectKey(kind, namespace, name)));
+    const found = this.#parts.registry.storage.cache(kind).get(objectKeyText(kind, namespace, name));
     return found?.object as T | undefined;
   }
 

@@ -8,7 +8,7 @@ import {
   podKind,
   type VolumeAttachment,
 } from '@kubelab/api';
-import { objectKey, textOf } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 
@@ -61,7 +61,7 @@ export class NodeGraph {
   }
 
   pod(namespace: string, name: string): Pod | undefined {
-    const key = textOf(objectKey(podKind, namespace, name));
+    const key = objectKeyText(podKind, namespace, name);
     return this.#storage.cache(podKind).get(key)?.object as Pod | undefined;
   }
 
@@ -122,7 +122,7 @@ export class NodeGraph {
   #lookUp(group: string, kindName: string, namespace: string, name: string): KubeObject | undefined {
     const kind = findKind({ group, version: 'v1', kind: kindName });
     if (kind === undefined) return undefined;
-    return this.#storage.cache(kind).get(textOf(objectKey(kind, namespace, name)))?.object;
+    return this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type Subject,
 } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
-import { objectKey, textOf } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 import type { Attributes, Decision } from './attributes.js';
 
@@ -65,7 +65,7 @@ export class Rbac {
   ): readonly PolicyRule[] | undefined {
     const isCluster = ref.kind === 'ClusterRole';
     const kind = isCluster ? clusterRoleKind : roleKind;
-    const key = textOf(objectKey(kind, isCluster ? '' : namespace, ref.name));
+    const key = objectKeyText(kind, isCluster ? '' : namespace, ref.name);
     const found = this.#storage.cache(kind).get(key);
     if (found === undefined) return undefined;
     const { rules } = found.object as ClusterRole;

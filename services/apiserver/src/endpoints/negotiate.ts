@@ -46,6 +46,7 @@ export interface AcceptedForm {
  * Status. `hasTable` is false for resources that have no table.
  */
 export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTable = true): AcceptedForm {
+  if (accept === jsonType) return jsonForm;
   const wanted = preferences(accept);
   if (wanted.length === 0) return jsonForm;
   for (const { type, values } of wanted) {

@@ -27,7 +27,7 @@ import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
-import { objectKey, textOf } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import { rememberJson } from '../storage/stored-json.js';
 import { invalidPatch, patchStrictness, restoringText, wholeStrictness } from './field-validation.js';
 import { selection, turnsOf } from './list.js';
@@ -74,7 +74,7 @@ async function cached(request: ObjectCall, revision: number): Promise<KubeObject
   const { kind, namespace, name, registry, call } = request;
   const cache = registry.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
-  const found = cache.get(textOf(objectKey(kind, namespace, name)));
+  const found = cache.get(objectKeyText(kind, namespace, name));
   if (found === undefined) throw statusErrors.notFound(kind, name);
   rememberJson(found.object, () => found.json);
   return found.object;

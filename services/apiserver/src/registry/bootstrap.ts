@@ -36,7 +36,7 @@ import {
 } from '../auth/bootstrap.js';
 import { grants } from '../auth/rbac.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
-import { bytesOf, internalPrefix, objectKey, textOf } from '../storage/keys.js';
+import { bytesOf, internalPrefix, objectKeyText, textOf } from '../storage/keys.js';
 import { claimStoreFormat } from '../storage/store-format.js';
 import { UndecodableError } from '../storage/stored-object.js';
 import {
@@ -305,7 +305,7 @@ export class Bootstrap {
    */
   async #keep(kind: KindInfo, wanted: KubeObject): Promise<void> {
     const { namespace = '', name } = wanted.metadata;
-    const key = textOf(objectKey(kind, namespace, name));
+    const key = objectKeyText(kind, namespace, name);
     const found = this.#parts.registry.storage.cache(kind).get(key)?.object;
     if (found === undefined || !holds(found, wanted)) await this.#ensure(kind, wanted);
   }

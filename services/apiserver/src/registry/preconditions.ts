@@ -1,6 +1,6 @@
 import { type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
-import { objectKey, textOf } from '../storage/keys.js';
+import { objectKeyText } from '../storage/keys.js';
 import { revisionOf } from '../storage/storage.js';
 
 export interface ObjectRef {
@@ -30,7 +30,7 @@ export function checkPreconditions(
   wanted: { uid?: string | undefined; resourceVersion?: string | undefined },
 ): void {
   if ((wanted.uid ?? '') !== '' && wanted.uid !== old.metadata.uid) {
-    const key = textOf(objectKey(ref.kind, ref.namespace, ref.name));
+    const key = objectKeyText(ref.kind, ref.namespace, ref.name);
     const why =
       `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ` +
       `Precondition failed: UID in precondition: ${wanted.uid}, UID in object meta: ${old.metadata.uid}`;

@@ -50,6 +50,7 @@ const conflictTries = 8;
 const createTries = 64;
 const raceWaitMsMax = 20;
 
+/** Returns the object that replaces `old`. It must not change `old`, nor share parts that may change. */
 type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
 
 /** The body of a request to a subresource. `old` is its state before an update. */
@@ -322,7 +323,7 @@ export class Registry {
       readonly attempt: number;
     },
   ): Promise<Attributes> {
-    const next = aspect.merge(kind, old, await options.change(deepClone(old)));
+    const next = aspect.merge(kind, old, await options.change(old));
     keepIdentity(kind, next, old);
     if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
     const { subresource } = aspect;
@@ -442,8 +443,9 @@ export class Registry {
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
     return this.#change(scope, ref, aspect, (old) => {
-      change(old);
-      return old;
+      const next = deepClone(old);
+      change(next);
+      return next;
     });
   }
 }

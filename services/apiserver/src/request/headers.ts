@@ -25,7 +25,8 @@ export function isIdentityHeader(name: string): boolean {
 export function callHeaders(received: ReceivedHeaders): Pick<ApiCall, 'headers' | 'repeated'> {
   const headers: Record<string, string> = {};
   const repeated: Record<string, readonly string[]> = {};
-  for (const [name, value] of Object.entries(received)) {
+  for (const name in received) {
+    const value = received[name];
     if (value === undefined) continue;
     headers[name] = typeof value === 'string' ? value : value.join(', ');
     if (typeof value !== 'string' && name.startsWith('impersonate-')) repeated[name] = value;

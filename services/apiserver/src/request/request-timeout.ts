@@ -43,22 +43,21 @@ export function parseDuration(text: string): number | { readonly why: string } {
 }
 
 /** Rejects with Timeout (504) if the work takes longer than `timeoutMs`. */
-export async function within<T>(
-  world: Pick<World, 'timers'>,
-  timeoutMs: number,
-  work: Promise<T>,
-): Promise<T> {
-  let expire: (error: unknown) => void = () => {};
-  const expired = new Promise<never>((_resolve, reject) => {
-    expire = reject;
+export function within<T>(world: Pick<World, 'timers'>, timeoutMs: number, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = world.timers.setTimeout(
+      () => reject(statusErrors.timeout('request did not complete within the allotted timeout', 0)),
+      timeoutMs,
+    );
+    work.then(
+      (result) => {
+        timer.cancel();
+        resolve(result);
+      },
+      (error: unknown) => {
+        timer.cancel();
+        reject(error);
+      },
+    );
   });
-  const timer = world.timers.setTimeout(
-    () => expire(statusErrors.timeout('request did not complete within the allotted timeout', 0)),
-    timeoutMs,
-  );
-  try {
-    return await Promise.race([work, expired]);
-  } finally {
-    timer.cancel();
-  }
 }

@@ -13,7 +13,11 @@ export const objectsPrefix = '/registry/';
  * are JSON, which people can read.
  */
 export function objectKey(kind: KindInfo, namespace: string, name: string): Uint8Array {
-  return encoder.encode(`${prefixText(kind)}${kind.namespaced ? `${namespace}/` : ''}${name}`);
+  return encoder.encode(objectKeyText(kind, namespace, name));
+}
+
+export function objectKeyText(kind: KindInfo, namespace: string, name: string): string {
+  return `${collectionPrefixText(kind, namespace)}${name}`;
 }
 
 /** Prefix of the keys of a kind, or of its objects in one namespace. */

@@ -1,5 +1,5 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
-import { objectKey, textOf } from './keys.js';
+import { objectKeyText } from './keys.js';
 import type { Storage } from './storage.js';
 
 /**
@@ -15,11 +15,9 @@ export class Lookup {
 
   async all<T extends KubeObject>(kind: KindInfo, namespace?: string): Promise<readonly T[]> {
     const cache = this.#storage.cache(kind);
-    await cache.waitFor(0);
-    const objects = cache.all().map((stored) => stored.object as T);
-    return namespace === undefined
-      ? objects
-      : objects.filter(({ metadata }) => metadata.namespace === namespace);
+    if (!cache.loaded) await cache.waitFor(0);
+    if (cache.size === 0 || namespace === '') return [];
+    return (namespace === undefined ? cache.all() : cache.page(namespace)).map(({ object }) => object as T);
   }
 
   /**
@@ -27,7 +25,7 @@ export class Lookup {
    * so that new objects are found.
    */
   async one<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): Promise<T | undefined> {
-    const cached = this.#storage.cache(kind).get(textOf(objectKey(kind, namespace, name)))?.object;
+    const cached = this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
     return (cached ?? (await this.#storage.get(kind, namespace, name))) as T | undefined;
   }
 }

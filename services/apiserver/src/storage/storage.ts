@@ -24,7 +24,7 @@ import { type Compare, type Operation, prefixEnd, type Store, StoreError } from 
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { convertToStored, convertValues } from './converted.js';
-import { bytesOf, collectionPrefix, internalPrefix, objectKey, textOf } from './keys.js';
+import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { Pace } from './pace.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
@@ -284,7 +284,7 @@ export class Storage {
   cached(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
     const cache = this.#caches.get(kind.schema);
     if (cache?.loaded !== true || cache.kind !== kind) return undefined;
-    const stored = cache.get(textOf(objectKey(kind, namespace, name)));
+    const stored = cache.get(objectKeyText(kind, namespace, name));
     return stored && deepClone(stored.object);
   }
 
@@ -353,7 +353,7 @@ export class Storage {
     expected: number,
     options: WriteOptions,
   ): Promise<KubeObject> {
-    const stored = await convertToStored(kind, object);
+    const stored = kind.custom === undefined ? object : await convertToStored(kind, object);
     const value = encodeStored(kind, stored);
     const revision = await this.#execute({ type: 'put', key, value }, expected, options, async () => {
       let [kv] = (await guarded(this.store.range({ key }))).kvs;

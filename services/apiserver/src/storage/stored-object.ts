@@ -36,7 +36,7 @@ export class StoredObject {
   readonly bytes: number;
   #json: Uint8Array | undefined;
   #value: Uint8Array | undefined;
-  readonly #lines = new Map<string, Uint8Array>();
+  #lines: Map<string, Uint8Array> | undefined;
 
   constructor(kind: KindInfo, kv: ConvertedValue) {
     this.key = textOf(kv.key);
@@ -65,6 +65,7 @@ export class StoredObject {
 
   /** Returns an encoded form, which is created once and then shared. */
   encoded(form: string, encode: () => Uint8Array): Uint8Array {
+    this.#lines ??= new Map();
     const known = this.#lines.get(form);
     if (known !== undefined) return known;
     const made = encode();
@@ -77,7 +78,7 @@ export class StoredObject {
    * because no new watch will need it.
    */
   forgetEncoded(): void {
-    this.#lines.clear();
+    this.#lines = undefined;
     this.#json = undefined;
   }
 }
@@ -136,6 +137,6 @@ export function tryDecode(kind: KindInfo, kv: ConvertedValue): StoredObject | Un
 
 export function encodeStored(kind: KindInfo, object: KubeObject): Uint8Array {
   const stored = toStored(kind, object);
-  const { resourceVersion: _revision, ...metadata } = stored.metadata;
-  return new TextEncoder().encode(jsonText({ ...stored, metadata }));
+  if (stored.metadata.resourceVersion === undefined) return bytesOf(jsonText(stored));
+  return bytesOf(jsonText({ ...stored, metadata: { ...stored.metadata, resourceVersion: undefined } }));
 }

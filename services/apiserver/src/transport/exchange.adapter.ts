@@ -1,16 +1,16 @@
 import { once } from 'node:events';
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Duplex, Writable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
 import { apiError, bodyBytesMax, statusErrors } from '@kubelab/api';
 import type { Logger, MessageCollector, Tracer } from '@kubelab/telemetry';
-import type { Address, TlsMaterial, World } from '@kubelab/world';
+import { type Address, requestUrl, type TlsMaterial, type World } from '@kubelab/world';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyShare } from '../request/body-memory.js';
 import type { ChangeTraces } from '../request/change-traces.js';
-import type { ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
+import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { requestTimeoutMs, within } from '../request/request-timeout.js';
 import type { UserInfo } from '../request/scope.js';
@@ -88,15 +88,35 @@ export async function authenticated(
   }
 }
 
+/** The user of each connection's certificate. */
+const certified = new WeakMap<TLSSocket, UserInfo>();
+
 function certificateOf(socket: Duplex): UserInfo | 'invalid' | undefined {
   if (!(socket instanceof TLSSocket)) return undefined;
+  const known = certified.get(socket);
+  if (known !== undefined) return known;
   const { subject, fingerprint256 } = peerCertificate(socket);
   if (subject === undefined) return undefined;
   if (!socket.authorized) return 'invalid';
   const all = (value: string | string[] | undefined) =>
     value === undefined ? [] : Array.isArray(value) ? value : [value];
   const fingerprint = fingerprint256.replaceAll(':', '').toLowerCase();
-  return userOf({ commonName: all(subject.CN)[0] ?? '', organizations: all(subject.O) }, fingerprint);
+  const user = userOf({ commonName: all(subject.CN)[0] ?? '', organizations: all(subject.O) }, fingerprint);
+  certified.set(socket, user);
+  return user;
+}
+
+/** Splits the target of a request into its path and its query. Throws a TypeError if it is no URL. */
+export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 'search'> {
+  // Parsing would not change such a path.
+  if (/^(\/[\w-][\w.-]*)+$/.test(target)) return { path: target, query: {}, search: '' };
+  const url = requestUrl({ url: target });
+  // A copy, because traces keep the path, and with a part of the URL they would keep all of it: up to a
+  // megabyte.
+  const path = Buffer.from(url.pathname).toString('latin1');
+  const query: Record<string, string[]> = {};
+  for (const key of new Set(url.searchParams.keys())) query[key] = url.searchParams.getAll(key);
+  return { path, query, search: /\?.*/.exec(target)?.[0] ?? '' };
 }
 
 /**
@@ -105,7 +125,7 @@ function certificateOf(socket: Duplex): UserInfo | 'invalid' | undefined {
  */
 export async function readBody(
   { world }: { readonly world: Pick<World, 'timers'> },
-  request: AsyncIterable<Buffer>,
+  request: Readable,
   bytesMax: number,
   share: BodyShare,
 ): Promise<Uint8Array> {
@@ -116,24 +136,28 @@ export async function readBody(
     chunks.length = 0;
     share.release();
   };
-  const read = async () => {
+  const received = new Promise<void>((resolve, reject) => {
     let size = 0;
-    for await (const chunk of request) {
+    const end = () => (refusal === undefined ? resolve() : reject(refusal));
+    request.on('data', (chunk: Buffer) => {
       size += chunk.length;
-      if (size > 8 * bodyBytesMax) break;
-      if (refusal !== undefined) continue;
       try {
+        if (refusal !== undefined) return;
         if (size > bytesMax) throw statusErrors.tooLarge(bytesMax);
         share.take(chunk.length);
         chunks.push(chunk);
       } catch (error) {
         refuse(error);
+      } finally {
+        if (size > 8 * bodyBytesMax) request.destroy();
       }
-    }
-    if (refusal !== undefined) throw refusal;
-  };
+    });
+    const broken = () => reject(refusal ?? statusErrors.badRequest('the body of the request is incomplete'));
+    request.on('end', end).on('close', () => request.readableEnded || broken());
+    if (request.destroyed) broken();
+  });
   try {
-    await within(world, requestTimeoutMs, read());
+    await within(world, requestTimeoutMs, received);
   } catch (error) {
     refuse(error);
     throw error;
@@ -149,9 +173,9 @@ export interface PackedReply {
 
 /** Returns what is sent of a reply. Large bodies are compressed if the client accepts that. */
 export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<PackedReply> {
-  const { 'transfer-encoding': _chunked, ...headers } = reply.headers;
-  const repeated = Object.entries(reply.repeated ?? {}).map(([name, values]) => [name, [...values]]);
-  const all: Record<string, string | string[]> = { ...headers, ...Object.fromEntries(repeated) };
+  const all: Record<string, string | string[] | number> = {};
+  for (const name in reply.headers) if (name !== 'transfer-encoding') all[name] = reply.headers[name] ?? '';
+  for (const name in reply.repeated) all[name] = [...(reply.repeated[name] ?? [])];
   const isEncoded = all['content-encoding'] !== undefined;
   const gzips = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
   const gzipHeaders = { 'content-encoding': 'gzip', vary: varied(reply.headers.vary) };
@@ -160,8 +184,8 @@ export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<
     return gzips && reply.finite === true
       ? { headers: { ...all, ...gzipHeaders }, body: gzipped(body, gzipLevel) }
       : { headers: all, body };
-  if (body.byteLength <= gzipBytesMin || !gzips)
-    return { headers: { ...all, 'content-length': body.byteLength }, body };
+  all['content-length'] = body.byteLength;
+  if (body.byteLength <= gzipBytesMin || !gzips) return { headers: all, body };
   const zipped = await compress(body, { level: gzipLevel });
   return { headers: { ...all, ...gzipHeaders, 'content-length': zipped.byteLength }, body: zipped };
 }

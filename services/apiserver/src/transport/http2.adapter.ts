@@ -7,7 +7,6 @@ import {
 } from 'node:http2';
 import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { requestUrl } from '@kubelab/world';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
 import { callHeaders, hopByHop, type ReceivedHeaders, utf8Header } from '../request/headers.js';
@@ -22,6 +21,7 @@ import {
   pump,
   readBody,
   report,
+  splitTarget,
   unauthorized,
 } from './exchange.adapter.js';
 import type { OpenStreams } from './open-streams.js';
@@ -116,11 +116,8 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
   // Some clients send their body only after this.
   if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
   const { ':method': method = 'GET', ':path': target = '/' } = received.headers;
-  const url = requestUrl({ url: target });
-  const path = Buffer.from(url.pathname).toString('latin1');
+  const { path, query, search } = splitTarget(target);
   const { headers, repeated } = callHeaders(receivedHeaders(received));
-  const query: Record<string, string[]> = {};
-  for (const key of new Set(url.searchParams.keys())) query[key] = url.searchParams.getAll(key);
   const socket = stream.session?.socket;
   if (socket === undefined) return; // The client has gone.
   const user = await authenticated(options, socket, received.headers);
@@ -129,14 +126,23 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
   report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
   if (user === undefined) return send(options, stream, received, unauthorized());
   if (!isMethod(method)) return send(options, stream, received, notAllowed());
+  const { hasBody } = received;
+  // The same fields in the same order as for HTTP/1.1, so that V8 sees one type.
   const call: ApiCall = {
-    ...{ method, path, query, headers, repeated, user, trace, parent },
-    search: /\?.*/.exec(target)?.[0] ?? '',
+    method,
+    path,
+    query,
+    search,
+    headers,
+    repeated,
     body: noBytes,
-    ...(received.hasBody
-      ? { readBody: (max, share) => readBody(options, stream, max, share), bodyStream: bodyStream(stream) }
-      : {}),
+    readBody: hasBody ? (max, share) => readBody(options, stream, max, share) : undefined,
+    bodyStream: hasBody ? bodyStream(stream) : undefined,
+    user,
+    trace,
+    parent,
     signal: gone.signal,
+    upgrade: undefined,
   };
   const answer = await options.handler(call);
   const ended = received.streams.add(gone, answer, query);

@@ -2,14 +2,7 @@ import { type IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
-import {
-  type Address,
-  NetworkError,
-  requestUrl,
-  serveHttpSafely,
-  type Timer,
-  type World,
-} from '@kubelab/world';
+import { type Address, NetworkError, serveHttpSafely, type Timer, type World } from '@kubelab/world';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
 import { callHeaders, type ReceivedHeaders, utf8Header } from '../request/headers.js';
@@ -27,6 +20,7 @@ import {
   pump,
   readBody,
   report,
+  splitTarget,
   unauthorized,
 } from './exchange.adapter.js';
 import { chunkOf, frameByHand, lastChunk } from './framed.adapter.js';
@@ -156,37 +150,36 @@ async function serve(
   // abort is needed, and aborting is more expensive than this check.
   if (client === undefined) response.on('close', () => response.writableFinished || gone.abort());
   else client.socket.on('close', () => gone.abort());
-  const url = requestUrl(request);
-  // A copy, because traces keep the path, and with a part of the URL they would
-  // keep all of it: up to a megabyte.
-  const path = Buffer.from(url.pathname).toString('latin1');
+  const { path, query, search } = splitTarget(request.url ?? '/');
   const { headers, repeated } = callHeaders(receivedHeaders(request));
-  const query: Record<string, string[]> = {};
-  for (const key of new Set(url.searchParams.keys())) query[key] = url.searchParams.getAll(key);
   const method = request.method ?? 'GET';
   const user = await authenticated(options, request.socket, request.headers);
   const { trace, parent } = requestContext(headers.traceparent, options, {
-    ...{ method, path, query, headers, user },
+    method,
+    path,
+    query,
+    headers,
+    user,
   });
   report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
   if (user === undefined) return send(options, request, response, unauthorized());
   if (!isMethod(method)) return send(options, request, response, notAllowed());
+  const isSent = client === undefined && hasBody(request);
   const call: ApiCall = {
     method,
     path,
     query,
-    search: /\?.*/.exec(request.url ?? '')?.[0] ?? '',
+    search,
     headers,
     repeated,
     body: noBytes,
-    ...(client === undefined && hasBody(request)
-      ? { readBody: (max, share) => readBody(options, request, max, share), bodyStream: bodyStream(request) }
-      : {}),
+    readBody: isSent ? (max, share) => readBody(options, request, max, share) : undefined,
+    bodyStream: isSent ? bodyStream(request) : undefined,
     user,
     trace,
     parent,
     signal: gone.signal,
-    ...(client === undefined ? {} : { upgrade: client.protocol }),
+    upgrade: client?.protocol,
   };
   const answer = await handler(call);
   if (client !== undefined && hasMessages(client, answer)) {

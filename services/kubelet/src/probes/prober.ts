@@ -10,8 +10,8 @@ import { probeOnce } from './probe-once.js';
 /** The shortest delay until the next check while a probe is running. */
 const lookMinMs = 10;
 const knockMinMs = 10;
-/** Small steps: on average, a server that begins to listen is found after a fifth more time. */
-const knockGrowth = 1.5;
+/** Small steps: on average, a server that begins to listen is found after a tenth more time. */
+const knockGrowth = 1.2;
 
 interface ProbeState {
   readonly counter: ProbeCounter;

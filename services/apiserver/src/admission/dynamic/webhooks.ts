@@ -161,6 +161,7 @@ export function validatingWebhooks(parts: PluginParts): AdmissionPlugin {
   const hooks = new Webhooks(parts, validatingWebhookKind);
   const askAll = async (attributes: ReviewedAttributes) => {
     const concerned = await hooks.concerned(attributes);
+    if (concerned.length === 0) return;
     const outcomes = await Promise.allSettled(concerned.map((one) => hooks.ask(attributes, one)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   };

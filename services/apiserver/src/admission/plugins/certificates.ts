@@ -34,9 +34,10 @@ function refused({ kind, object }: Attributes, verb: string): Error {
 export function certificateApproval(parts: PluginParts): AdmissionPlugin {
   return {
     name: 'CertificateApproval',
+    kinds: [certificateKind],
+    operations: ['UPDATE'],
     validate: (attributes) => {
-      const { operation, kind, subresource } = attributes;
-      if (operation !== 'UPDATE' || kind !== certificateKind || subresource !== 'approval') return;
+      if (attributes.subresource !== 'approval') return;
       if (!actsFor(parts, attributes, 'approve')) throw refused(attributes, 'approve');
     },
   };
@@ -46,9 +47,11 @@ export function certificateApproval(parts: PluginParts): AdmissionPlugin {
 export function certificateSigning(parts: PluginParts): AdmissionPlugin {
   return {
     name: 'CertificateSigning',
+    kinds: [certificateKind],
+    operations: ['UPDATE'],
     validate: (attributes) => {
-      const { operation, kind, subresource, object, old } = attributes;
-      if (operation !== 'UPDATE' || kind !== certificateKind || subresource !== 'status') return;
+      const { subresource, object, old } = attributes;
+      if (subresource !== 'status') return;
       const certificate = (one: KubeObject | undefined) =>
         (one as CertificateSigningRequest | undefined)?.status?.certificate;
       const failed = (one: KubeObject | undefined) =>
@@ -81,8 +84,10 @@ const isReservedUser = (name: string) => /^(dashboard-0|apiserver-\d+|kubelab:.*
  */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: 'CertificateSubjectRestriction',
-  validate: async ({ operation, kind, object }) => {
-    if (operation !== 'CREATE' || kind !== certificateKind || signerOf(object) !== apiServerSigner) return;
+  kinds: [certificateKind],
+  operations: ['CREATE'],
+  validate: async ({ kind, object }) => {
+    if (signerOf(object) !== apiServerSigner) return;
     const { request = '' } = (object as CertificateSigningRequest).spec ?? {};
     // Imported on demand, because few clusters use this signer.
     const { readRequest } = await import('@kubelab/pki');

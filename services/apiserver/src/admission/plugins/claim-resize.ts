@@ -8,8 +8,10 @@ export function persistentVolumeClaimResize({ storage }: PluginParts): Admission
   const lookup = new Lookup(storage);
   return {
     name: 'PersistentVolumeClaimResize',
-    validate: async ({ operation, kind, object, old, subresource }) => {
-      if (operation !== 'UPDATE' || kind !== persistentVolumeClaimKind || subresource !== '') return;
+    kinds: [persistentVolumeClaimKind],
+    operations: ['UPDATE'],
+    validate: async ({ kind, object, old, subresource }) => {
+      if (subresource !== '') return;
       const { spec, metadata } = object as PersistentVolumeClaim;
       const before = (old as PersistentVolumeClaim | undefined)?.spec;
       const [size, oldSize] = [spec, before].map((one) => one?.resources?.requests?.storage ?? '0');

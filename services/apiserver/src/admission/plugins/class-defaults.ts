@@ -19,8 +19,10 @@ export function defaultStorageClass({ storage }: PluginParts): AdmissionPlugin {
   ];
   return {
     name: 'DefaultStorageClass',
-    admit: async ({ operation, kind, object, subresource }) => {
-      if (operation !== 'CREATE' || kind !== persistentVolumeClaimKind || subresource !== '') return;
+    kinds: [persistentVolumeClaimKind],
+    operations: ['CREATE'],
+    admit: async ({ object, subresource }) => {
+      if (subresource !== '') return;
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
@@ -39,8 +41,10 @@ export function defaultIngressClass({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {
     name: 'DefaultIngressClass',
-    admit: async ({ operation, kind, object, subresource }) => {
-      if (operation !== 'CREATE' || kind !== ingressKind || subresource !== '') return;
+    kinds: [ingressKind],
+    operations: ['CREATE'],
+    admit: async ({ kind, object, subresource }) => {
+      if (subresource !== '') return;
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;

@@ -5,8 +5,9 @@ import type { AdmissionPlugin, PluginParts } from '../contract.js';
 export function defaultTolerationSeconds({ defaultTolerationSeconds }: PluginParts): AdmissionPlugin {
   return {
     name: 'DefaultTolerationSeconds',
-    admit: ({ kind, object, subresource }) => {
-      if (kind !== podKind || subresource !== '') return;
+    kinds: [podKind],
+    admit: ({ object, subresource }) => {
+      if (subresource !== '') return;
       const { spec } = object as Pod;
       if (spec === undefined) return;
       const tolerations = spec.tolerations ?? [];

@@ -28,6 +28,8 @@ export function limitRanger({ storage }: PluginParts): AdmissionPlugin {
     lookup.all<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
+    kinds: [podKind, persistentVolumeClaimKind],
+    operations: ['CREATE', 'UPDATE'],
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       if (kind !== podKind || operation !== 'CREATE' || subresource !== '') return;
@@ -37,7 +39,7 @@ export function limitRanger({ storage }: PluginParts): AdmissionPlugin {
       const { kind, operation, subresource, object } = attributes;
       const isPod = kind === podKind && (subresource === 'resize' || operation === 'CREATE');
       const isClaim = kind === persistentVolumeClaimKind && subresource === '';
-      if (operation === 'DELETE' || (!isPod && !isClaim)) return;
+      if (!isPod && !isClaim) return;
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
         const wrong = isPod

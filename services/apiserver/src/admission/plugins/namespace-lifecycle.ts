@@ -14,6 +14,7 @@ export function namespaceLifecycle({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {
     name: 'NamespaceLifecycle',
+    operations: ['CREATE', 'DELETE'],
     admit: async ({ operation, kind, object }) => {
       const { namespace = '', name } = object.metadata;
       if (operation !== 'CREATE' || !kind.namespaced) return;

@@ -18,6 +18,8 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
   };
   return {
     name: 'Priority',
+    kinds: [podKind, priorityClassKind],
+    operations: ['CREATE', 'UPDATE'],
     admit: async ({ operation, kind, object, old, subresource }) => {
       if (kind !== podKind || subresource !== '') return;
       const { metadata, spec } = object as Pod;
@@ -48,8 +50,8 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
       spec.priority = value;
       spec.preemptionPolicy = policy;
     },
-    validate: async ({ operation, kind, object }) => {
-      if (operation === 'DELETE' || kind !== priorityClassKind || object.globalDefault !== true) return;
+    validate: async ({ kind, object }) => {
+      if (kind !== priorityClassKind || object.globalDefault !== true) return;
       const classes = await lookup.all<PriorityClass>(priorityClassKind);
       const other = classes.find(
         (one) => one.globalDefault === true && one.metadata.name !== object.metadata.name,

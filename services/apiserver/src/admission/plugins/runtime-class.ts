@@ -8,8 +8,10 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {
     name: 'RuntimeClass',
-    admit: async ({ operation, kind, object, subresource }) => {
-      if (operation !== 'CREATE' || kind !== podKind || subresource !== '') return;
+    kinds: [podKind],
+    operations: ['CREATE'],
+    admit: async ({ kind, object, subresource }) => {
+      if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);

@@ -37,8 +37,10 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
   };
   return {
     name: 'ServiceAccount',
-    admit: async ({ scope, operation, kind, object, subresource }) => {
-      if (kind !== podKind || subresource !== '' || operation !== 'CREATE') return;
+    kinds: [podKind],
+    operations: ['CREATE'],
+    admit: async ({ scope, kind, object, subresource }) => {
+      if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       const { namespace = '', name } = metadata;

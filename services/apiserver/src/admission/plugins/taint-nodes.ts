@@ -8,8 +8,9 @@ const key = 'node.kubernetes.io/not-ready';
  */
 export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
-  admit: ({ operation, kind, object }) => {
-    if (operation !== 'CREATE' || kind !== nodeKind) return;
+  kinds: [nodeKind],
+  operations: ['CREATE'],
+  admit: ({ object }) => {
     const spec = isObject(object.spec) ? object.spec : {};
     const taints = Array.isArray(spec.taints) ? spec.taints : [];
     if (!taints.some((taint) => isObject(taint) && taint.key === key))

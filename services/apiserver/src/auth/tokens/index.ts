@@ -5,7 +5,7 @@ import {
   serviceAccountKeys,
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
-import { objectKey, textOf } from '../../storage/keys.js';
+import { objectKeyText } from '../../storage/keys.js';
 import type { Storage } from '../../storage/storage.js';
 import type { TokenAuthenticator } from '../authenticate.js';
 import { bootstrapTokens } from './bootstrap-token.js';
@@ -88,7 +88,7 @@ export class Tokens implements TokenAuthenticator {
 function lookUpIn(storage: Storage): LookUp {
   return async (kind, namespace, name) => {
     const cache = storage.cache(kind);
-    const known = cache.loaded ? cache.get(textOf(objectKey(kind, namespace, name)))?.object : undefined;
+    const known = cache.loaded ? cache.get(objectKeyText(kind, namespace, name))?.object : undefined;
     return known ?? (await storage.get(kind, namespace, name));
   };
 }

@@ -34,7 +34,7 @@ export async function stopAllPods(
     const sandbox = await readSandbox<PodSandbox>(world, `${pods}/${uid}`);
     if (sandbox === undefined) continue;
     const containers = `${pods}/${uid}/containers`;
-    for (const name of (await disk.exists(containers)) ? await disk.list(containers) : []) {
+    for (const name of await namesIn(world, containers)) {
       const file = await readRecord<{ process?: ProcessReference }>(
         world,
         `${containers}/${name}/container.json`,
@@ -55,9 +55,9 @@ export async function stopAllPods(
 /** Runs before any container is ended, because a kubelet that still runs may notice the end first. */
 async function markInterrupted(world: World, pods: string): Promise<void> {
   const { disk } = world;
-  for (const uid of (await disk.exists(pods)) ? await disk.list(pods) : []) {
+  for (const uid of await namesIn(world, pods)) {
     const containers = `${pods}/${uid}/containers`;
-    for (const name of (await disk.exists(containers)) ? await disk.list(containers) : []) {
+    for (const name of await namesIn(world, containers)) {
       const directory = `${containers}/${name}`;
       if (await disk.exists(`${directory}/exit`)) continue;
       try {
@@ -67,6 +67,16 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
         if (!(error instanceof DiskError) || error.code !== 'notFound') throw error;
       }
     }
+  }
+}
+
+/** The folder may be gone: a kubelet completes the removal of a pod, even after it has stopped. */
+async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
+  try {
+    return await disk.list(folder);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'notFound') return [];
+    throw error;
   }
 }
 

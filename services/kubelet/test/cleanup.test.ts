@@ -41,6 +41,18 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   t.notOk(await world.processes.isAlive(unknown), 'neither does it outlive its node');
 });
 
+t.test('a node ends although its kubelet is still removing a pod', async (t) => {
+  const directory = freshDirectory();
+  t.teardown(() => world.disk.remove(directory));
+  const pod = `${directory}/pods/uid-going`;
+  await world.disk.makeDirectory(`${pod}/containers/main_0`);
+  const list = async (path: string) => {
+    if (path.startsWith(pod)) await world.disk.remove(pod);
+    return world.disk.list(path);
+  };
+  await t.resolves(stopAllPods({ ...world, disk: { ...world.disk, list } }, { dataDirectory: directory }));
+});
+
 t.test(
   'pods that ended with their node start at once, however often; those that fail wait as before',
   async (t) => {

@@ -13,7 +13,9 @@ import {
 import { promisify } from 'node:util';
 import type { World } from '@kubelab/world';
 import t, { type Test } from 'tap';
+import { Cgroups, unlimited } from '../../src/runtime/namespace/cgroup.adapter.js';
 import { keptOptions } from '../../src/runtime/namespace/kept-options.js';
+import { joinScript } from '../../src/runtime/namespace/launch.js';
 import { attachPod, removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
 import { nodeNames } from '../../src/runtime/namespace/records.js';
@@ -367,6 +369,20 @@ t.test('a node of the namespace runtime', async (t) => {
       t.match(await pod.exec('ip', '-4', '-o', 'addr', 'show', 'eth0'), new RegExp(String(ip)));
     },
   );
+
+  await t.test('a container does not run without its limits, and the error says why', async (t) => {
+    const joined = spawnSync('sh', ['-c', joinScript, 'kubelab', '/no/group', '--', 'echo', 'ran']);
+    t.same([joined.status, String(joined.stdout)], [128, '']);
+    t.match(String(joined.stderr), 'cannot join the control group /no/group');
+    const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
+    if (typeof groups === 'string') return t.comment(`no limits are set here: ${groups}`);
+    t.teardown(() => groups.removeAll());
+    // The kernel refuses periods below a millisecond.
+    await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
+      name: 'RuntimeError',
+      message: /cannot set up the control group .*pod\/main_0: EINVAL/,
+    });
+  });
 
   await t.test('nothing is mounted on the machine, and nothing is left after the end', async (t) => {
     const while_ = traces(node.directory);

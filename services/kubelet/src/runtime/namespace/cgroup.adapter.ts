@@ -1,6 +1,6 @@
 import { access, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { kill } from 'node:process';
-import type { LinuxContainerResources } from '../cri.js';
+import { type LinuxContainerResources, RuntimeError } from '../cri.js';
 
 /** The usual mount point of cgroups (cgroups(7)). */
 const mountPoint = '/sys/fs/cgroup';
@@ -95,7 +95,17 @@ export class Cgroups {
     return this.#roots.map((root) => `${root}/${this.#name}/${pod}/${container}`);
   }
 
+  /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */
   async create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
+    try {
+      await this.#create(pod, container, limits);
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      throw new RuntimeError(`cannot set up the control group ${this.#name}/${pod}/${container}: ${why}`);
+    }
+  }
+
+  async #create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
     const pods = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
     for (const directory of pods) await mkdir(directory, { recursive: true });
     if (this.version === 2) await enable(pods[0] ?? '');

@@ -224,6 +224,6 @@ function ownRootfs({ lower }: Rootfs, directory: string, { firstId }: OwnUsers):
  */
 export const forkScript = 'exec 5>&2 2>/dev/null; "$@" 2>&5 5>&-; exit $?';
 
-/** Joins the control groups before `--`, then executes the command after it. */
+/** Joins the control groups before `--`, then executes the command after it: never without its limits. */
 export const joinScript =
-  'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"';
+  'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs" || { echo "cannot join the control group $1" >&2; exit 128; }; shift; done; shift; exec "$@"';

@@ -7,6 +7,7 @@ import { benchContainers } from './containers/main.js';
 import { benchFairness } from './fairness/main.js';
 import { benchLibrary } from './library/main.js';
 import { benchLoad } from './load/main.js';
+import { benchEmbeddedMemory } from './memory/embedded.js';
 import { benchDefinitions } from './memory/main.js';
 import { benchProxy } from './proxy/main.js';
 import { benchScheduler } from './scheduler/main.js';
@@ -30,7 +31,7 @@ Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trac
   pods        a Deployment's pods from creation to Ready: one and 50 with each runtime (--only starts, with exec and
               memory), 100 as processes, and hollow ones (--nodes 1000 --pods 10000)
   memory      memory and CPU time of each component, idle and loaded (--only idle); memory after large
-              CustomResourceDefinitions were created and deleted (--only definitions) (Linux)
+              CustomResourceDefinitions were created and deleted (--only definitions; --only embedded) (Linux)
   containers  docker compose: image size, build, start, idle CPU time (Linux, a Docker engine)
   load        false alarms on a busy machine: lost nodes, evictions, failed requests
   proxy       kube-proxy compared with HAProxy: connections, requests, throughput (needs nginx, haproxy, wrk); as root
@@ -104,8 +105,9 @@ else if (!values.help && what === 'api') {
   await benchProxy({ root, rounds, seconds, only: values.only, json });
 } else if (!values.help && what === 'memory') {
   const { only } = values;
-  if (only !== 'definitions') await benchMemory({ root, json });
-  if (only !== 'idle') await benchDefinitions({ root, json });
+  if (only === undefined || only === 'idle') await benchMemory({ root, json });
+  if (only === undefined || only === 'definitions') await benchDefinitions({ root, json });
+  if (only === 'embedded') await benchEmbeddedMemory({ root, json });
 } else if (!values.help && what === 'containers') {
   await benchContainers({ root, directory: values.directory, json });
 } else if (!values.help && what === 'scheduler') {

@@ -7,7 +7,8 @@ import { createRealWorld } from '@kubelab/world';
 import { type Answer, HttpClient } from './http-client.js';
 
 const firstPort = 19_510;
-/** The same settings that `kubelab up` gives to components (cli/src/supervisor/managed-process.ts). */
+/** The same settings that `kubelab up` gives to components (cli/src/supervisor/process-settings.ts). */
+const nodeFlags = ['--use-openssl-ca', '--max-semi-space-size=4'];
 const allocatorSettings = {
   MALLOC_ARENA_MAX: '1',
   MALLOC_MMAP_THRESHOLD_: '65536',
@@ -165,7 +166,7 @@ export class ApiCluster {
       '--key-file',
       pki(`${name}-0.key`),
     ];
-    const flags = (process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean);
+    const flags = [...nodeFlags, ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean)];
     const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
     const child = spawn(process.execPath, [...flags, main, '--name', `${name}-0`, ...tls, ...args], {
       env: { ...allocatorSettings, ...process.env },

@@ -1,15 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { CustomResourceDefinition } from '@kubelab/api';
 import { ApiCluster, sleep } from '../api/server.js';
 import { machine } from '../machine.js';
 import { processFigures } from '../workloads/process-figures.js';
-import { largeDefinitions } from './definitions.js';
+import { churnDefinitions, churnTitle } from './churn.js';
 
-const definitionCount = 60;
-const definitionsBytes = 5_800_000;
-const rounds = 8;
 const settleMs = 10_000;
 /** For the apiserver. Kubernetes' default of 5 minutes would make the benchmark too slow. */
 const compactionIntervalMs = 20_000;
@@ -18,7 +14,6 @@ const compactionIntervalMs = 20_000;
  * return freed memory to the system.
  */
 const compactedAfterMs = 4 * compactionIntervalMs;
-const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
 interface Row {
   readonly when: string;
@@ -46,11 +41,7 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
     await cluster.start();
     await sleep(settleMs);
     measure('start');
-    const definitions = largeDefinitions(definitionCount, definitionsBytes);
-    for (let round = 1; round <= rounds; round += 1) {
-      await createAndDelete(cluster, definitions);
-      measure(`round ${round}`);
-    }
+    await churnDefinitions(cluster, measure);
     await sleep(compactedAfterMs);
     measure('compacted');
   } finally {
@@ -62,41 +53,11 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
   else process.stdout.write(table(rows, about));
 }
 
-async function createAndDelete(
-  cluster: ApiCluster,
-  definitions: readonly CustomResourceDefinition[],
-): Promise<void> {
-  for (const definition of definitions) {
-    const { code, body } = await cluster.call('POST', path, definition);
-    if (code !== 201) throw new Error(`a definition was refused: ${body.toString().slice(0, 500)}`);
-  }
-  await untilEach(cluster, definitions.length, ({ status }) =>
-    (status?.conditions ?? []).some((one) => one.type === 'Established' && one.status === 'True'),
-  );
-  for (const { metadata } of definitions) await cluster.call('DELETE', `${path}/${metadata.name}`);
-  await untilEach(cluster, 0, () => true);
-}
-
-/** Waits until there are `count` definitions and `holds` is true for each of them. */
-async function untilEach(
-  cluster: ApiCluster,
-  count: number,
-  holds: (definition: CustomResourceDefinition) => boolean,
-): Promise<void> {
-  for (;;) {
-    const { body } = await cluster.call('GET', path);
-    const { items }: { items: CustomResourceDefinition[] } = JSON.parse(body.toString());
-    if (items.length === count && items.every(holds)) return;
-    await sleep(500);
-  }
-}
-
 function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
   const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
   const lines = rows.map(
     ({ when, storeBytes, apiserverBytes }) => when.padEnd(12) + mib(storeBytes) + mib(apiserverBytes),
   );
-  const title = `${definitionCount} CustomResourceDefinitions, ${definitionsBytes / 1e6} MB, created and deleted ${rounds} times`;
   const head = `${'MiB, own'.padEnd(12)}${'store'.padStart(10)}${'apiserver'.padStart(10)}`;
-  return `${[title, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+  return `${[churnTitle, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
 }

@@ -1,0 +1,49 @@
+import type { CustomResourceDefinition } from '@kubelab/api';
+import { type ApiCluster, sleep } from '../api/server.js';
+import { largeDefinitions } from './definitions.js';
+
+const definitionCount = 60;
+const definitionsBytes = 5_800_000;
+const rounds = 8;
+const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+
+export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${definitionsBytes / 1e6} MB, created and deleted ${rounds} times`;
+
+type Api = Pick<ApiCluster, 'call'>;
+
+/** Creates and deletes large definitions again and again, and calls `measure` after each round. */
+export async function churnDefinitions(cluster: Api, measure: (when: string) => void): Promise<void> {
+  for (let round = 1; round <= rounds; round += 1) {
+    await createAndDelete(cluster, largeDefinitions(definitionCount, definitionsBytes));
+    measure(`round ${round}`);
+  }
+}
+
+async function createAndDelete(
+  cluster: Api,
+  definitions: readonly CustomResourceDefinition[],
+): Promise<void> {
+  for (const definition of definitions) {
+    const { code, body } = await cluster.call('POST', path, definition);
+    if (code !== 201) throw new Error(`a definition was refused: ${body.toString().slice(0, 500)}`);
+  }
+  await untilEach(cluster, definitions.length, ({ status }) =>
+    (status?.conditions ?? []).some((one) => one.type === 'Established' && one.status === 'True'),
+  );
+  for (const { metadata } of definitions) await cluster.call('DELETE', `${path}/${metadata.name}`);
+  await untilEach(cluster, 0, () => true);
+}
+
+/** Waits until there are `count` definitions and `holds` is true for each of them. */
+async function untilEach(
+  cluster: Api,
+  count: number,
+  holds: (definition: CustomResourceDefinition) => boolean,
+): Promise<void> {
+  for (;;) {
+    const { body } = await cluster.call('GET', path);
+    const { items }: { items: CustomResourceDefinition[] } = JSON.parse(body.toString());
+    if (items.length === count && items.every(holds)) return;
+    await sleep(500);
+  }
+}

@@ -1,0 +1,63 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { HttpClient } from '../api/http-client.js';
+import { sleep } from '../api/server.js';
+import { machine } from '../machine.js';
+import { churnDefinitions, churnTitle } from './churn.js';
+
+/** An embedded cluster compacts every five minutes, and keeps its history for up to two intervals. */
+const minutesAfter = 11;
+const settleMs = 5_000;
+
+interface Row {
+  readonly when: string;
+  /** Heap and buffers after a garbage collection. */
+  readonly heldBytes: number;
+  readonly residentBytes: number;
+}
+
+/** Measures the memory of this process while its embedded cluster gets and loses large definitions. */
+export async function benchEmbeddedMemory({ root, json }: { root: string; json: boolean }): Promise<void> {
+  setFlagsFromString('--expose-gc');
+  const collect: () => void = runInNewContext('gc');
+  const rows: Row[] = [];
+  const measure = (when: string) => {
+    collect();
+    collect();
+    const { heapUsed, external, rss } = process.memoryUsage();
+    rows.push({ when, heldBytes: heapUsed + external, residentBytes: rss });
+  };
+  const { startCluster } = await import('kubelab');
+  const cluster = await startCluster();
+  const [user] = cluster.kubeconfig.object.users;
+  const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
+  const tls = { ca: cluster.caPem, cert: decode(user?.certData), key: decode(user?.keyData) };
+  const client = new HttpClient(Number(new URL(cluster.url).port), tls);
+  const call = (method: string, path: string, body?: object) =>
+    client.call(method, path, 'content-type: application/json\r\n', body ? JSON.stringify(body) : '');
+  try {
+    await sleep(settleMs);
+    measure('start');
+    await churnDefinitions({ call }, measure);
+    for (let minute = 1; minute <= minutesAfter; minute += 1) {
+      await sleep(60_000);
+      measure(`${minute} min later`);
+    }
+  } finally {
+    client.close();
+    await cluster.stop();
+  }
+  const about = machine(root);
+  process.stdout.write(
+    json ? `${JSON.stringify({ name: 'embedded', ...about, rows })}\n` : table(rows, about),
+  );
+}
+
+function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
+  const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
+  const lines = rows.map(
+    ({ when, heldBytes, residentBytes }) => when.padEnd(14) + mib(heldBytes) + mib(residentBytes),
+  );
+  const head = `${'MiB'.padEnd(14)}${'held'.padStart(10)}${'resident'.padStart(10)}`;
+  return `${[`embedded cluster: ${churnTitle}`, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+}

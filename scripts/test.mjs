@@ -8,7 +8,7 @@ import { runTests } from './tests.mjs';
 const usage = `usage: npm test [-- [--jobs=N] [--long] [--again=N] WORD...]
 
 Runs the tests whose path holds one of the words. Without a word: all but the long ones.
-  --jobs=N    processes with unit tests at a time, 2 by default; beside them, as many files that start a cluster
+  --jobs=N    processes with unit tests or long tests at a time, 2 by default; beside them, as many files that start a cluster
   --long      only the long ones (*.long.test.ts): browser, faults, older kubectls
   --again=N   run up to N failing files once more, alone, and name those that pass then as flaky; 0 by default
 
@@ -28,18 +28,27 @@ if (files.length === 0) {
   console.error(`no test matches ${words.join(' ')}`);
   process.exit(1);
 }
-// Each starts a whole cluster, which then mostly waits: it leaves time for the unit tests beside it.
-// The long ones share ports of nodes, and some start a browser.
+// Each starts a whole cluster, which then mostly waits: it leaves time for the unit tests beside it. Long tests
+// have no others beside them, because some start a browser or load their cluster.
 const how = {
   ...{ jobs: Number(values.jobs), again: Number(values.again), limitSeconds: 480 },
   ...{
-    waitsMuch: (file) => file.startsWith('e2e/'),
-    waitingJobs: files.some(isLong) ? 1 : Number(values.jobs),
+    waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
+    waitingJobs: Number(values.jobs),
     groupOf: partOf,
+    env: environment(),
   },
 };
 const failed = await runTests(files, how);
 process.exit(failed.length === 0 ? 0 : 1);
+
+function environment() {
+  // Tests start kubectl and etcdctl thousands of times. With these settings each needs a quarter less CPU time.
+  const env = { GOGC: '400', GOMAXPROCS: '1', ...process.env };
+  // Each start of Node.js would read this file, which takes 60 ms. Only long tests fetch packages.
+  if (!files.some(isLong)) delete env.NODE_EXTRA_CA_CERTS;
+  return env;
+}
 
 function argumentsOrUsage() {
   const text = { type: 'string' };
@@ -65,7 +74,7 @@ function argumentsOrUsage() {
  *     // Own process: it measures memory.
  */
 function partOf(file) {
-  const [, part, path] = /^((?:packages|services)\/[^/]+)\/dist\/test\/([^/]+)\.js$/.exec(file) ?? [];
+  const [, part, path] = /^((?:packages|services)\/[^/]+|cli|sim)\/dist\/test\/([^/]+)\.js$/.exec(file) ?? [];
   if (part === undefined || isLong(file)) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;

@@ -1,3 +1,4 @@
+// Own process: it counts open handles.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';

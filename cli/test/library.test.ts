@@ -1,3 +1,4 @@
+// Own process: it measures memory and counts open handles.
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';

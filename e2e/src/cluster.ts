@@ -4,6 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createKubectl, findKubectls, type Kubectl } from './kubectl.js';
 import { type Background, mustRun, type Result, run, runInBackground, sleep, until } from './run.js';
+import { untilSubnetIsFree } from './turns.js';
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 const cli = join(root, 'dist/kubelab.mjs');
@@ -97,6 +98,7 @@ export function testCluster(options: { port: number; nodes?: number }): TestClus
       if (!flags.includes('--runtime')) args.push('--runtime', 'process');
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.
       const start = () => kubelabResult(...args, '--until-exit-of', String(process.pid), ...flags);
+      await untilSubnetIsFree(options.port);
       const untilMs = performance.now() + lateEndMs;
       let result = await start();
       while (result.code !== 0 && portTaken.test(result.stderr) && performance.now() < untilMs) {

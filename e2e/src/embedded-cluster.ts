@@ -54,7 +54,7 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
     },
     up: async () => {
       const main = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
-      const started = fork(main, [String(nodes)], { execArgv: ['--enable-source-maps'] });
+      const started = fork(main, [String(nodes)], { execArgv: [] });
       child = started;
       cluster = await new Promise<Running>((resolve, reject) => {
         started.once('message', (message: Running) => resolve(message));

@@ -2,12 +2,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
-import { echoManifest } from '../src/echo.js';
+import { echoWithoutNodePort, patienceMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { fetchHelmAndKubectl, pythonWithKubernetes } from '../src/foreign-clients.js';
-import { mustRun } from '../src/run.js';
+import { fetchHelmAndKubectl, fetchPrometheus, pythonWithKubernetes } from '../src/foreign-clients.js';
+import { curl } from '../src/http.js';
+import { mustRun, runInBackground, until } from '../src/run.js';
 
-/** Clients that share no code with kubelab: Helm, and Kubernetes' Python client. */
+/** Clients that share no code with kubelab: Helm, Kubernetes' Python client, and Prometheus. */
 const cluster = embeddedCluster({ nodes: 1 });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-clients-'));
 
@@ -102,7 +103,7 @@ from kubernetes.stream import stream
 
 config.load_kube_config()
 core = client.CoreV1Api()
-utils.create_from_yaml(client.ApiClient(), '${echoManifest}')
+utils.create_from_yaml(client.ApiClient(), '${echoWithoutNodePort(folder)}')
 seen = set()
 for event in watch.Watch().stream(core.list_namespaced_pod, 'default', label_selector='app=echo', timeout_seconds=60):
     pod = event['object']
@@ -142,3 +143,62 @@ except client.ApiException as error:
     'error 404 Not Found',
   ]);
 });
+
+t.test(
+  'Prometheus discovers nodes, Services, endpoints, pods and Ingresses, and follows changes',
+  async (t) => {
+    const kubectl = cluster.kubectl();
+    const inside = (...args: readonly string[]) => kubectl('-n', 'watched', ...args);
+    await kubectl('create', 'namespace', 'watched');
+    await inside('apply', '-f', echoWithoutNodePort(folder));
+    await inside('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
+    const roles = ['endpoints', 'endpointslice', 'ingress', 'node', 'pod', 'service'];
+    const jobs = roles.map((role) => ({
+      job_name: role,
+      kubernetes_sd_configs: [
+        { role, kubeconfig_file: cluster.kubeconfig, namespaces: { names: ['watched'] } },
+      ],
+      // Dropped targets are listed, but not scraped.
+      relabel_configs: [{ source_labels: ['__address__'], regex: '.*', action: 'drop' }],
+    }));
+    const address = '127.0.0.1:19090';
+    const prometheus = runInBackground(await fetchPrometheus(), [
+      `--config.file=${write('prometheus.yml', JSON.stringify({ scrape_configs: jobs }))}`,
+      ...[`--storage.tsdb.path=${join(folder, 'series')}`, `--web.listen-address=${address}`],
+    ]);
+    t.teardown(() => prometheus.stop());
+    const untilFound = (wanted: Readonly<Record<string, number>>) =>
+      until(
+        `Prometheus has found ${JSON.stringify(wanted)}`,
+        async () => {
+          const { data } = JSON.parse((await curl(`http://${address}/api/v1/targets`)).body);
+          const targets: Record<string, string>[] = data.droppedTargets.map(
+            (target: { discoveredLabels: object }) => target.discoveredLabels,
+          );
+          const isAsWanted = (role: string) =>
+            targets.filter(({ job }) => job === role).length === wanted[role];
+          if (roles.every(isAsWanted)) return targets;
+          throw new Error(`it has ${targets.map(({ job }) => job).sort()}; ${prometheus.output().stderr}`);
+        },
+        { timeoutMs: patienceMs, everyMs: 500 },
+      );
+    await inside('rollout', 'status', 'deployment/echo', '--timeout=60s');
+    const single = { ingress: 1, node: 1, service: 1 };
+    const targets = await untilFound({ ...single, endpoints: 3, endpointslice: 3, pod: 3 });
+    const addresses = await inside('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
+    t.same(
+      targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
+      addresses
+        .split(' ')
+        .map((ip) => `${ip}:8080`)
+        .sort(),
+    );
+    t.match(
+      targets.find(({ job }) => job === 'endpoints'),
+      { __meta_kubernetes_service_name: 'echo', __meta_kubernetes_pod_node_name: 'node-1' },
+    );
+    await inside('scale', 'deployment/echo', '--replicas=1');
+    await untilFound({ ...single, endpoints: 1, endpointslice: 1, pod: 1 });
+    t.notMatch(prometheus.output().stderr, /level=error/);
+  },
+);

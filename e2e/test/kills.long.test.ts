@@ -3,6 +3,7 @@ import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, patienceMs, readyPods, untilPods } from '../src/echo.js';
 import { curl, podsBehind } from '../src/http.js';
 import { sleep, until } from '../src/run.js';
+import { reserveEchoPort } from '../src/turns.js';
 import { kill, underLoad } from '../src/under-load.js';
 
 /** Kills every component of a cluster of processes, and a node. */
@@ -11,6 +12,7 @@ const cluster = testCluster({ port: 16_443 });
 t.teardown(() => cluster.remove());
 
 t.test('a cluster with the example', async (t) => {
+  await reserveEchoPort();
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);

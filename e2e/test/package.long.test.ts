@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { root } from '../src/cluster.js';
 import { mustRun } from '../src/run.js';
+import { untilSubnetIsFree } from '../src/turns.js';
 
 /** Installs the package like a user, in an empty folder outside of the checkout. */
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-package-'));
@@ -59,6 +60,7 @@ t.test('the file of npm pack contains the command, the library and its types', a
   const kubelab = (...args: string[]) =>
     mustRun('npx', ['--no', '--', 'kubelab', ...args], { cwd: project, ...patience });
   t.teardown(() => kubelab('down', '--wipe'));
+  await untilSubnetIsFree(30_443);
   t.match(
     await kubelab('up', '--detach', '--port', '30443', '--runtime', 'process'),
     /kubelab is ready at https:\/\/127\.0\.0\.1:30443/,

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
@@ -30,6 +31,32 @@ t.test('stack traces have lines of the sources, although the program is one file
   t.match(stderr, `${join(root, 'packages/pki/src/load.ts')}:`);
   t.notMatch(stderr, /dist\/endpoint\.mjs/);
 });
+
+t.test(
+  'V8 accepts the code that a component has kept, and that of Node.js, with the flags of up',
+  async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
+    t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+    for (const name of ['endpoint', 'endpoint.mjs', 'load-program.cjs'])
+      cpSync(join(root, 'dist', name), join(folder, 'dist', name), {
+        recursive: true,
+        filter: (path) => !path.includes('.cache'),
+      });
+    // The tag depends on V8's flags.
+    const tag = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
+    writeFileSync(join(folder, 'tag.cjs'), tag);
+    const tagAtEnd = (...args: readonly string[]) =>
+      spawnSync(process.execPath, ['--require', './tag.cjs', ...args], { cwd: folder, encoding: 'utf8' })
+        .stdout;
+    const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
+    const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
+    const program = ['dist/endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
+    const withoutFlags = tagAtEnd('--eval', '');
+    t.match(withoutFlags, /^\d+\n$/);
+    t.equal(tagAtEnd('--max-semi-space-size=1', ...program), withoutFlags);
+    t.ok(readdirSync(join(folder, 'dist/endpoint')).some((name) => name.endsWith('.cache')));
+  },
+);
 
 t.test('a program is bundled again when one of its own modules changes', async (t) => {
   const { modules } = JSON.parse(readFileSync(join(root, 'dist/kubelet.modules'), 'utf8'));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
 import { mustRun, run } from '../src/run.js';
+import { reserveEchoPort, untilSubnetIsFree } from '../src/turns.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
 const copy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));
@@ -25,6 +26,8 @@ t.test('every command of README works as written, in this order', async (t) => {
   const blocks = [...readme.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block]) => block ?? '');
   const commands = blocks.flatMap((block) => block.split('\n').filter((line) => line !== ''));
   t.ok(commands.length > 20, 'the commands are found');
+  await reserveEchoPort();
+  await untilSubnetIsFree(6443);
   // Run all commands in one shell, so that exported variables remain set.
   const script = commands.map((line) => `echo '### ${line.replaceAll("'", '"')}'\n${line}`).join('\n');
   const { code, stdout, stderr } = await run('bash', ['-e', '-o', 'pipefail', '-c', script], {

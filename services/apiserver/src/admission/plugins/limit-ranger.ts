@@ -28,7 +28,6 @@ export function limitRanger({ storage }: PluginParts): AdmissionPlugin {
     lookup.all<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
-    kinds: [podKind, persistentVolumeClaimKind],
     operations: ['CREATE', 'UPDATE'],
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;

@@ -1,0 +1,27 @@
+import { createServer, type Server } from 'node:net';
+import type { Address } from '@kubelab/world';
+import { subnetClaimAddress, subnetOf } from 'kubelab/topology';
+import { until } from './run.js';
+
+/** Test files run side by side. With these functions, they take turns where they would collide. */
+const turnMs = 300_000;
+
+function listenWhenFree(what: string, address: Address): Promise<Server> {
+  const listen = () =>
+    new Promise<Server>((resolve, reject) => {
+      const server = createServer((socket) => socket.destroy()).unref();
+      server.once('error', reject).listen(address, () => resolve(server));
+    });
+  return until(`${what} is free`, listen, { timeoutMs: turnMs });
+}
+
+/** Waits until no cluster has the pod addresses of this port. Embedded ones take any free range. */
+export async function untilSubnetIsFree(port: number): Promise<void> {
+  const server = await listenWhenFree(`the subnet of port ${port}`, subnetClaimAddress(subnetOf(port)));
+  await new Promise((closed) => server.close(closed));
+}
+
+/** Waits until no other test file uses the NodePort of examples/echo.yaml. This process then has it. */
+export async function reserveEchoPort(): Promise<void> {
+  await listenWhenFree('the NodePort of the example', { host: '127.0.0.1', port: 29_997 });
+}

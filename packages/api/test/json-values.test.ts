@@ -1,0 +1,36 @@
+import fc from 'fast-check';
+import t from 'tap';
+import { deepClone, duplicateFields, parseTextStrictly } from '../src/json.js';
+
+const settings = { seed: 1, numRuns: 300 };
+/** Few keys, so that they repeat, with the characters that end strings and keys. */
+const word = fc.constantFrom('a', 'b', ':', '"', '\\', '\\"', '":', '\\\\', '__proto__');
+const { text } = fc.letrec<{ text: string }>((tie) => ({
+  text: fc.oneof(
+    { maxDepth: 3 },
+    word.map((one) => JSON.stringify(one)),
+    fc.array(tie('text'), { maxLength: 3 }).map((items) => `[${items.join(', ')}]`),
+    fc
+      .array(fc.tuple(word, tie('text')), { maxLength: 4 })
+      .map((fields) => `{${fields.map(([key, value]) => `${JSON.stringify(key)} : ${value}`).join(',')}}`),
+  ),
+}));
+
+t.test('counting keys misses no repeated key', async (t) => {
+  let withRepeats = 0;
+  const findsAll = (given: string) => {
+    const wanted = duplicateFields(given);
+    if (wanted.length > 0) withRepeats += 1;
+    return parseTextStrictly(given).duplicates.length === wanted.length;
+  };
+  t.doesNotThrow(() => fc.assert(fc.property(text, findsAll), settings));
+  t.ok(withRepeats > 10);
+});
+
+t.test('a copy has the same JSON, also with a field __proto__', async (t) => {
+  const isCopied = (given: string) => {
+    const value: unknown = JSON.parse(given);
+    return JSON.stringify(deepClone(value)) === JSON.stringify(value);
+  };
+  t.doesNotThrow(() => fc.assert(fc.property(text, isCopied), settings));
+});

@@ -128,12 +128,15 @@ function pageSources() {
   return [...files.sort(), ...scripts, join(root, 'package-lock.json')];
 }
 
-/** A hash of names, sizes and modification times, which is faster than reading the contents. */
+/**
+ * A hash of names, sizes and modification times, which is faster than reading the contents. It stays the same
+ * if the checkout is moved, or copied with its times.
+ */
 function hashOf(files) {
   const hash = createHash('sha256');
   for (const file of files) {
     const stats = statSync(file, { throwIfNoEntry: false });
-    if (stats !== undefined) hash.update(`${file}\0${stats.size}\0${stats.mtimeMs}\0`);
+    if (stats !== undefined) hash.update(`${file.slice(root.length)}\0${stats.size}\0${Math.round(stats.mtimeMs)}\0`);
   }
   return hash.digest('hex');
 }

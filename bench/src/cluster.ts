@@ -24,10 +24,10 @@ function kubelab({ root, data }: Cluster, ...args: readonly string[]): string {
   return done.stdout;
 }
 
-/** Starts a new cluster, including its certificates, and returns the milliseconds until "ready". */
+/** Starts a new cluster with this machine's default runtime, and returns the milliseconds until "ready". */
 function start(cluster: Cluster): number {
   const startedMs = performance.now();
-  kubelab(cluster, 'up', '--detach', '--port', String(port), '--runtime', 'process');
+  kubelab(cluster, 'up', '--detach', '--port', String(port));
   return performance.now() - startedMs;
 }
 
@@ -37,7 +37,13 @@ function down(cluster: Cluster): void {
 
 /** Kills the Raft leader and returns the milliseconds until kubectl can write again. */
 function failover(cluster: Cluster, kubeconfig: string, round: number): number {
-  kubelab(cluster, 'kill', 'leader');
+  // Not `kubelab kill leader`, which returns only when another member leads.
+  const { components }: { components: { role: string; pid: number }[] } = JSON.parse(
+    kubelab(cluster, 'status', '-o', 'json'),
+  );
+  const leader = components.find(({ role }) => role === 'leader');
+  if (leader === undefined) throw new Error('the store has no leader');
+  process.kill(leader.pid, 'SIGKILL');
   const atMs = performance.now();
   for (let attempt = 0; ; attempt += 1) {
     const manifest = JSON.stringify({

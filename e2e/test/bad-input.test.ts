@@ -26,6 +26,8 @@ t.test('an unusable data directory is refused with one line', async (t) => {
   const { code, stderr } = await cluster.kubelabResult(
     'up',
     '--detach',
+    // Otherwise, a machine that allows no containers adds a note.
+    ...['--runtime', 'process'],
     '--data',
     join(folder, 'file/inside'),
   );

@@ -152,7 +152,8 @@ t.test(
     await kubectl('create', 'namespace', 'watched');
     await inside('apply', '-f', echoWithoutNodePort(folder));
     await inside('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
-    const roles = ['endpoints', 'endpointslice', 'ingress', 'node', 'pod', 'service'];
+    // For the role `endpointslice`, Prometheus 2.34 needs a version that Kubernetes 1.25 has removed.
+    const roles = ['endpoints', 'ingress', 'node', 'pod', 'service'];
     const jobs = roles.map((role) => ({
       job_name: role,
       kubernetes_sd_configs: [
@@ -184,7 +185,7 @@ t.test(
       );
     await inside('rollout', 'status', 'deployment/echo', '--timeout=60s');
     const single = { ingress: 1, node: 1, service: 1 };
-    const targets = await untilFound({ ...single, endpoints: 3, endpointslice: 3, pod: 3 });
+    const targets = await untilFound({ ...single, endpoints: 3, pod: 3 });
     const addresses = await inside('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
     t.same(
       targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
@@ -198,7 +199,7 @@ t.test(
       { __meta_kubernetes_service_name: 'echo', __meta_kubernetes_pod_node_name: 'node-1' },
     );
     await inside('scale', 'deployment/echo', '--replicas=1');
-    await untilFound({ ...single, endpoints: 1, endpointslice: 1, pod: 1 });
+    await untilFound({ ...single, endpoints: 1, pod: 1 });
     t.notMatch(prometheus.output().stderr, /level=error/);
   },
 );

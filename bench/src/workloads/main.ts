@@ -49,7 +49,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
       cluster.up(nodes, hollowNodes);
       const client = await cluster.connect();
       figures = await measure(cluster, async () => {
-        times = await podTimes(client, { name: 'web', pods, hollow: hollowNodes > 0 });
+        times = await podTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
       });
     } finally {
       await cluster.remove();
@@ -82,11 +82,12 @@ async function benchStarts({ root, only, json }: WorkloadsOptions): Promise<stri
         continue;
       }
       const starts = await podStarts(cluster, await cluster.connect(), startedPods);
-      const { oneReadyMs, manyPods, manyReadyMs, bytesPerPod, cpuSecondsPerPod, execMs } = starts;
+      const { oneReadyMs, oneStartedMs, manyPods, manyReadyMs, bytesPerPod, cpuSecondsPerPod, execMs } =
+        starts;
       const exec =
         execMs === undefined ? 'exec not measured without kubectl' : `exec ${execMs.toFixed(0)} ms`;
       const text = [
-        `${name}: one pod ready after ${oneReadyMs.toFixed(0)} ms`,
+        `${name}: one pod ready after ${oneStartedMs.toFixed(0)} ms, with a probe ${oneReadyMs.toFixed(0)} ms`,
         `${manyPods} at once after ${(manyReadyMs / 1000).toFixed(1)} s`,
         `${(bytesPerPod / 2 ** 20).toFixed(1)} MiB and ${cpuSecondsPerPod.toFixed(2)} s of CPU time per pod`,
         exec,
@@ -136,7 +137,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
     idle = await measure(cluster, () => sleep(idleForMs));
     const client = await cluster.connect();
     loaded = await measure(cluster, async () => {
-      await podTimes(client, { name: 'load', pods: loadedPods, hollow: false });
+      await podTimes(client, { name: 'load', pods: loadedPods, probed: true });
       await client.for<Deployment>(deploymentKind).delete({ namespace: 'default', name: 'load' });
       await sleep(settleMs);
     });

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { type Deployment, deploymentKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
+import { sleep } from '../api/server.js';
 import { processes } from '../containers/process-tree.js';
 import { median } from '../median.js';
 import type { BenchCluster } from './bench-cluster.js';
@@ -11,10 +12,14 @@ import { processFigures } from './process-figures.js';
 const singlePods = 11;
 const execs = 11;
 const goneWaitMs = 100;
+/** After a pod is Ready, its server may still load, and controllers write their statuses. */
+const settleMs = 500;
 
 interface PodStarts {
-  /** From creating a Deployment of one pod until the pod is Ready. */
+  /** From creating a Deployment of one pod until the pod is Ready, which is when its server answers a probe. */
   readonly oneReadyMs: number;
+  /** The same without a probe, like a Deployment of `kubectl create deployment`. */
+  readonly oneStartedMs: number;
   readonly manyPods: number;
   readonly manyReadyMs: number;
   /** Of the pod's processes, with shared pages divided among their users. */
@@ -27,19 +32,26 @@ interface PodStarts {
 
 /** Measures pods of one node whose image is present: one after the other, then many at once. */
 export async function podStarts(cluster: BenchCluster, client: Client, manyPods: number): Promise<PodStarts> {
-  const one = async (name: string) => (await podTimes(client, { name, pods: 1, hollow: false })).allReadyMs;
-  await one('first'); // Starts the node's log writer, and reads programs from the disk.
+  const one = async (name: string, probed: boolean) =>
+    (await podTimes(client, { name, pods: 1, probed })).allReadyMs;
+  await one('first', true); // Starts the node's log writer, and reads programs from the disk.
   const times: number[] = [];
-  for (let index = 0; index < singlePods; index += 1) times.push(await one(`one-${index}`));
+  const withoutProbe: number[] = [];
+  for (let index = 0; index < singlePods; index += 1) {
+    withoutProbe.push(await one(`plain-${index}`, false));
+    await sleep(settleMs);
+    times.push(await one(`one-${index}`, true));
+    await sleep(settleMs);
+  }
   const execMs = await measureExec(cluster, client);
   await removeAll(client);
   const before = podMemory(cluster);
   const secondsBefore = kubeletSeconds(cluster);
-  const many = await podTimes(client, { name: 'many', pods: manyPods, hollow: false });
+  const many = await podTimes(client, { name: 'many', pods: manyPods, probed: true });
   const cpuSecondsPerPod = (kubeletSeconds(cluster) - secondsBefore) / manyPods;
   const bytesPerPod = (podMemory(cluster) - before) / manyPods;
   const ofMany = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
-  return { oneReadyMs: median(times), ...ofMany, execMs };
+  return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...ofMany, execMs };
 }
 
 async function removeAll(client: Client): Promise<void> {
@@ -47,8 +59,7 @@ async function removeAll(client: Client): Promise<void> {
   const namespace = 'default';
   for (const { metadata } of (await deployments.list({ namespace })).items)
     await deployments.delete({ namespace, name: metadata.name });
-  while ((await pods.list({ namespace })).items.length > 0)
-    await new Promise((done) => setTimeout(done, goneWaitMs));
+  while ((await pods.list({ namespace })).items.length > 0) await sleep(goneWaitMs);
 }
 
 async function measureExec(cluster: BenchCluster, client: Client): Promise<number | undefined> {

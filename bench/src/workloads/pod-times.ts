@@ -16,8 +16,8 @@ export interface PodTimes {
 interface Wanted {
   readonly name: string;
   readonly pods: number;
-  /** True for hollow nodes, whose pods have no readiness probe. */
-  readonly hollow: boolean;
+  /** Whether the pods have a readiness probe. Those of `kubectl create deployment` have none. */
+  readonly probed: boolean;
 }
 
 /** Creates a Deployment and watches its pods until all are Ready. */
@@ -58,7 +58,7 @@ export async function podTimes(client: Client, wanted: Wanted): Promise<PodTimes
   return { pods: readyMs.size, allReadyMs: Math.round(lastMs - startedMs), p50Ms: at(0.5), p99Ms: at(0.99) };
 }
 
-function deployment({ name, pods, hollow }: Wanted): Deployment {
+function deployment({ name, pods, probed }: Wanted): Deployment {
   const labels = { [label]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {
@@ -72,7 +72,7 @@ function deployment({ name, pods, hollow }: Wanted): Deployment {
         metadata: { name: '', labels },
         spec: {
           terminationGracePeriodSeconds: 1,
-          containers: [{ name: 'main', image: 'kubelab/echo', ...(hollow ? {} : { readinessProbe: probe }) }],
+          containers: [{ name: 'main', image: 'kubelab/echo', ...(probed ? { readinessProbe: probe } : {}) }],
         },
       },
     },

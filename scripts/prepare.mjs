@@ -136,7 +136,8 @@ function hashOf(files) {
   const hash = createHash('sha256');
   for (const file of files) {
     const stats = statSync(file, { throwIfNoEntry: false });
-    if (stats !== undefined) hash.update(`${file.slice(root.length)}\0${stats.size}\0${Math.round(stats.mtimeMs)}\0`);
+    if (stats !== undefined)
+      hash.update(`${file.slice(root.length)}\0${stats.size}\0${Math.round(stats.mtimeMs)}\0`);
   }
   return hash.digest('hex');
 }

@@ -16,7 +16,7 @@ const goneWaitMs = 100;
 const settleMs = 500;
 
 interface PodStarts {
-  /** From creating a Deployment of one pod until the pod is Ready, which is when its server answers a probe. */
+  /** From creating a Deployment of one pod until its server has answered a probe, and it is Ready. */
   readonly oneReadyMs: number;
   /** The same without a probe, like a Deployment of `kubectl create deployment`. */
   readonly oneStartedMs: number;

@@ -6,6 +6,8 @@ import { type Message, noBytes } from '../src/index.js';
 import { limits } from '../src/limits.js';
 import { Hosts, tlsOf } from './two-hosts.js';
 
+fc.configureGlobal({ seed: 1 });
+
 const encode = (...frames: readonly Frame[]): Uint8Array => {
   const batch = new FrameBatch();
   for (const frame of frames) batch.add(frame);

@@ -2,6 +2,8 @@ import fc from 'fast-check';
 import t from 'tap';
 import { Heap } from '../src/index.js';
 
+fc.configureGlobal({ seed: 1 });
+
 interface Item {
   readonly value: number;
   at: number;

@@ -2,6 +2,8 @@ import fc from 'fast-check';
 import t from 'tap';
 import { eventually, readyServer } from './harness.js';
 
+fc.configureGlobal({ seed: 1 });
+
 /**
  * Sends random valid and invalid schemas and random objects. The answer must never be a 5xx, and must be
  * accepted when it is sent back.

@@ -86,7 +86,9 @@ for (const kind of kinds.filter((one) => one.kind !== 'Namespace')) {
       await send(server, { method: 'DELETE', path: own, body: { gracePeriodSeconds: 0 } });
       const stored = Object.entries(withoutZeros(kind.schema, decoded));
       const fields = Object.fromEntries(stored.filter(([field]) => !served.has(field)));
-      const ignored = decided[kind.kind] ?? [];
+      // The stringData of a Secret replaces its data with the same keys.
+      const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
+      const ignored = [...(decided[kind.kind] ?? []), ...replaced];
       for (const answer of [made, got, put, again]) {
         const gone = lost(fields, answer.json, '').filter(
           (one) => !ignored.some((field) => one.startsWith(field)),

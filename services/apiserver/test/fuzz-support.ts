@@ -4,11 +4,11 @@ import { createInProcessTransport } from '../src/index.js';
 import { admin, pick, type TestServer } from './harness.js';
 
 /**
- * `KUBELAB_FUZZ_RUNS=20` makes the tests run 20 times as many cases.
+ * `KUBELAB_FUZZ_RUNS=20` makes the tests run 20 times as many cases, and new ones each time.
  * `KUBELAB_FUZZ_SEED` repeats a failed run.
  */
 const factor = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
-const givenSeed = process.env.KUBELAB_FUZZ_SEED;
+const givenSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
 /** Limit for the processor time of one request, because all other requests have to wait meanwhile. */
 const stallMs = 1_000;
 

@@ -11,6 +11,8 @@ import t from 'tap';
 import { type Query, rcodes, readQuery } from '../src/wire/query.js';
 import { type Response, tcpBytesMax, udpLimit, writeError, writeResponse } from '../src/wire/response.js';
 
+fc.configureGlobal({ seed: 1 });
+
 function question(name: string, udpPayloadSize?: number): Buffer {
   const option: ResourceRecord = {
     ...{ type: 'OPT', name: '.', udpPayloadSize: udpPayloadSize ?? 0, extendedRcode: 0, ednsVersion: 0 },

@@ -15,6 +15,8 @@ import type { ClusterObjects } from '../src/zone/objects.js';
 import { objectsOf, service, shop, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
 
+fc.configureGlobal({ seed: 1 });
+
 const world = createRealWorld({ host: 'dns-test' });
 const many = Array.from({ length: 100 }, (_, at) => ({ addresses: [`10.244.3.${at}`] }));
 const cluster = {

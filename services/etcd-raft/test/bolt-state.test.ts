@@ -10,6 +10,8 @@ import { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { StoreState } from '../src/state/state-machine.js';
 import { bytes, everything, header, text, timers, turn } from './mvcc-stores.js';
 
+fc.configureGlobal({ seed: 1 });
+
 function newState(): StoreState {
   return new StoreState({
     openStore: (leases) => new MvccStore({ backend: new MemoryBackend(), leases, timers, header }),

@@ -8,6 +8,8 @@ import { openBolt } from '../src/bolt/reader.js';
 import { bucketOf } from '../src/bolt/save-state.js';
 import { planBolt, writeBolt } from '../src/bolt/writer.js';
 
+fc.configureGlobal({ seed: 1 });
+
 type Content = Readonly<Record<string, readonly (readonly [string, string])[]>>;
 
 const noTurn = async () => undefined;

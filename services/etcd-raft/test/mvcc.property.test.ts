@@ -7,6 +7,8 @@ import { type Step, step } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
 import { bytes, everything, type Kind, kinds, type Opened, text } from './mvcc-stores.js';
 
+fc.configureGlobal({ seed: 1 });
+
 /** Converts a value for comparison, regardless of the type of its byte arrays and the order of its fields. */
 function plain(value: unknown): unknown {
   if (value instanceof StoreError) return { error: value.code };

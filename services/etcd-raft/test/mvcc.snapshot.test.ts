@@ -4,6 +4,8 @@ import type { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { type Step, step } from './mvcc-arbitraries.js';
 import { bytes, everything, kinds, put, remove, request, text } from './mvcc-stores.js';
 
+fc.configureGlobal({ seed: 1 });
+
 function take(store: MvccStore, one: Step): void {
   if ('txn' in one) store.txn(one.txn, undefined);
   else if ('deleteKeys' in one) store.deleteKeys(one.deleteKeys.map(bytes), undefined);

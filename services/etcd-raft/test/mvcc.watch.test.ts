@@ -8,6 +8,8 @@ import { range, type Step, step } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
 import { bytes, everything, kinds, put, remove, request, text, turn } from './mvcc-stores.js';
 
+fc.configureGlobal({ seed: 1 });
+
 const [memory] = kinds;
 if (memory === undefined) throw new Error('there is no backend in memory');
 

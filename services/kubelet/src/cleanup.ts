@@ -70,7 +70,7 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
   }
 }
 
-/** The folder may be gone: a kubelet completes the removal of a pod, even after it has stopped. */
+/** The folder may be gone, because a kubelet that is about to end may just have removed its pod. */
 async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
   try {
     return await disk.list(folder);

@@ -80,7 +80,7 @@ export class ContainerManager {
     const target = { ...prepared, container, own };
     switch (action.do) {
       case 'remove':
-        await this.#parts.runtime.RemoveContainer(action.run.id);
+        await this.#parts.starts.run(() => this.#parts.runtime.RemoveContainer(action.run.id));
         memory.messages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':

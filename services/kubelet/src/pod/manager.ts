@@ -81,7 +81,7 @@ export class PodManager {
     });
   }
 
-  /** Stops starting new containers. Resolves when all starts in progress have finished. */
+  /** Stops starting and removing containers. Resolves when the work in progress has finished. */
   close(): Promise<void> {
     return this.#starts.close();
   }
@@ -178,7 +178,7 @@ export class PodManager {
   }
 
   async #takeDown(sandbox: PodSandbox): Promise<void> {
-    await this.#options.runtime.RemovePodSandbox(sandbox.id);
+    await this.#starts.run(() => this.#options.runtime.RemovePodSandbox(sandbox.id));
     if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
     this.#forget(sandbox.uid);
   }

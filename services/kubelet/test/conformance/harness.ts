@@ -117,8 +117,7 @@ export class Node {
   async end(): Promise<void> {
     if (this.name === 'process') return this.kubelet.destroy();
     if (this.name === 'cri') {
-      await this.kubelet.destroy();
-      return (await containerd)?.stop();
+      return this.kubelet.destroy().finally(async () => (await containerd)?.stop());
     }
     await this.kubelet.stop();
     await world.timers.sleep(500); // Gives workers time to finish their current pod.

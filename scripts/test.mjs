@@ -43,8 +43,8 @@ const failed = await runTests(files, how);
 process.exit(failed.length === 0 ? 0 : 1);
 
 function environment() {
-  // Tests start kubectl and etcdctl thousands of times. With these settings each needs a quarter less CPU time.
-  const env = { GOGC: '400', GOMAXPROCS: '1', ...process.env };
+  // Tests start kubectl and etcdctl thousands of times. With fewer garbage collections, each needs less CPU time.
+  const env = { GOGC: '400', ...process.env };
   // Each start of Node.js would read this file, which takes 60 ms. Only long tests fetch packages.
   if (!files.some(isLong)) delete env.NODE_EXTRA_CA_CERTS;
   return env;

@@ -162,6 +162,20 @@ async function hanging(body: (name: string) => Promise<void>): Promise<void> {
   }
 }
 
+/**
+ * Makes sure that the member in use does not lead. If a leader hangs, the others lose the writes that they
+ * forward to it until they have elected a new one.
+ */
+async function untilMemberFollows(): Promise<void> {
+  for (;;) {
+    const { leader, header } = await store.status();
+    if (leader !== header.memberId) return;
+    // Longer than an election timeout.
+    await hanging(() => world.timers.sleep(1_500));
+    await put('/follows', 'x');
+  }
+}
+
 t.test('a client leaves a member that hangs, and its watches continue elsewhere', async (t) => {
   const watch = store.watch({ key: bytes('/h/'), rangeEnd: prefixEnd(bytes('/h/')) });
   const responses = watch[Symbol.asyncIterator]();
@@ -179,6 +193,7 @@ t.test('a client leaves a member that hangs, and its watches continue elsewhere'
   });
   // The client also moves on if only writes get no answer: the next write after two
   // seconds goes to another member.
+  await untilMemberFollows();
   await hanging(async () => {
     const operation = { type: 'put', key: bytes('/h/2'), value: bytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 2_400 });

@@ -1,4 +1,5 @@
 import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { decode, encode } from 'dns-packet';
@@ -44,15 +45,13 @@ export async function startUpstream(
     const [question] = decode(message).questions ?? [];
     asked.push(`${question?.name.toLowerCase()} ${question?.type}`);
   };
-  const udp = createSocket('udp4');
-  await new Promise<void>((resolve) => udp.bind(0, '127.0.0.1', resolve));
+  const { udp, tcp, port } = await listenOnBoth();
   udp.on('message', (message, { port, address }) => {
     note(message);
     if (wrongFirst) udp.send(answer(message, { id: 1, address: '192.0.2.66' }), port, address);
     udp.send(answer(message), port, address);
   });
-  const { port } = udp.address();
-  const tcp = createServer((socket) => {
+  tcp.on('connection', (socket) => {
     const frames = new Frames((message) => {
       note(message);
       socket.end(framed(answer(message)));
@@ -60,10 +59,26 @@ export async function startUpstream(
     socket.on('error', () => socket.destroy());
     socket.on('data', (data) => frames.add(data));
   });
-  await new Promise<void>((resolve) => tcp.listen(port, '127.0.0.1', resolve));
   t.teardown(() => {
     udp.close();
     tcp.close();
   });
   return { address: { host: '127.0.0.1', port }, asked };
+}
+
+/** A free UDP port may be in use for TCP, for example by a connection of another test. */
+async function listenOnBoth() {
+  for (;;) {
+    const udp = createSocket('udp4').bind(0, '127.0.0.1');
+    await once(udp, 'listening');
+    const { port } = udp.address();
+    const tcp = createServer().listen(port, '127.0.0.1');
+    try {
+      await once(tcp, 'listening');
+      return { udp, tcp, port };
+    } catch (error) {
+      udp.close();
+      if (Reflect.get(Object(error), 'code') !== 'EADDRINUSE') throw error;
+    }
+  }
 }

@@ -1,5 +1,7 @@
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createRealWorld } from '@kubelab/world';
 import { decode, encode } from 'dns-packet';
@@ -18,7 +20,10 @@ function query(name: string): Query {
 
 t.test('with an egress socket, it is used to ask other servers', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
-  const path = join(t.testdir({}), 'egress');
+  // Not in testdir(), whose path may be too long for a socket.
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-egress-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const path = join(folder, 'egress');
   const asked: string[] = [];
   const proxy = createServer();
   proxy.on('connect', ({ url = '' }, client) => {

@@ -19,6 +19,7 @@ import { joinScript } from '../../src/runtime/namespace/launch.js';
 import { attachPod, removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
 import { nodeNames } from '../../src/runtime/namespace/records.js';
+import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { runScript } from '../../src/runtime/namespace/shell.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
 import { Node, script, TestPod, world } from './harness.js';
@@ -382,6 +383,13 @@ t.test('a node of the namespace runtime', async (t) => {
       name: 'RuntimeError',
       message: /cannot set up the control group .*pod\/main_0: EINVAL/,
     });
+  });
+
+  await t.test('a container’s first process can be killed, although it leads no group', async (t) => {
+    await create(node, 'first', { ...never, containers: [script('exec sleep 300')] }).ready();
+    const init = await recordedProcess(world, `${node.directory}/node/pods/uid-first/containers/main_0/init`);
+    assert.ok(init);
+    t.ok(await killGroup(world, init));
   });
 
   await t.test('nothing is mounted on the machine, and nothing is left after the end', async (t) => {

@@ -83,6 +83,8 @@ export async function endPause(
 export async function killGroup(world: World, leader: ProcessReference): Promise<boolean> {
   const { processes, clock, timers } = world;
   await processes.signal(leader, 'SIGKILL', { group: true });
+  // A container's first process leads no group: it is in that of its shim.
+  await processes.signal(leader, 'SIGKILL');
   const untilMs = clock.monotonicMs() + killedWaitMs;
   while (await processes.isAlive(leader)) {
     if (clock.monotonicMs() > untilMs) return false;

@@ -213,9 +213,10 @@ export class Bootstrap {
       await this.#ensure(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
     const roles = [
       [clusterRoleKind, bootstrapRoles],
-      [clusterRoleBindingKind, bootstrapBindings],
       [roleKind, bootstrapNamespaceRoles],
       [roleBindingKind, bootstrapNamespaceBindings],
+      // Last: components start to work when they may read, and then need their rights in namespaces, too.
+      [clusterRoleBindingKind, bootstrapBindings],
     ] as const;
     // In parallel, because one after the other would delay the start of a new cluster by one or two seconds.
     for (const [kind, wanted] of roles) await Promise.all(wanted.map((one) => this.#ensure(kind, one)));

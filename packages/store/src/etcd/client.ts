@@ -199,6 +199,7 @@ class EtcdStore implements Store {
     const untilMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
     let delayMs = retryDelayMinMs;
     let tryMs = tryDeadlineMs;
+    let earlier: StoreError | undefined;
     for (;;) {
       const endpoint = this.#endpoints.current();
       const leftMs = untilMs - clock.monotonicMs();
@@ -217,7 +218,10 @@ class EtcdStore implements Store {
         if (hangs && deadlineMs >= tryDeadlineMs) this.#endpoints.hangs(endpoint);
         else if (!hangs) this.#endpoints.leave(endpoint);
         if (!mayRetry(failure, write)) throw failure;
-        if (clock.monotonicMs() + delayMs >= untilMs) throw lateError(failure);
+        // The last attempt may have had too little time to fail for the real reason.
+        const reason = hangs && deadlineMs < tryDeadlineMs ? (earlier ?? failure) : failure;
+        if (clock.monotonicMs() + delayMs >= untilMs) throw lateError(reason);
+        earlier = reason;
         if (hangs) tryMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));

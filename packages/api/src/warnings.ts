@@ -9,8 +9,10 @@ import { valueAt } from './validate/structure.js';
  * strategies). For an update, only new warnings are returned.
  */
 export function warningsFor(kind: KindInfo, object: KubeObject, old?: KubeObject): string[] {
-  const before = new Set(old === undefined ? [] : allWarnings(kind, old));
-  return allWarnings(kind, object).filter((text) => !before.has(text));
+  const warnings = allWarnings(kind, object);
+  if (warnings.length === 0 || old === undefined) return warnings;
+  const before = new Set(allWarnings(kind, old));
+  return warnings.filter((text) => !before.has(text));
 }
 
 function allWarnings(kind: KindInfo, object: KubeObject): string[] {

@@ -93,6 +93,7 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
 }
 
 function foldOld(entries: readonly Entry[]): Entry[] {
+  if (entries.length <= updateEntriesMax) return [...entries];
   const updates = entries
     .filter((entry) => entry.operation === 'Update')
     .sort((a, b) => (a.time < b.time ? -1 : 1));

@@ -14,7 +14,8 @@ const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
 const notAnOperator = 'not a valid selector operator';
 
 export function affinityErrors(affinity: Affinity | undefined, field: string): FieldError[] {
-  const { nodeAffinity, podAffinity, podAntiAffinity } = affinity ?? {};
+  if (affinity === undefined) return [];
+  const { nodeAffinity, podAffinity, podAntiAffinity } = affinity;
   const errors: FieldError[] = [];
   const node = `${field}.nodeAffinity`;
   const must = nodeAffinity?.[required];

@@ -2,6 +2,7 @@ import type { FieldError, ObjectMeta, OwnerReference } from '../contract.js';
 import { deepEqual } from '../json.js';
 import type { SelectorLike } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 
 const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 const subdomain = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
@@ -73,18 +74,19 @@ export function metadataErrors(metadata: ObjectMeta, rule: NameRule): FieldError
           ),
         ]
       : nameErrors(rule, 'metadata.name', metadata.name);
-  return [
-    ...errors,
-    ...labelErrors(metadata.labels, 'metadata.labels'),
-    ...annotationErrors(metadata.annotations),
-    ...(metadata.ownerReferences ?? []).flatMap((owner, index) =>
+  return allErrors(
+    errors,
+    labelErrors(metadata.labels, 'metadata.labels'),
+    annotationErrors(metadata.annotations),
+    errorsOfEach(metadata.ownerReferences, (owner, index) =>
       ownerErrors(owner, `metadata.ownerReferences[${index}]`),
     ),
-    ...controllerErrors(metadata.ownerReferences ?? []),
-  ];
+    controllerErrors(metadata.ownerReferences ?? []),
+  );
 }
 
 function controllerErrors(owners: readonly OwnerReference[]): FieldError[] {
+  if (owners.length < 2) return [];
   const [first, ...others] = owners
     .filter((owner) => owner.controller === true)
     .map(({ kind, name }) => `${kind}/${name}`);
@@ -109,10 +111,9 @@ export function labelErrors(
   labels: Readonly<Record<string, string>> | undefined,
   field: string,
 ): FieldError[] {
-  return Object.entries(labels ?? {}).flatMap(([key, value]) => [
-    ...qualifiedNameErrors(key, field),
-    ...labelValueErrors(field, value),
-  ]);
+  return errorsOfEach(Object.entries(labels ?? {}), ([key, value]) =>
+    allErrors(qualifiedNameErrors(key, field), labelValueErrors(field, value)),
+  );
 }
 
 export function labelValueErrors(field: string, value: string): FieldError[] {
@@ -154,12 +155,12 @@ function prefixDetails(prefix: string): string[] {
 
 /** Checks a selector object (apimachinery metav1 validation). */
 export function selectorErrors(selector: SelectorLike | undefined, field: string): FieldError[] {
-  return [
-    ...labelErrors(selector?.matchLabels, `${field}.matchLabels`),
-    ...(selector?.matchExpressions ?? []).flatMap((expression, index) =>
+  return allErrors(
+    labelErrors(selector?.matchLabels, `${field}.matchLabels`),
+    errorsOfEach(selector?.matchExpressions, (expression, index) =>
       expressionErrors(expression, `${field}.matchExpressions[${index}]`),
     ),
-  ];
+  );
 }
 
 function expressionErrors(
@@ -189,7 +190,9 @@ function expressionErrors(
 
 export function annotationErrors(annotations: Readonly<Record<string, string>> | undefined): FieldError[] {
   const entries = Object.entries(annotations ?? {});
-  const errors = entries.flatMap(([key]) => qualifiedNameErrors(key.toLowerCase(), 'metadata.annotations'));
+  const errors = errorsOfEach(entries, ([key]) =>
+    qualifiedNameErrors(key.toLowerCase(), 'metadata.annotations'),
+  );
   const bytes = entries.reduce(
     (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value),
     0,
@@ -247,8 +250,9 @@ export function duplicateErrors(
   values: readonly (string | number | undefined)[],
   fieldOf: (index: number) => string,
 ): FieldError[] {
+  if (values.length < 2) return [];
   const seen = new Set<string | number>();
-  return values.flatMap((value, index) => {
+  return errorsOfEach(values, (value, index) => {
     if (value === undefined || value === '') return [];
     if (seen.has(value)) return [fieldErrors.duplicate(fieldOf(index), value)];
     seen.add(value);

@@ -20,6 +20,7 @@ import {
   portOrNameErrors,
   protocolErrors,
 } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 import { resourceErrors } from './resources.js';
 
 /** Checks a container, except for the uniqueness of its name. */
@@ -29,28 +30,28 @@ export function containerErrors(
   volumes: ReadonlySet<string>,
 ): FieldError[] {
   const { ports = [], env = [], envFrom = [] } = container;
-  return [
-    ...nameErrors('label', `${field}.name`, container.name),
-    ...imageErrors(container.image, `${field}.image`),
-    ...oneOf(`${field}.terminationMessagePolicy`, container.terminationMessagePolicy, [
+  return allErrors(
+    nameErrors('label', `${field}.name`, container.name),
+    imageErrors(container.image, `${field}.image`),
+    oneOf(`${field}.terminationMessagePolicy`, container.terminationMessagePolicy, [
       'FallbackToLogsOnError',
       'File',
     ]),
-    ...ports.flatMap((port, index) => containerPortErrors(port, `${field}.ports[${index}]`)),
-    ...duplicateErrors(
+    errorsOfEach(ports, (port, index) => containerPortErrors(port, `${field}.ports[${index}]`)),
+    duplicateErrors(
       ports.map((port) => port.name),
       (index) => `${field}.ports[${index}].name`,
     ),
-    ...env.flatMap((one, index) => envErrors(one, `${field}.env[${index}]`)),
-    ...envFrom.flatMap((one, index) => envFromErrors(one, `${field}.envFrom[${index}]`)),
-    ...mountErrors(container.volumeMounts ?? [], `${field}.volumeMounts`, volumes),
-    ...lifecycleErrors(container.lifecycle, `${field}.lifecycle`),
-    ...probeErrors(container.livenessProbe, `${field}.livenessProbe`, { succeedsOnce: true }),
-    ...probeErrors(container.readinessProbe, `${field}.readinessProbe`, { succeedsOnce: false }),
-    ...probeErrors(container.startupProbe, `${field}.startupProbe`, { succeedsOnce: true }),
-    ...oneOf(`${field}.imagePullPolicy`, container.imagePullPolicy, ['Always', 'IfNotPresent', 'Never']),
-    ...resourceErrors(container.resources, `${field}.resources`),
-  ];
+    errorsOfEach(env, (one, index) => envErrors(one, `${field}.env[${index}]`)),
+    errorsOfEach(envFrom, (one, index) => envFromErrors(one, `${field}.envFrom[${index}]`)),
+    mountErrors(container.volumeMounts ?? [], `${field}.volumeMounts`, volumes),
+    lifecycleErrors(container.lifecycle, `${field}.lifecycle`),
+    probeErrors(container.livenessProbe, `${field}.livenessProbe`, { succeedsOnce: true }),
+    probeErrors(container.readinessProbe, `${field}.readinessProbe`, { succeedsOnce: false }),
+    probeErrors(container.startupProbe, `${field}.startupProbe`, { succeedsOnce: true }),
+    oneOf(`${field}.imagePullPolicy`, container.imagePullPolicy, ['Always', 'IfNotPresent', 'Never']),
+    resourceErrors(container.resources, `${field}.resources`),
+  );
 }
 
 function imageErrors(image: string | undefined, field: string): FieldError[] {
@@ -65,12 +66,12 @@ function containerPortErrors(port: ContainerPort, field: string): FieldError[] {
     containerPort === undefined || containerPort === 0
       ? [fieldErrors.required(`${field}.containerPort`)]
       : portErrors(`${field}.containerPort`, containerPort);
-  return [
-    ...(name === undefined || name === '' ? [] : portNameErrors(`${field}.name`, name)),
-    ...number,
-    ...(hostPort === 0 ? [] : portErrors(`${field}.hostPort`, hostPort)),
-    ...protocolErrors(`${field}.protocol`, port.protocol),
-  ];
+  return allErrors(
+    name === undefined || name === '' ? [] : portNameErrors(`${field}.name`, name),
+    number,
+    hostPort === 0 ? [] : portErrors(`${field}.hostPort`, hostPort),
+    protocolErrors(`${field}.protocol`, port.protocol),
+  );
 }
 
 const envName = /^[ -<>-~]+$/;
@@ -86,7 +87,7 @@ function envErrors(env: EnvVar, field: string): FieldError[] {
         ? []
         : [fieldErrors.invalid(`${field}.name`, name, envNameText)];
   if (valueFrom === undefined) return errors;
-  return [...errors, ...envSourceErrors(valueFrom, value, `${field}.valueFrom`)];
+  return allErrors(errors, envSourceErrors(valueFrom, value, `${field}.valueFrom`));
 }
 
 function envSourceErrors(
@@ -139,7 +140,7 @@ function mountErrors(
   volumes: ReadonlySet<string>,
 ): FieldError[] {
   const paths = new Set<string>();
-  return mounts.flatMap(({ name = '', mountPath = '' }, index) => {
+  return errorsOfEach(mounts, ({ name = '', mountPath = '' }, index) => {
     const at = `${field}[${index}]`;
     const named =
       name === ''
@@ -163,35 +164,35 @@ interface Handler {
   readonly sleep?: { seconds?: number };
 }
 
+const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
+
 /** There must be exactly one handler. Each further one is reported at its field. */
 function handlerErrors(handler: Handler, field: string): FieldError[] {
-  const { exec, httpGet, tcpSocket, grpc, sleep } = handler;
-  const given = Object.entries({ exec, httpGet, tcpSocket, grpc, sleep }).filter(
-    ([, one]) => one !== undefined,
-  );
+  const { exec, httpGet, tcpSocket, grpc } = handler;
+  const given = handlerTypes.filter((type) => handler[type] !== undefined);
   if (given.length === 0) return [fieldErrors.required(field, 'must specify a handler type')];
   const errors = given
     .slice(1)
-    .map(([key]) => fieldErrors.forbidden(`${field}.${key}`, 'may not specify more than 1 handler type'));
+    .map((key) => fieldErrors.forbidden(`${field}.${key}`, 'may not specify more than 1 handler type'));
   if (errors.length > 0) return errors;
   if (exec !== undefined && (exec.command ?? []).length === 0)
     return [fieldErrors.required(`${field}.exec.command`)];
   if (httpGet !== undefined)
-    return [
-      ...((httpGet.path ?? '') === '' ? [fieldErrors.required(`${field}.httpGet.path`)] : []),
-      ...portOrNameErrors(`${field}.httpGet.port`, httpGet.port),
-      ...oneOf(`${field}.httpGet.scheme`, httpGet.scheme, ['HTTP', 'HTTPS']),
-    ];
+    return allErrors(
+      (httpGet.path ?? '') === '' ? [fieldErrors.required(`${field}.httpGet.path`)] : [],
+      portOrNameErrors(`${field}.httpGet.port`, httpGet.port),
+      oneOf(`${field}.httpGet.scheme`, httpGet.scheme, ['HTTP', 'HTTPS']),
+    );
   if (tcpSocket !== undefined) return portOrNameErrors(`${field}.tcpSocket.port`, tcpSocket.port);
   return grpc === undefined ? [] : portOrNameErrors(`${field}.grpc.port`, grpc.port);
 }
 
 function lifecycleErrors(lifecycle: Lifecycle | undefined, field: string): FieldError[] {
   const { postStart, preStop } = lifecycle ?? {};
-  return [
-    ...(postStart === undefined ? [] : handlerErrors(postStart, `${field}.postStart`)),
-    ...(preStop === undefined ? [] : handlerErrors(preStop, `${field}.preStop`)),
-  ];
+  return allErrors(
+    postStart === undefined ? [] : handlerErrors(postStart, `${field}.postStart`),
+    preStop === undefined ? [] : handlerErrors(preStop, `${field}.preStop`),
+  );
 }
 
 const probeNumbers = [
@@ -209,10 +210,10 @@ function probeErrors(
   { succeedsOnce }: { readonly succeedsOnce: boolean },
 ): FieldError[] {
   if (probe === undefined) return [];
-  const errors = [
-    ...handlerErrors(probe, field),
-    ...probeNumbers.flatMap((name) => nonNegative(`${field}.${name}`, probe[name])),
-  ];
+  const errors = allErrors(
+    handlerErrors(probe, field),
+    errorsOfEach(probeNumbers, (name) => nonNegative(`${field}.${name}`, probe[name])),
+  );
   const grace = probe.terminationGracePeriodSeconds;
   const graceField = `${field}.terminationGracePeriodSeconds`;
   if (!succeedsOnce)

@@ -49,6 +49,7 @@ import { leaseErrors, nodeErrors } from './cluster.js';
 import { metadataErrors, type NameRule } from './common.js';
 import { configMapErrors, secretErrors } from './config.js';
 import { endpointSliceErrors, endpointsErrors } from './endpoints.js';
+import { allErrors } from './error-lists.js';
 import {
   apiServiceErrors,
   certificateErrors,
@@ -74,11 +75,11 @@ import { deploymentErrors, replicaSetErrors } from './workload.js';
 export function validate(kind: KindInfo, object: KubeObject, old?: KubeObject): FieldError[] {
   const key = `${kind.group}/${kind.kind}`;
   const errors = metadataErrors(object.metadata, nameRules[key] ?? 'subdomain');
-  if (kind.custom !== undefined) return [...errors, ...kind.custom.validate(object, old)];
+  if (kind.custom !== undefined) return allErrors(errors, kind.custom.validate(object, old));
   const own = validators[key];
-  if (own !== undefined && kind.storedAs === undefined) return [...errors, ...own(object, old)];
+  if (own !== undefined && kind.storedAs === undefined) return allErrors(errors, own(object, old));
   const across = further[`${kind.group}/${kind.version} ${kind.kind}`] ?? further[key];
-  return [...errors, ...structureErrors(kind, object, old), ...(across?.(object, old) ?? [])];
+  return allErrors(errors, structureErrors(kind, object, old), across?.(object, old) ?? []);
 }
 
 /** Names that depend on other fields and are checked together with them. */
@@ -134,14 +135,16 @@ const further: Readonly<Record<string, (object: KubeObject, old: KubeObject | un
   'apps/DaemonSet': (object) => daemonSetErrors(object as DaemonSet),
   'apps/StatefulSet': (object, old) =>
     statefulSetErrors(object as StatefulSet, old as StatefulSet | undefined),
-  'batch/Job': (object, old) => [
-    ...jobErrors(object as Job, old as Job | undefined),
-    ...jobPolicyErrors((object as Job).spec, 'spec'),
-  ],
-  'batch/CronJob': (object) => [
-    ...cronJobErrors(object as CronJob),
-    ...jobPolicyErrors((object as CronJob).spec?.jobTemplate?.spec, 'spec.jobTemplate.spec'),
-  ],
+  'batch/Job': (object, old) =>
+    allErrors(
+      jobErrors(object as Job, old as Job | undefined),
+      jobPolicyErrors((object as Job).spec, 'spec'),
+    ),
+  'batch/CronJob': (object) =>
+    allErrors(
+      cronJobErrors(object as CronJob),
+      jobPolicyErrors((object as CronJob).spec?.jobTemplate?.spec, 'spec.jobTemplate.spec'),
+    ),
   'autoscaling/HorizontalPodAutoscaler': (object) => autoscalerErrors(object as HorizontalPodAutoscaler),
   'policy/PodDisruptionBudget': (object) => disruptionBudgetErrors(object as PodDisruptionBudget),
   'networking.k8s.io/Ingress': (object) => ingressErrors(object as Ingress),

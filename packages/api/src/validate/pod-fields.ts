@@ -3,6 +3,7 @@ import type { Container, EphemeralContainer, PodSpec } from '../generated/types.
 import { isIP } from '../ip.js';
 import { fieldErrors } from '../status-errors.js';
 import { nameErrors, oneOf, optionalNameErrors, qualifiedNameErrors } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 
 const nameserversMax = 3;
 const searchesMax = 32;
@@ -10,12 +11,12 @@ export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::f
 
 /** Checks fields of a pod's spec that concern neither containers nor scheduling. */
 export function podFieldErrors(spec: PodSpec, field: string): FieldError[] {
-  const errors: FieldError[] = [
-    ...dnsErrors(spec, `${field}.dnsConfig`),
-    ...optionalNameErrors('subdomain', `${field}.priorityClassName`, spec.priorityClassName),
-    ...optionalNameErrors('subdomain', `${field}.runtimeClassName`, spec.runtimeClassName),
-    ...oneOf(`${field}.preemptionPolicy`, spec.preemptionPolicy, ['Never', 'PreemptLowerPriority']),
-  ];
+  const errors: FieldError[] = allErrors(
+    dnsErrors(spec, `${field}.dnsConfig`),
+    optionalNameErrors('subdomain', `${field}.priorityClassName`, spec.priorityClassName),
+    optionalNameErrors('subdomain', `${field}.runtimeClassName`, spec.runtimeClassName),
+    oneOf(`${field}.preemptionPolicy`, spec.preemptionPolicy, ['Never', 'PreemptLowerPriority']),
+  );
   for (const [at, { ip = '', hostnames = [] }] of (spec.hostAliases ?? []).entries()) {
     const here = `${field}.hostAliases[${at}]`;
     if (isIP(ip) === 0) errors.push(fieldErrors.invalid(`${here}.ip`, ip, ipText));
@@ -38,7 +39,7 @@ export function podFieldErrors(spec: PodSpec, field: string): FieldError[] {
   if (spec.os !== undefined && (spec.os.name ?? '') === '')
     errors.push(fieldErrors.required(`${field}.os.name`, 'cannot be empty'));
   else errors.push(...oneOf(`${field}.os.name`, spec.os?.name, ['linux', 'windows']));
-  return [...errors, ...hostPortErrors(spec, field), ...ephemeralErrors(spec, field)];
+  return allErrors(errors, hostPortErrors(spec, field), ephemeralErrors(spec, field));
 }
 
 function dnsErrors({ dnsPolicy, dnsConfig }: PodSpec, field: string): FieldError[] {
@@ -83,8 +84,8 @@ function dnsErrors({ dnsPolicy, dnsConfig }: PodSpec, field: string): FieldError
 /** Only one container can use a port of the node. With hostNetwork, both port numbers must be equal. */
 function hostPortErrors({ containers = [], hostNetwork }: PodSpec, field: string): FieldError[] {
   const seen = new Set<string>();
-  return containers.flatMap(({ ports = [] }, at) =>
-    ports.flatMap(({ containerPort, hostPort = 0, hostIP = '', protocol = '' }, index) => {
+  return errorsOfEach(containers, ({ ports = [] }, at) =>
+    errorsOfEach(ports, ({ containerPort, hostPort = 0, hostIP = '', protocol = '' }, index) => {
       const here = `${field}.containers[${at}].ports[${index}]`;
       const errors: FieldError[] = [];
       if (hostIP !== '' && isIP(hostIP) === 0)
@@ -118,9 +119,10 @@ const notEphemeral = [
 
 function ephemeralErrors(spec: PodSpec, field: string): FieldError[] {
   const { ephemeralContainers = [], containers = [], initContainers = [] } = spec;
+  if (ephemeralContainers.length === 0) return [];
   const names = new Set([...containers, ...initContainers].map(({ name }: Container) => name));
   const targets = new Set(containers.map(({ name }) => name));
-  return ephemeralContainers.flatMap((one: EphemeralContainer, at) => {
+  return errorsOfEach(ephemeralContainers, (one: EphemeralContainer, at) => {
     const here = `${field}.ephemeralContainers[${at}]`;
     const { name = '', image = '', targetContainerName = '' } = one;
     const errors = nameErrors('label', `${here}.name`, name);

@@ -5,6 +5,7 @@ import { fieldErrors } from '../status-errors.js';
 import { affinityErrors, spreadErrors } from './affinity.js';
 import { duplicateErrors, labelErrors, nonNegative, oneOf, optionalNameErrors } from './common.js';
 import { containerErrors } from './container.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 import { podFieldErrors } from './pod-fields.js';
 import { containerSecurityErrors, podSecurityErrors } from './security-context.js';
 import { addedTolerationErrors, tolerationErrors } from './taints.js';
@@ -20,7 +21,7 @@ export function podErrors(pod: Pod, old: Pod | undefined): FieldError[] {
   const errors = podSpecErrors(pod.spec, 'spec');
   if (pod.metadata.resourceVersion === undefined && (pod.spec.ephemeralContainers ?? []).length > 0)
     errors.push(fieldErrors.forbidden('spec.ephemeralContainers', 'cannot be set on create'));
-  return old?.spec === undefined ? errors : [...errors, ...updateErrors(pod.spec, old.spec)];
+  return old?.spec === undefined ? errors : allErrors(errors, updateErrors(pod.spec, old.spec));
 }
 
 export function podTemplateErrors(template: PodTemplateSpec | undefined, field: string): FieldError[] {
@@ -30,7 +31,7 @@ export function podTemplateErrors(template: PodTemplateSpec | undefined, field: 
     template.spec.restartPolicy === 'Always'
       ? []
       : [fieldErrors.notSupported(`${field}.spec.restartPolicy`, template.spec.restartPolicy, ['Always'])];
-  return [...labels, ...podSpecErrors(template.spec, `${field}.spec`), ...policy];
+  return allErrors(labels, podSpecErrors(template.spec, `${field}.spec`), policy);
 }
 
 export function podSpecErrors(spec: PodSpec, field: string): FieldError[] {
@@ -38,46 +39,50 @@ export function podSpecErrors(spec: PodSpec, field: string): FieldError[] {
   const volumeNames = new Set(volumes.map((volume) => volume.name));
   const deadlineField = `${field}.activeDeadlineSeconds`;
   const range = `must be between 1 and ${deadlineSecondsMax}, inclusive`;
-  return [
-    ...volumes.flatMap((volume, index) => volumeErrors(volume, `${field}.volumes[${index}]`)),
-    ...duplicateErrors(
+  return allErrors(
+    errorsOfEach(volumes, (volume, index) => volumeErrors(volume, `${field}.volumes[${index}]`)),
+    duplicateErrors(
       volumes.map((volume) => volume.name),
       (index) => `${field}.volumes[${index}].name`,
     ),
-    ...(containers.length === 0 ? [fieldErrors.required(`${field}.containers`)] : []),
-    ...containers.flatMap((one, index) => containerErrors(one, `${field}.containers[${index}]`, volumeNames)),
-    ...initContainers.flatMap((one, index) =>
+    containers.length === 0 ? [fieldErrors.required(`${field}.containers`)] : [],
+    errorsOfEach(containers, (one, index) =>
+      containerErrors(one, `${field}.containers[${index}]`, volumeNames),
+    ),
+    errorsOfEach(initContainers, (one, index) =>
       initContainerErrors(one, `${field}.initContainers[${index}]`, volumeNames),
     ),
-    ...containerNameErrors(containers, initContainers, field),
-    ...oneOf(`${field}.restartPolicy`, spec.restartPolicy, restartPolicies),
-    ...oneOf(`${field}.dnsPolicy`, spec.dnsPolicy, [
+    containerNameErrors(containers, initContainers, field),
+    oneOf(`${field}.restartPolicy`, spec.restartPolicy, restartPolicies),
+    oneOf(`${field}.dnsPolicy`, spec.dnsPolicy, [
       'ClusterFirstWithHostNet',
       'ClusterFirst',
       'Default',
       'None',
     ]),
-    ...labelErrors(spec.nodeSelector, `${field}.nodeSelector`),
-    ...optionalNameErrors('subdomain', `${field}.serviceAccountName`, spec.serviceAccountName),
-    ...optionalNameErrors('subdomain', `${field}.nodeName`, spec.nodeName),
-    ...(deadline !== undefined && (deadline < 1 || deadline > deadlineSecondsMax)
+    labelErrors(spec.nodeSelector, `${field}.nodeSelector`),
+    optionalNameErrors('subdomain', `${field}.serviceAccountName`, spec.serviceAccountName),
+    optionalNameErrors('subdomain', `${field}.nodeName`, spec.nodeName),
+    deadline !== undefined && (deadline < 1 || deadline > deadlineSecondsMax)
       ? [fieldErrors.invalid(deadlineField, deadline, range)]
-      : []),
-    ...nonNegative(`${field}.terminationGracePeriodSeconds`, spec.terminationGracePeriodSeconds),
-    ...optionalNameErrors('label', `${field}.hostname`, spec.hostname),
-    ...optionalNameErrors('label', `${field}.subdomain`, spec.subdomain),
-    ...tolerationErrors(spec.tolerations, `${field}.tolerations`),
-    ...affinityErrors(spec.affinity, `${field}.affinity`),
-    ...spreadErrors(spec.topologySpreadConstraints, `${field}.topologySpreadConstraints`),
-    ...podSecurityErrors(spec, `${field}.securityContext`),
-    ...podFieldErrors(spec, field),
-    ...(['containers', 'initContainers'] as const).flatMap((list) =>
-      (spec[list] ?? []).flatMap((one, index) => [
-        ...mountRuleErrors(one, `${field}.${list}[${index}]`, spec),
-        ...containerSecurityErrors(one, `${field}.${list}[${index}].securityContext`, spec),
-      ]),
+      : [],
+    nonNegative(`${field}.terminationGracePeriodSeconds`, spec.terminationGracePeriodSeconds),
+    optionalNameErrors('label', `${field}.hostname`, spec.hostname),
+    optionalNameErrors('label', `${field}.subdomain`, spec.subdomain),
+    tolerationErrors(spec.tolerations, `${field}.tolerations`),
+    affinityErrors(spec.affinity, `${field}.affinity`),
+    spreadErrors(spec.topologySpreadConstraints, `${field}.topologySpreadConstraints`),
+    podSecurityErrors(spec, `${field}.securityContext`),
+    podFieldErrors(spec, field),
+    errorsOfEach(['containers', 'initContainers'] as const, (list) =>
+      errorsOfEach(spec[list], (one, index) =>
+        allErrors(
+          mountRuleErrors(one, `${field}.${list}[${index}]`, spec),
+          containerSecurityErrors(one, `${field}.${list}[${index}].securityContext`, spec),
+        ),
+      ),
     ),
-  ];
+  );
 }
 
 /** If a container and an init container have the same name, the error is reported for the init container. */
@@ -119,11 +124,11 @@ function updateErrors(spec: PodSpec, old: PodSpec): FieldError[] {
     return resized.map((list) =>
       fieldErrors.forbidden(`spec.${list}`, 'pod updates may not add or remove containers'),
     );
-  const errors = [
-    ...deadlineUpdateErrors(spec.activeDeadlineSeconds, old.activeDeadlineSeconds),
-    ...addedTolerationErrors(spec.tolerations, old.tolerations, 'spec.tolerations'),
-    ...gateErrors(spec, old),
-  ];
+  const errors = allErrors(
+    deadlineUpdateErrors(spec.activeDeadlineSeconds, old.activeDeadlineSeconds),
+    addedTolerationErrors(spec.tolerations, old.tolerations, 'spec.tolerations'),
+    gateErrors(spec, old),
+  );
   const images = (list: Container[] | undefined, oldList: Container[] | undefined) =>
     list?.map((container, index) => ({ ...container, image: oldList?.[index]?.image }));
   const isCutShort = (old.terminationGracePeriodSeconds ?? 0) < 0 && spec.terminationGracePeriodSeconds === 1;
@@ -157,7 +162,7 @@ function deadlineUpdateErrors(deadline: number | undefined, old: number | undefi
 
 function gateErrors(spec: PodSpec, old: PodSpec): FieldError[] {
   const known = new Set((old.schedulingGates ?? []).map((gate) => gate.name));
-  return (spec.schedulingGates ?? []).flatMap(({ name }, index) => {
+  return errorsOfEach(spec.schedulingGates, ({ name }, index) => {
     if (known.has(name)) return [];
     const detail = `only deletion is allowed, but found new scheduling gate '${name}'`;
     return [fieldErrors.forbidden(`spec.schedulingGates[${index}].name`, detail)];

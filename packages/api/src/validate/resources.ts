@@ -3,6 +3,7 @@ import type { ResourceRequirements } from '../generated/types.js';
 import { compareQuantities, parseQuantity } from '../quantity.js';
 import { fieldErrors } from '../status-errors.js';
 import { qualifiedNameErrors } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 
 const ofContainers = new Set(['cpu', 'memory', 'ephemeral-storage']);
 const notNegative = 'must be greater than or equal to 0';
@@ -20,14 +21,14 @@ function isExtended(name: string): boolean {
 /** Checks the requests and limits of a container. */
 export function resourceErrors(resources: ResourceRequirements | undefined, field: string): FieldError[] {
   const { limits = {}, requests = {} } = resources ?? {};
-  const errors = [
-    ...Object.entries(limits).flatMap(([name, value]) =>
+  const errors = allErrors(
+    errorsOfEach(Object.entries(limits), ([name, value]) =>
       amountErrors(name, value, `${field}.limits[${name}]`),
     ),
-    ...Object.entries(requests).flatMap(([name, value]) =>
+    errorsOfEach(Object.entries(requests), ([name, value]) =>
       amountErrors(name, value, `${field}.requests[${name}]`),
     ),
-  ];
+  );
   for (const [name, value] of Object.entries(requests)) {
     const limit = limits[name];
     const fixed = isExtended(name) || isHugePage(name);

@@ -2,6 +2,7 @@ import type { FieldError } from '../contract.js';
 import type { Container, PodSpec, SeccompProfile, SecurityContext } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
 import { oneOf } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 
 const idMax = 2 ** 31 - 1;
 const idText = `must be between 0 and ${idMax}, inclusive`;
@@ -13,20 +14,14 @@ function idErrors(field: string, id: number | undefined): FieldError[] {
 }
 
 export function podSecurityErrors(spec: PodSpec, field: string): FieldError[] {
-  const {
-    fsGroup,
-    runAsUser,
-    runAsGroup,
-    supplementalGroups = [],
-    sysctls = [],
-    ...rest
-  } = spec.securityContext ?? {};
-  const errors = [
-    ...idErrors(`${field}.fsGroup`, fsGroup),
-    ...idErrors(`${field}.runAsUser`, runAsUser),
-    ...idErrors(`${field}.runAsGroup`, runAsGroup),
-    ...supplementalGroups.flatMap((id, at) => idErrors(`${field}.supplementalGroups[${at}]`, id)),
-  ];
+  const context = spec.securityContext ?? {};
+  const { fsGroup, runAsUser, runAsGroup, supplementalGroups, sysctls = [] } = context;
+  const errors = allErrors(
+    idErrors(`${field}.fsGroup`, fsGroup),
+    idErrors(`${field}.runAsUser`, runAsUser),
+    idErrors(`${field}.runAsGroup`, runAsGroup),
+    errorsOfEach(supplementalGroups, (id, at) => idErrors(`${field}.supplementalGroups[${at}]`, id)),
+  );
   if (spec.shareProcessNamespace === true && spec.hostPID === true) {
     const text = 'ShareProcessNamespace and HostPID cannot both be enabled';
     errors.push(fieldErrors.invalid(`${field}.shareProcessNamespace`, true, text));
@@ -41,13 +36,13 @@ export function podSecurityErrors(spec: PodSpec, field: string): FieldError[] {
     } else if (seen.has(name)) errors.push(fieldErrors.duplicate(here, name));
     seen.add(name);
   }
-  return [
-    ...errors,
-    ...oneOf(`${field}.fsGroupChangePolicy`, rest.fsGroupChangePolicy, ['Always', 'OnRootMismatch']),
-    ...oneOf(`${field}.supplementalGroupsPolicy`, rest.supplementalGroupsPolicy, ['Merge', 'Strict']),
-    ...seccompErrors(rest.seccompProfile, `${field}.seccompProfile`, 'seccomp'),
-    ...seccompErrors(rest.appArmorProfile, `${field}.appArmorProfile`, 'AppArmor'),
-  ];
+  return allErrors(
+    errors,
+    oneOf(`${field}.fsGroupChangePolicy`, context.fsGroupChangePolicy, ['Always', 'OnRootMismatch']),
+    oneOf(`${field}.supplementalGroupsPolicy`, context.supplementalGroupsPolicy, ['Merge', 'Strict']),
+    seccompErrors(context.seccompProfile, `${field}.seccompProfile`, 'seccomp'),
+    seccompErrors(context.appArmorProfile, `${field}.appArmorProfile`, 'AppArmor'),
+  );
 }
 
 function seccompErrors(
@@ -80,13 +75,13 @@ function seccompErrors(
 export function containerSecurityErrors(container: Container, field: string, spec: PodSpec): FieldError[] {
   const context: SecurityContext | undefined = container.securityContext;
   if (context === undefined) return [];
-  const errors = [
-    ...idErrors(`${field}.runAsUser`, context.runAsUser),
-    ...idErrors(`${field}.runAsGroup`, context.runAsGroup),
-    ...oneOf(`${field}.procMount`, context.procMount, ['Default', 'Unmasked']),
-    ...seccompErrors(context.seccompProfile, `${field}.seccompProfile`, 'seccomp'),
-    ...seccompErrors(context.appArmorProfile, `${field}.appArmorProfile`, 'AppArmor'),
-  ];
+  const errors = allErrors(
+    idErrors(`${field}.runAsUser`, context.runAsUser),
+    idErrors(`${field}.runAsGroup`, context.runAsGroup),
+    oneOf(`${field}.procMount`, context.procMount, ['Default', 'Unmasked']),
+    seccompErrors(context.seccompProfile, `${field}.seccompProfile`, 'seccomp'),
+    seccompErrors(context.appArmorProfile, `${field}.appArmorProfile`, 'AppArmor'),
+  );
   if (context.procMount === 'Unmasked' && spec.hostUsers !== false)
     errors.push(
       fieldErrors.invalid(`${field}.procMount`, 'Unmasked', '`hostUsers` must be false to use `Unmasked`'),

@@ -3,19 +3,20 @@ import type { Taint, Toleration } from '../generated/types.js';
 import { equalityText } from '../json.js';
 import { fieldErrors } from '../status-errors.js';
 import { labelValueDetails, oneOf, qualifiedNameErrors } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
 export function taintErrors(taints: readonly Taint[] | undefined, field: string): FieldError[] {
   const seen = new Set<string>();
-  return (taints ?? []).flatMap((taint, index) => {
+  return errorsOfEach(taints, (taint, index) => {
     const at = `${field}[${index}]`;
     const { key = '', value = '', effect = '' } = taint;
-    const errors = [
-      ...qualifiedNameErrors(key, `${at}.key`),
-      ...valueErrors(value, `${at}.value`),
-      ...(effect === '' ? [fieldErrors.required(`${at}.effect`)] : oneOf(`${at}.effect`, effect, effects)),
-    ];
+    const errors = allErrors(
+      qualifiedNameErrors(key, `${at}.key`),
+      valueErrors(value, `${at}.value`),
+      effect === '' ? [fieldErrors.required(`${at}.effect`)] : oneOf(`${at}.effect`, effect, effects),
+    );
     const pair = `${key}:${effect}`;
     if (seen.has(pair))
       errors.push(fieldErrors.duplicate(at, taint, 'taints must be unique by key and effect pair'));
@@ -33,9 +34,7 @@ export function tolerationErrors(
   tolerations: readonly Toleration[] | undefined,
   field: string,
 ): FieldError[] {
-  return (tolerations ?? []).flatMap((toleration, index) =>
-    tolerationError(toleration, `${field}[${index}]`),
-  );
+  return errorsOfEach(tolerations, (toleration, index) => tolerationError(toleration, `${field}[${index}]`));
 }
 
 function tolerationError(toleration: Toleration, field: string): FieldError[] {

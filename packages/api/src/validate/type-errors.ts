@@ -5,6 +5,7 @@ import { type FieldType, objectType } from '../schema.js';
 import type { SelectorLike } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { selectorErrors } from './common.js';
+import { errorsOfEach } from './error-lists.js';
 
 /** Functions for types and fields that the general rules do not cover. Keys are short type names. */
 export interface SpecialChecks {
@@ -95,11 +96,11 @@ function valueErrors(type: FieldType, value: unknown, path: string, special: Spe
     case 'scalar':
       return [];
     case 'list':
-      return (Array.isArray(value) ? value : []).flatMap((item, at) =>
+      return errorsOfEach(Array.isArray(value) ? value : [], (item, at) =>
         valueErrors(type.of, item, `${path}[${at}]`, special),
       );
     case 'map':
-      return Object.entries(isObject(value) ? value : {}).flatMap(([key, item]) =>
+      return errorsOfEach(Object.entries(isObject(value) ? value : {}), ([key, item]) =>
         valueErrors(type.of, item, `${path}[${key}]`, special),
       );
     case 'object': {
@@ -117,7 +118,7 @@ function enumErrors(values: readonly string[], value: unknown, path: string): Fi
     return typeof value !== 'string' || values.includes(value)
       ? []
       : [fieldErrors.notSupported(path, value, values)];
-  return value.flatMap((item, at) =>
+  return errorsOfEach(value, (item, at) =>
     values.includes(String(item)) ? [] : [fieldErrors.notSupported(`${path}[${at}]`, item, values)],
   );
 }

@@ -12,6 +12,7 @@ import { compareQuantities } from '../quantity.js';
 import { objectType } from '../schema.js';
 import { fieldErrors } from '../status-errors.js';
 import { nameErrors, oneOf } from './common.js';
+import { allErrors, errorsOfEach } from './error-lists.js';
 import { typeErrors } from './type-errors.js';
 
 const modeMax = 0o777;
@@ -23,9 +24,8 @@ const volumeType = 'io.k8s.api.core.v1.Volume';
 
 /** Checks that a volume has only one source, and the fields of that source. */
 export function volumeErrors(volume: Volume, field: string): FieldError[] {
-  const { name, ...sources } = volume;
-  const given = Object.entries(sources).filter(([, source]) => source !== undefined);
-  const errors = nameErrors('label', `${field}.name`, name);
+  const given = Object.entries(volume).filter(([key, source]) => key !== 'name' && source !== undefined);
+  const errors = nameErrors('label', `${field}.name`, volume.name);
   for (const [kind] of given.slice(1)) errors.push(fieldErrors.forbidden(`${field}.${kind}`, oneTypeText));
   const [first] = given;
   if (first === undefined) return errors;
@@ -33,7 +33,7 @@ export function volumeErrors(volume: Volume, field: string): FieldError[] {
   const type = objectType(volumeType).get(kind)?.type;
   if (type?.is === 'object' && isObject(source))
     errors.push(...typeErrors(type.name, source, `${field}.${kind}`));
-  return [...errors, ...sourceErrors(volume, field)];
+  return allErrors(errors, sourceErrors(volume, field));
 }
 
 function sourceErrors(volume: Volume, field: string): FieldError[] {
@@ -74,7 +74,7 @@ function sourceErrors(volume: Volume, field: string): FieldError[] {
 }
 
 function upwardsErrors(field: string, path: string): FieldError[] {
-  return path.split('/').includes('..') ? [fieldErrors.invalid(field, path, "must not contain '..'")] : [];
+  return /(^|\/)\.\.(\/|$)/.test(path) ? [fieldErrors.invalid(field, path, "must not contain '..'")] : [];
 }
 
 /** Paths must stay within the volume. Names that begin with `..` are reserved for the kubelet. */
@@ -93,14 +93,16 @@ function modeErrors(field: string, mode: number | undefined): FieldError[] {
 }
 
 function itemErrors(items: readonly KeyToPath[] | undefined, field: string): FieldError[] {
-  return (items ?? []).flatMap(({ path = '', mode }, at) => [
-    ...(path === '' ? [] : relativeErrors(`${field}[${at}].path`, path)),
-    ...modeErrors(`${field}[${at}].mode`, mode),
-  ]);
+  return errorsOfEach(items, ({ path = '', mode }, at) =>
+    allErrors(
+      path === '' ? [] : relativeErrors(`${field}[${at}].path`, path),
+      modeErrors(`${field}[${at}].mode`, mode),
+    ),
+  );
 }
 
 function downwardErrors(items: readonly DownwardAPIVolumeFile[] | undefined, field: string): FieldError[] {
-  return (items ?? []).flatMap(({ path = '', fieldRef, resourceFieldRef, mode }) => {
+  return errorsOfEach(items, ({ path = '', fieldRef, resourceFieldRef, mode }) => {
     const errors: FieldError[] = [];
     if (path !== '') errors.push(...relativeErrors(`${field}.path`, path));
     if (fieldRef !== undefined && resourceFieldRef !== undefined)
@@ -113,7 +115,7 @@ function downwardErrors(items: readonly DownwardAPIVolumeFile[] | undefined, fie
       );
     if (fieldRef === undefined && resourceFieldRef === undefined)
       errors.push(fieldErrors.required(field, 'one of fieldRef and resourceFieldRef is required'));
-    return [...errors, ...modeErrors(`${field}.mode`, mode)];
+    return allErrors(errors, modeErrors(`${field}.mode`, mode));
   });
 }
 
@@ -155,7 +157,6 @@ const propagations = ['Bidirectional', 'HostToContainer', 'None'];
 
 /** Checks mounts and devices of a container. container.ts checks the names and paths of mounts. */
 export function mountRuleErrors(container: Container, field: string, spec: PodSpec): FieldError[] {
-  const volumes = new Map((spec.volumes ?? []).map((volume) => [volume.name, volume]));
   const errors: FieldError[] = [];
   for (const [at, mount] of (container.volumeMounts ?? []).entries()) {
     const here = `${field}.volumeMounts[${at}]`;
@@ -176,9 +177,11 @@ export function mountRuleErrors(container: Container, field: string, spec: PodSp
       errors.push(fieldErrors.forbidden(`${here}.mountPropagation`, text));
     }
   }
+  if (container.volumeDevices === undefined) return errors;
+  const volumes = new Map((spec.volumes ?? []).map((volume) => [volume.name, volume]));
   const paths = new Set((container.volumeMounts ?? []).map((mount) => mount.mountPath));
   const devices = new Set<string>();
-  for (const [at, { name = '', devicePath = '' }] of (container.volumeDevices ?? []).entries()) {
+  for (const [at, { name = '', devicePath = '' }] of container.volumeDevices.entries()) {
     const here = `${field}.volumeDevices[${at}]`;
     const volume = volumes.get(name);
     if (name === '') errors.push(fieldErrors.required(`${here}.name`));

@@ -182,7 +182,9 @@ function readTxn(reader: ByteReader, depth: number): TxnRequest {
 }
 
 export function encodeTxn(request: TxnRequest): Uint8Array {
-  const writer = new ByteWriter();
+  // Most transactions have one value, and little else.
+  const [first] = request.success;
+  const writer = new ByteWriter(256 + (first?.type === 'put' ? first.value.byteLength : 0));
   writeTxn(writer, request);
   return writer.finish();
 }

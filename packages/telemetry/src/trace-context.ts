@@ -58,9 +58,9 @@ export function sampledTraceparent(trace: Traceparent): Traceparent {
  * additional random number is needed.
  */
 export function rootTraceparent(random: RandomBytes, ratio: number): Traceparent {
-  const traceId = hex(random.bytes(16));
-  const share = Number.parseInt(traceId.slice(19), 16) / 16 ** 13;
-  return `00-${traceId}-${hex(random.bytes(8))}-${share < ratio ? '01' : '00'}`;
+  const ids = hex(random.bytes(24));
+  const share = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
+  return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${share < ratio ? '01' : '00'}`;
 }
 
 export function traceIdOf(trace: Traceparent | undefined): string | undefined {

@@ -1,3 +1,4 @@
+import type { KindInfo } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { Companions, Storage } from '../storage/storage.js';
 import { noCompanions } from '../storage/storage.js';
@@ -9,6 +10,7 @@ import type {
   ConnectAttributes,
   ReviewedAttributes,
 } from './contract.js';
+import { mutatingWebhookKind } from './kinds.js';
 import { admissionPlugins } from './plugins/index.js';
 
 /** The labels of a metric for one step of a plugin. */
@@ -22,6 +24,7 @@ export interface AdmissionObserver {
 
 /** Runs the admission plugins in the order of plugins/index.ts. */
 export class Admission {
+  readonly #storage: Storage;
   readonly #observer: AdmissionObserver;
   readonly #plugins: readonly AdmissionPlugin[];
   readonly #forRequests: readonly AdmissionPlugin[];
@@ -29,6 +32,7 @@ export class Admission {
   readonly #turns = new Turns();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
+    this.#storage = storage;
     this.#observer = observer;
     this.#plugins = admissionPlugins({ ...options, storage });
     this.#forRequests = this.#plugins.filter(({ seesRequests }) => seesRequests === true);
@@ -38,6 +42,13 @@ export class Admission {
   #for({ bodyKind, scope }: Attributes): readonly AdmissionPlugin[] {
     if (bodyKind !== undefined) return this.#forRequests;
     return scope.isReviewed === true ? this.#forChanges : this.#plugins;
+  }
+
+  #isIdle({ configuredBy }: AdmissionPlugin, kind: KindInfo): boolean {
+    // Webhooks and policies check their own configurations, also the first one.
+    if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
+    const cache = this.#storage.cache(configuredBy);
+    return cache.loaded && cache.size === 0;
   }
 
   async admit(attributes: Attributes): Promise<void> {
@@ -91,7 +102,7 @@ export class Admission {
         continue;
       let rejected = 'true';
       try {
-        const answer = step(plugin);
+        const answer = this.#isIdle(plugin, kind) ? undefined : step(plugin);
         // Most plugins do nothing for most objects, and each await has its price.
         if ((answer instanceof Promise ? await answer : answer) === 'again') again = true;
         rejected = 'false';
@@ -110,7 +121,7 @@ export class Admission {
    */
   async reserved<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
     for (const plugin of this.#plugins) {
-      if (plugin.turn === undefined) continue;
+      if (plugin.turn === undefined || this.#isIdle(plugin, attributes.kind)) continue;
       const key = await plugin.turn(attributes);
       if (key !== undefined) return this.#turns.take(key, async () => write(await this.#reserve(attributes)));
     }
@@ -120,7 +131,7 @@ export class Admission {
   async #reserve(attributes: Attributes): Promise<Companions> {
     let all = noCompanions;
     for (const plugin of this.#plugins) {
-      if (plugin.reserve === undefined) continue;
+      if (plugin.reserve === undefined || this.#isIdle(plugin, attributes.kind)) continue;
       const more = await plugin.reserve(attributes);
       if (more !== undefined) all = together(all, more);
     }

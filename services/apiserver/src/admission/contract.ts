@@ -54,6 +54,8 @@ export interface AdmissionPlugin {
   readonly kinds?: readonly KindInfo[];
   /** Nor for other operations. Default: all. */
   readonly operations?: readonly ReviewedAttributes['operation'][];
+  /** Nor while there is no object of this kind, such as a webhook's configuration. */
+  readonly configuredBy?: KindInfo;
   /**
    * Set for webhooks and policies: they see requests as the client sent them, but not the
    * changes that follow from an Eviction.

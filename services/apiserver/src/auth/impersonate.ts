@@ -13,6 +13,7 @@ const extraPrefix = 'impersonate-extra-';
  * Throws Forbidden (403).
  */
 export function asImpersonated(authorizer: Authorizer, call: ApiCall): ApiCall {
+  if (!Object.keys(call.headers).some((header) => header.startsWith('impersonate-'))) return call;
   const { user } = call;
   const [name = ''] = valuesOf(call, 'impersonate-user');
   const groups = valuesOf(call, 'impersonate-group');

@@ -9,7 +9,8 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import type { Turns } from '../storage/pace.js';
+import { collectionPrefixText } from '../storage/keys.js';
+import { Pace, type Turns } from '../storage/pace.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { listReply } from './list-body.js';
@@ -34,12 +35,16 @@ export function selection(
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const fields = parseFieldSelector(call.query.fieldSelector?.[0] ?? '');
   assertSelectable(kind, fields);
-  const selects: Selects = ({ object }) =>
-    (namespace === '' || object.metadata.namespace === namespace) &&
-    (name === '' || object.metadata.name === name) &&
-    matchesAll(labels, object.metadata.labels) &&
-    matchesFields(fields, object);
-  return { selects, filtered: labels.length + fields.length > 0 };
+  const filtered = labels.length + fields.length > 0;
+  const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
+  const suffix = name === '' ? '' : `/${name}`;
+  // The cache decodes an object only if a selector looks into it.
+  const selects: Selects = (stored) =>
+    stored.key.startsWith(prefix) &&
+    stored.key.endsWith(suffix) &&
+    (!filtered ||
+      (matchesAll(labels, stored.object.metadata.labels) && matchesFields(fields, stored.object)));
+  return { selects, filtered };
 }
 
 const undecodableNamedMax = 5;
@@ -118,14 +123,19 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
   return cachedPage(request, { after: '', limit: resourceVersion === 0 ? 0 : limit }, selects);
 }
 
-function cachedPage(
+async function cachedPage(
   { storage, kind, namespace }: ListRequest,
   { after, limit }: { readonly after: string; readonly limit: number },
   selects: Selects,
-): Listing {
+): Promise<Listing> {
   const cache = storage.cache(kind);
-  const all = cache.page(namespace, after).filter(selects);
   const { undecodable, revision } = cache;
+  const pace = new Pace(turnsOf(storage));
+  const all: StoredObject[] = [];
+  for (const stored of cache.page(namespace, after)) {
+    if (selects(stored)) all.push(stored);
+    if (pace.due) await pace.rest();
+  }
   const last = all[limit - 1];
   if (limit === 0 || last === undefined || all.length <= limit)
     return { objects: all, undecodable, revision };

@@ -109,6 +109,7 @@ export function splitProxyPath(
 }
 
 function decodePart(part: string): string {
+  if (!part.includes('%')) return part;
   try {
     return decodeURIComponent(part);
   } catch {

@@ -3,7 +3,6 @@ import {
   apiError,
   clusterRoleBindingKind,
   clusterRoleKind,
-  deepClone,
   definitionKind,
   endpointSliceKind,
   eventKind,
@@ -28,14 +27,8 @@ import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, te
 import { Pace } from './pace.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
-import { isStoredAsServed, rememberValue } from './stored-json.js';
-import {
-  decodeAll,
-  decodeStored,
-  encodeStored,
-  type StoredObject,
-  UndecodableError,
-} from './stored-object.js';
+import { isStoredAsServed, rememberValue, rememberWritten, WrittenValue } from './stored-json.js';
+import { decodeAll, decodeStored, type StoredObject, storedText, UndecodableError } from './stored-object.js';
 import { TurnQueue } from './turn-queue.js';
 import { WatchCache } from './watch-cache.js';
 
@@ -284,8 +277,7 @@ export class Storage {
   cached(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
     const cache = this.#caches.get(kind.schema);
     if (cache?.loaded !== true || cache.kind !== kind) return undefined;
-    const stored = cache.get(objectKeyText(kind, namespace, name));
-    return stored && deepClone(stored.object);
+    return cache.get(objectKeyText(kind, namespace, name))?.copy();
   }
 
   /** The store's current revision. Reads that must be up to date wait until the cache reaches it. */
@@ -321,20 +313,18 @@ export class Storage {
   }
 
   /** Rejects with RacedError if the name exists or a companion's condition fails. */
-  async create(kind: KindInfo, object: KubeObject, options: WriteOptions): Promise<KubeObject> {
-    const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
-    return this.#put(kind, key, object, 0, options);
+  create(kind: KindInfo, object: KubeObject, options: WriteOptions): Promise<KubeObject> {
+    return this.#put(kind, object, 0, options);
   }
 
   /** Replaces the object if its resourceVersion is still that of `before`. */
-  async replace(
+  replace(
     kind: KindInfo,
     before: KubeObject,
     object: KubeObject,
     options: WriteOptions,
   ): Promise<KubeObject> {
-    const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
-    return this.#put(kind, key, object, revisionOf(before), options);
+    return this.#put(kind, object, revisionOf(before), options);
   }
 
   async remove(kind: KindInfo, object: KubeObject, options: WriteOptions): Promise<number> {
@@ -348,13 +338,15 @@ export class Storage {
 
   async #put(
     kind: KindInfo,
-    key: Uint8Array,
     object: KubeObject,
     expected: number,
     options: WriteOptions,
   ): Promise<KubeObject> {
     const stored = kind.custom === undefined ? object : await convertToStored(kind, object);
-    const value = encodeStored(kind, stored);
+    const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
+    const written = new WrittenValue(storedText(kind, stored));
+    const [key, value] = [Buffer.from(keyText), written.bytes];
+    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.own.add(keyText, written);
     const revision = await this.#execute({ type: 'put', key, value }, expected, options, async () => {
       let [kv] = (await guarded(this.store.range({ key }))).kvs;
       for (let step = 0; step < historyStepsMax && kv !== undefined && kv.modRevision > expected; step += 1) {
@@ -367,7 +359,7 @@ export class Storage {
     });
     if (stored === object) {
       const result = withRevision(object, revision);
-      if (isStoredAsServed(kind)) rememberValue(result, value, revision);
+      if (isStoredAsServed(kind)) rememberWritten(result, written, revision);
       return result;
     }
     // As in Kubernetes, the response is the stored object, converted back.

@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
+import type { KeyValue } from '@kubelab/store';
 
 /**
  * The beginning of objects that this server stored. Those of other programs may have another
@@ -40,19 +41,58 @@ function withRevision(
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const start = beginning.exec(bytes.toString('latin1', 0, beginningBytesMax))?.[0].length;
   if (start === undefined || bytes.includes(lineEnd) || bytes.includes('"resourceVersion"')) return undefined;
+  return inserted(bytes, start, revision, allocate);
+}
+
+function inserted(bytes: Buffer, at: number, revision: number, allocate: (size: number) => Buffer): Buffer {
   const added = `"resourceVersion":"${revision}",`;
   const json = allocate(bytes.byteLength + added.length);
-  bytes.copy(json, 0, 0, start);
-  json.write(added, start, 'latin1');
-  bytes.copy(json, start + added.length, start);
+  bytes.copy(json, 0, 0, at);
+  json.write(added, at, 'latin1');
+  bytes.copy(json, at + added.length, at);
   return json;
+}
+
+/** A value that this server writes to the store. The response and the watch cache share its JSON. */
+export class WrittenValue {
+  readonly bytes: Buffer;
+  /** Position of the resourceVersion. Undefined if the text does not begin as expected. */
+  readonly #start: number | undefined;
+  #line: { readonly revision: number; readonly bytes: Buffer } | undefined;
+
+  /** `text` is the JSON of an object of a built-in kind, in one line and without its resourceVersion. */
+  constructor(text: string) {
+    this.bytes = Buffer.from(text);
+    this.#start = beginning.exec(text)?.[0].length;
+  }
+
+  /** Returns the JSON with the resourceVersion, and a line feed. */
+  line(revision: number): Uint8Array | undefined {
+    if (this.#start === undefined) return undefined;
+    if (this.#line?.revision !== revision) {
+      const bytes = inserted(this.bytes, this.#start, revision, (size) => Buffer.allocUnsafeSlow(size + 1));
+      bytes[bytes.byteLength - 1] = lineEnd;
+      this.#line = { revision, bytes };
+    }
+    return this.#line.bytes;
+  }
+
+  /** Returns the JSON of a value in the store, or undefined if that is another value. */
+  jsonOf({ value, modRevision }: Pick<KeyValue, 'value' | 'modRevision'>): Uint8Array | undefined {
+    return this.bytes.equals(value) ? this.line(modRevision)?.subarray(0, -1) : undefined;
+  }
 }
 
 const known = new WeakMap<object, () => Uint8Array | undefined>();
 
-/** Remembers the value of an object that was just written or read. Nobody may change the object later. */
+/** Remembers the value of an object that was just read. Nobody may change the object later. */
 export function rememberValue(object: KubeObject, value: Uint8Array, revision: number): void {
   known.set(object, () => lineOfValue(value, revision));
+}
+
+/** The same for an object that was just written. */
+export function rememberWritten(object: KubeObject, written: WrittenValue, revision: number): void {
+  known.set(object, () => written.line(revision));
 }
 
 /** The same for an object whose JSON others use too. */

@@ -1,4 +1,5 @@
 import {
+  deepClone,
   fromStored,
   isKubeObject,
   jsonText,
@@ -7,7 +8,6 @@ import {
   parseExact,
   toStored,
 } from '@kubelab/api';
-import type { KeyValue } from '@kubelab/store';
 import type { ConvertedValue } from './converted.js';
 import { bytesOf, textOf } from './keys.js';
 import type { Pace } from './pace.js';
@@ -29,21 +29,40 @@ export class UndecodableError extends Error {
 /** An object at one revision. All readers share it, so it must not be changed. */
 export class StoredObject {
   readonly key: string;
-  readonly object: KubeObject;
   readonly revision: number;
   readonly trace: string | undefined;
   /** Size of its JSON in the store. */
   readonly bytes: number;
+  readonly #kind: KindInfo;
+  /** The object, its JSON or both are set. */
+  #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
   #value: Uint8Array | undefined;
   #lines: Map<string, Uint8Array> | undefined;
 
-  constructor(kind: KindInfo, kv: ConvertedValue) {
+  /**
+   * `json` is that of a value which this server has written. Such a value is known to be an object, so it is
+   * decoded only if somebody looks into it. Its JSON needs a third of the memory.
+   */
+  constructor(kind: KindInfo, kv: ConvertedValue, json?: Uint8Array) {
     this.key = textOf(kv.key);
     this.revision = kv.modRevision;
     this.trace = kv.trace;
     this.bytes = kv.value.byteLength;
-    this.object = decodeStored(kind, kv);
+    this.#kind = kind;
+    this.#json = json;
+    if (json === undefined) this.#object = decodeStored(kind, kv);
+  }
+
+  get object(): KubeObject {
+    this.#object ??= this.copy();
+    return this.#object;
+  }
+
+  /** Returns an object that the caller may change. */
+  copy(): KubeObject {
+    if (this.#object !== undefined) return deepClone(this.#object);
+    return parsedObject(this.#kind, this.key, this.json);
   }
 
   /** The JSON is encoded once and shared by the lists and watches of all clients. */
@@ -79,7 +98,7 @@ export class StoredObject {
    */
   forgetEncoded(): void {
     this.#lines = undefined;
-    this.#json = undefined;
+    if (this.#object !== undefined) this.#json = undefined;
   }
 }
 
@@ -91,22 +110,24 @@ export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
   const { converted, modRevision } = kv;
   if (converted !== undefined)
     return { ...converted, metadata: { ...converted.metadata, resourceVersion: String(modRevision) } };
-  const value = parsed(kind, kv);
-  if (!isKubeObject(value))
-    throw new UndecodableError(textOf(kv.key), 'it has no apiVersion, kind or metadata');
+  const value = parsedObject(kind, kv.key, kv.value);
   value.metadata.resourceVersion = String(kv.modRevision);
   return fromStored(kind, value);
 }
 
-function parsed(kind: KindInfo, kv: KeyValue): unknown {
+function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
+  const undecodable = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
   // Only schemas of custom resources, and so their definitions, have integers that no number holds.
   const parse =
     kind.custom !== undefined || kind.schema.includes('CustomResourceDefinition') ? parseExact : JSON.parse;
+  let value: unknown;
   try {
-    return parse(textOf(kv.value));
+    value = parse(textOf(json));
   } catch (error) {
-    throw new UndecodableError(textOf(kv.key), error instanceof Error ? error.message : String(error));
+    throw undecodable(error instanceof Error ? error.message : String(error));
   }
+  if (!isKubeObject(value)) throw undecodable('it has no apiVersion, kind or metadata');
+  return value;
 }
 
 /** Decodes the values of a range, and collects the keys of those that cannot be decoded. */
@@ -126,9 +147,13 @@ export async function decodeAll(
   return { objects, undecodable };
 }
 
-export function tryDecode(kind: KindInfo, kv: ConvertedValue): StoredObject | UndecodableError {
+export function tryDecode(
+  kind: KindInfo,
+  kv: ConvertedValue,
+  json?: Uint8Array,
+): StoredObject | UndecodableError {
   try {
-    return new StoredObject(kind, kv);
+    return new StoredObject(kind, kv, json);
   } catch (error) {
     if (error instanceof UndecodableError) return error;
     throw error;
@@ -136,7 +161,11 @@ export function tryDecode(kind: KindInfo, kv: ConvertedValue): StoredObject | Un
 }
 
 export function encodeStored(kind: KindInfo, object: KubeObject): Uint8Array {
+  return bytesOf(storedText(kind, object));
+}
+
+export function storedText(kind: KindInfo, object: KubeObject): string {
   const stored = toStored(kind, object);
-  if (stored.metadata.resourceVersion === undefined) return bytesOf(jsonText(stored));
-  return bytesOf(jsonText({ ...stored, metadata: { ...stored.metadata, resourceVersion: undefined } }));
+  if (stored.metadata.resourceVersion === undefined) return jsonText(stored);
+  return jsonText({ ...stored, metadata: { ...stored.metadata, resourceVersion: undefined } });
 }

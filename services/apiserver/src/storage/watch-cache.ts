@@ -4,6 +4,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type ConvertedValue, convertValues } from './converted.js';
 import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
+import { OwnWrites } from './own-writes.js';
 import { Pace, type Turns } from './pace.js';
 import { undone } from './past-objects.js';
 import { SortedObjects } from './sorted-objects.js';
@@ -76,6 +77,7 @@ export class WatchCache implements FeedListener {
   readonly #log: Logger;
   readonly #prefix: string;
   readonly #objects = new SortedObjects();
+  readonly own = new OwnWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodable = new Map<string, StoredObject | undefined>();
   #window: CacheEvent[] = [];
@@ -410,7 +412,7 @@ export class WatchCache implements FeedListener {
   #take(type: 'put' | 'delete', key: string, kv: ConvertedValue): void {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
-    const current = type === 'put' ? tryDecode(this.kind, kv) : undefined;
+    const current = type === 'put' ? tryDecode(this.kind, kv, this.own.take(key, kv)) : undefined;
     const before = this.#objects.get(key) ?? this.#undecodable.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);

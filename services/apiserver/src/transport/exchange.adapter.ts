@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { IncomingHttpHeaders } from 'node:http';
+import { type IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
@@ -129,6 +129,11 @@ export async function readBody(
   bytesMax: number,
   share: BodyShare,
 ): Promise<Uint8Array> {
+  const whole = receivedBody(request, bytesMax);
+  if (whole !== undefined) {
+    share.take(whole.byteLength);
+    return whole;
+  }
   const chunks: Buffer[] = [];
   let refusal: unknown;
   const refuse = (error: unknown) => {
@@ -164,6 +169,14 @@ export async function readBody(
   }
   const { buffer, byteOffset, byteLength } = Buffer.concat(chunks);
   return new Uint8Array(buffer, byteOffset, byteLength);
+}
+
+/** Most bodies arrive with their headers. They need no listeners and no timer. */
+function receivedBody(request: Readable, bytesMax: number): Uint8Array | undefined {
+  if (!(request instanceof IncomingMessage) || !request.complete || request.readableLength > bytesMax)
+    return undefined;
+  const body: Buffer | null = request.read();
+  return body === null ? undefined : new Uint8Array(body.buffer, body.byteOffset, body.byteLength);
 }
 
 export interface PackedReply {

@@ -7,26 +7,14 @@ import {
 } from 'node:http2';
 import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { ApiCall, ApiReply } from '../request/contract.js';
+import type { ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
-import { callHeaders, hopByHop, type ReceivedHeaders, utf8Header } from '../request/headers.js';
-import { requestContext } from '../request/request-span.js';
-import {
-  authenticated,
-  type HttpsOptions,
-  isMethod,
-  keepAliveMs,
-  notAllowed,
-  packed,
-  pump,
-  readBody,
-  report,
-  splitTarget,
-  unauthorized,
-} from './exchange.adapter.js';
+import { hopByHop, type ReceivedHeaders, utf8Header } from '../request/headers.js';
+import { replyTo } from './call.adapter.js';
+import type { Cohorts } from './cohorts.js';
+import { type HttpsOptions, keepAliveMs, packed, pump, splitTarget } from './exchange.adapter.js';
 import type { OpenStreams } from './open-streams.js';
 
-const noBytes = new Uint8Array(0);
 /** Parallel requests of a connection, like --http2-max-streams-per-connection of a kube-apiserver. */
 const streamsMax = 1_000;
 /** Headers of a request, like for HTTP/1.1. Proxies that impersonate a user send one for each group. */
@@ -52,7 +40,11 @@ export interface Http2Server {
 export function serveHttp2(
   server: Server,
   options: HttpsOptions,
-  { headerBytesMax, streams }: { readonly headerBytesMax: number; readonly streams: OpenStreams },
+  {
+    headerBytesMax,
+    streams,
+    cohorts,
+  }: Pick<Received, 'streams' | 'cohorts'> & { readonly headerBytesMax: number },
 ): Http2Server {
   const settings = { maxConcurrentStreams: streamsMax, maxHeaderListSize: headerBytesMax };
   const limits = { maxSessionMemory: sessionMegabytesMax, maxHeaderListPairs: headersMax };
@@ -74,7 +66,7 @@ export function serveHttp2(
   http2.on('stream', (stream, headers, flags, rawHeaders: readonly string[] = []) => {
     stream.on('error', () => stream.destroy());
     const hasBody = (flags & constants.NGHTTP2_FLAG_END_STREAM) === 0;
-    serve(options, stream, { headers, rawHeaders, hasBody, streams }).catch((error: unknown) => {
+    serve(options, stream, { headers, rawHeaders, hasBody, streams, cohorts }).catch((error: unknown) => {
       options.log.warn({ error }, 'a request could not be answered');
       // Unlike close(), which ends the body first, this tells the client that a part of it is missing.
       stream.destroy(new Error('the response is incomplete'));
@@ -106,6 +98,7 @@ interface Received {
   readonly rawHeaders: readonly string[];
   readonly hasBody: boolean;
   readonly streams: OpenStreams;
+  readonly cohorts: Cohorts;
 }
 
 /** Serves a request: authenticates the user, calls the handler and sends the response. */
@@ -115,37 +108,21 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
   stream.on('close', () => isAnswered || gone.abort());
   // Some clients send their body only after this.
   if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
-  const { ':method': method = 'GET', ':path': target = '/' } = received.headers;
-  const { path, query, search } = splitTarget(target);
-  const { headers, repeated } = callHeaders(receivedHeaders(received));
+  const { ':method': method = 'GET', ':path': url = '/' } = received.headers;
+  const target = splitTarget(url);
   const socket = stream.session?.socket;
   if (socket === undefined) return; // The client has gone.
-  const user = await authenticated(options, socket, received.headers);
-  const context = { method, path, query, headers, user };
-  const { trace, parent } = requestContext(headers.traceparent, options, context);
-  report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
-  if (user === undefined) return send(options, stream, received, unauthorized());
-  if (!isMethod(method)) return send(options, stream, received, notAllowed());
-  const { hasBody } = received;
-  // The same fields in the same order as for HTTP/1.1, so that V8 sees one type.
-  const call: ApiCall = {
+  const answer = await replyTo(options, received.cohorts, {
     method,
-    path,
-    query,
-    search,
-    headers,
-    repeated,
-    body: noBytes,
-    readBody: hasBody ? (max, share) => readBody(options, stream, max, share) : undefined,
-    bodyStream: hasBody ? bodyStream(stream) : undefined,
-    user,
-    trace,
-    parent,
+    target,
+    socket,
+    headers: received.headers,
+    shownHeaders: receivedHeaders(received),
+    body: received.hasBody ? stream : undefined,
     signal: gone.signal,
     upgrade: undefined,
-  };
-  const answer = await options.handler(call);
-  const ended = received.streams.add(gone, answer, query);
+  });
+  const ended = received.streams.add(gone, answer, target.query);
   await send(options, stream, received, answer).finally(ended);
   isAnswered = true;
 }
@@ -160,15 +137,6 @@ function receivedHeaders({ headers, rawHeaders }: Received): ReceivedHeaders {
     shown[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(utf8Header) : value;
   }
   return shown;
-}
-
-/** The rest of a body that nobody reads is dropped. */
-async function* bodyStream(stream: ServerHttp2Stream): AsyncGenerator<Uint8Array> {
-  try {
-    yield* stream.iterator({ destroyOnReturn: false });
-  } finally {
-    stream.resume();
-  }
 }
 
 /**

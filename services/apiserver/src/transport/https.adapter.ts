@@ -3,31 +3,19 @@ import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { type Address, NetworkError, serveHttpSafely, type Timer, type World } from '@kubelab/world';
-import type { ApiCall, ApiReply } from '../request/contract.js';
+import type { ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
-import { callHeaders, type ReceivedHeaders, utf8Header } from '../request/headers.js';
-import { requestContext } from '../request/request-span.js';
+import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { hasMessages, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
-import {
-  authenticated,
-  type HttpsOptions,
-  isMethod,
-  keepAliveMs,
-  notAllowed,
-  packed,
-  pump,
-  readBody,
-  report,
-  splitTarget,
-  unauthorized,
-} from './exchange.adapter.js';
+import { replyTo } from './call.adapter.js';
+import { Cohorts } from './cohorts.js';
+import { type HttpsOptions, keepAliveMs, packed, pump, splitTarget } from './exchange.adapter.js';
 import { chunkOf, frameByHand, lastChunk } from './framed.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
 import { OpenStreams } from './open-streams.js';
 
-const noBytes = new Uint8Array(0);
 const headersTimeoutMs = 10_000;
 /**
  * Maximum size of the request line and headers, like in Go's server: `kubectl exec`
@@ -61,7 +49,8 @@ export async function serveHttps(
     ALPNProtocols: ['h2', 'http/1.1'],
   });
   const streams = new OpenStreams();
-  const http2 = serveHttp2(server, options, { headerBytesMax, streams });
+  const cohorts = new Cohorts(options.world.timers);
+  const http2 = serveHttp2(server, options, { headerBytesMax, streams, cohorts });
   // The server no longer tracks connections after their upgrade, so they are closed separately.
   const upgraded = new Set<Duplex>();
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> | undefined => {
@@ -78,12 +67,12 @@ export async function serveHttps(
     upgraded.add(socket);
     socket.on('close', () => upgraded.delete(socket));
     const client = { request, socket, head, protocol: upgradeProtocol(request) };
-    return serve(options, { request, response, streams }, client);
+    return serve(options, { request, response, streams, cohorts }, client);
   };
   serveHttpSafely(server, {
     request: (request, response) => {
       response.on('finish', () => server.listening || closeIdle(server));
-      return serve(options, { request, response, streams });
+      return serve(options, { request, response, streams, cohorts });
     },
     upgrade,
     failed: (error) => options.log.warn({ error }, 'a request could not be answered'),
@@ -136,62 +125,41 @@ interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly streams: OpenStreams;
+  readonly cohorts: Cohorts;
 }
 
 /** Serves a request by HTTP/1.1: authenticates the user, calls the handler and sends the response. */
 async function serve(
   options: HttpsOptions,
-  { request, response, streams }: Exchange,
+  { request, response, streams, cohorts }: Exchange,
   client?: UpgradeRequest,
 ): Promise<void> {
-  const { world, handler } = options;
   const gone = new AbortController();
   // An upgraded connection outlives its response, so its socket is observed. After a complete response no
   // abort is needed, and aborting is more expensive than this check.
   if (client === undefined) response.on('close', () => response.writableFinished || gone.abort());
   else client.socket.on('close', () => gone.abort());
-  const { path, query, search } = splitTarget(request.url ?? '/');
-  const { headers, repeated } = callHeaders(receivedHeaders(request));
-  const method = request.method ?? 'GET';
-  const user = await authenticated(options, request.socket, request.headers);
-  const { trace, parent } = requestContext(headers.traceparent, options, {
-    method,
-    path,
-    query,
-    headers,
-    user,
-  });
-  report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
-  if (user === undefined) return send(options, request, response, unauthorized());
-  if (!isMethod(method)) return send(options, request, response, notAllowed());
-  const isSent = client === undefined && hasBody(request);
-  const call: ApiCall = {
-    method,
-    path,
-    query,
-    search,
-    headers,
-    repeated,
-    body: noBytes,
-    readBody: isSent ? (max, share) => readBody(options, request, max, share) : undefined,
-    bodyStream: isSent ? bodyStream(request) : undefined,
-    user,
-    trace,
-    parent,
+  const target = splitTarget(request.url ?? '/');
+  const answer = await replyTo(options, cohorts, {
+    method: request.method ?? 'GET',
+    target,
+    socket: request.socket,
+    headers: request.headers,
+    shownHeaders: receivedHeaders(request),
+    body: client === undefined && hasBody(request) ? request : undefined,
     signal: gone.signal,
     upgrade: client?.protocol,
-  };
-  const answer = await handler(call);
+  });
   if (client !== undefined && hasMessages(client, answer)) {
     if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
     return messagesOverWebSocket(client, answer);
   }
   if (client === undefined || answer.upgrade === undefined) {
-    const ended = streams.add(gone, answer, query);
+    const ended = streams.add(gone, answer, target.query);
     return send(options, request, response, answer).finally(ended);
   }
   if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
-  const refused = await serveUpgrade(world, client, answer.upgrade);
+  const refused = await serveUpgrade(options.world, client, answer.upgrade);
   if (refused === undefined) return;
   if (client.socket instanceof TLSSocket) response.assignSocket(client.socket);
   return send(options, request, response, refused);
@@ -214,15 +182,6 @@ function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
 /** According to RFC 9112, 6.3, a request without these headers has no body. */
 function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || !['0', undefined].includes(headers['content-length']);
-}
-
-/** If the reader stops early, the rest is still received, because the client's next request follows it. */
-async function* bodyStream(request: IncomingMessage): AsyncGenerator<Uint8Array> {
-  try {
-    yield* request.iterator({ destroyOnReturn: false });
-  } finally {
-    request.resume();
-  }
 }
 
 async function send(

@@ -52,6 +52,7 @@ export function mutatingPolicies(parts: PluginParts): AdmissionPlugin {
   const seenOf = new WeakMap<KubeObject, Seen>();
   return {
     name: 'MutatingAdmissionPolicy',
+    configuredBy: mutatingPolicyBindingKind,
     seesRequests: true,
     admit: async (attributes) => {
       const { kind, object, again } = attributes;

@@ -40,6 +40,7 @@ export function validatingPolicies(parts: PluginParts): AdmissionPlugin {
   const policies = new Policies(parts);
   return {
     name: 'ValidatingAdmissionPolicy',
+    configuredBy: admissionPolicyBindingKind,
     seesRequests: true,
     validate: async (attributes) => {
       if (attributes.kind.group === admissionPolicyKind.group) {

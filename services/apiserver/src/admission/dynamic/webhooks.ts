@@ -165,7 +165,13 @@ export function validatingWebhooks(parts: PluginParts): AdmissionPlugin {
     const outcomes = await Promise.allSettled(concerned.map((one) => hooks.ask(attributes, one)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   };
-  return { name: 'ValidatingAdmissionWebhook', seesRequests: true, validate: askAll, connect: askAll };
+  return {
+    name: 'ValidatingAdmissionWebhook',
+    configuredBy: validatingWebhookKind,
+    seesRequests: true,
+    validate: askAll,
+    connect: askAll,
+  };
 }
 
 /** The object's JSON after each webhook with `reinvocationPolicy: IfNeeded` had seen it. */
@@ -184,6 +190,7 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
   };
   return {
     name: 'MutatingAdmissionWebhook',
+    configuredBy: mutatingWebhookKind,
     seesRequests: true,
     admit: async (attributes) => {
       const { object, kind, bodyKind, again } = attributes;

@@ -28,6 +28,7 @@ export function limitRanger({ storage }: PluginParts): AdmissionPlugin {
     lookup.all<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
+    configuredBy: limitRangeKind,
     operations: ['CREATE', 'UPDATE'],
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;

@@ -48,6 +48,7 @@ export function resourceQuota({ storage }: PluginParts): AdmissionPlugin {
   };
   return {
     name: 'ResourceQuota',
+    configuredBy: resourceQuotaKind,
     turn: async (attributes) => {
       const quotas = await quotasFor(attributes);
       return quotas.length === 0 ? undefined : `quota/${attributes.object.metadata.namespace}`;

@@ -1,0 +1,25 @@
+import type { KeyValue } from '@kubelab/store';
+import type { WrittenValue } from './stored-json.js';
+
+/** Failed writes get no event, so their entries stay until they are displaced. */
+const writesMax = 256;
+/** For larger values, that would hold too much memory. */
+const valueBytesMax = 8 * 1024;
+
+/** The values of one kind that this server has sent to the store, and whose events have not arrived yet. */
+export class OwnWrites {
+  readonly #byKey = new Map<string, WrittenValue>();
+
+  add(key: string, value: WrittenValue): void {
+    if (value.bytes.byteLength > valueBytesMax) return;
+    if (this.#byKey.size >= writesMax) this.#byKey.clear();
+    this.#byKey.set(key, value);
+  }
+
+  /** Returns the JSON of an event's value, or undefined if it is not known to be this server's. */
+  take(key: string, kv: KeyValue): Uint8Array | undefined {
+    const written = this.#byKey.get(key);
+    this.#byKey.delete(key);
+    return written?.jsonOf(kv);
+  }
+}

@@ -1,0 +1,76 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Duplex, Readable } from 'node:stream';
+import type { ApiCall, ApiReply } from '../request/contract.js';
+import { callHeaders, type ReceivedHeaders } from '../request/headers.js';
+import { requestContext } from '../request/request-span.js';
+import type { Cohorts } from './cohorts.js';
+import {
+  authenticated,
+  type HttpsOptions,
+  isMethod,
+  notAllowed,
+  readBody,
+  report,
+  unauthorized,
+} from './exchange.adapter.js';
+
+const noBytes = new Uint8Array(0);
+
+/** A request of HTTP/1.1 or HTTP/2. */
+export interface ReceivedRequest {
+  readonly method: string;
+  readonly target: Pick<ApiCall, 'path' | 'query' | 'search'>;
+  readonly socket: Duplex;
+  /** All headers, for authentication. */
+  readonly headers: IncomingHttpHeaders;
+  /** The headers without credentials, for the handler. */
+  readonly shownHeaders: ReceivedHeaders;
+  /** Undefined if the request has no body. */
+  readonly body: Readable | undefined;
+  readonly signal: AbortSignal;
+  readonly upgrade: ApiCall['upgrade'];
+}
+
+/** Authenticates the user of a request, and returns the handler's reply. */
+export async function replyTo(
+  options: HttpsOptions,
+  cohorts: Cohorts,
+  request: ReceivedRequest,
+): Promise<ApiReply> {
+  const { method, body } = request;
+  const { path, query, search } = request.target;
+  // The certificate is read first, because a socket that has closed has none.
+  const user = await authenticated(options, request.socket, request.headers);
+  await cohorts.join();
+  const { headers, repeated } = callHeaders(request.shownHeaders);
+  const begun = { method, path, query, headers, user };
+  const { trace, parent } = requestContext(headers.traceparent, options, begun);
+  report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
+  if (user === undefined) return unauthorized();
+  if (!isMethod(method)) return notAllowed();
+  return options.handler({
+    method,
+    path,
+    query,
+    search,
+    headers,
+    repeated,
+    body: noBytes,
+    readBody: body && ((max, share) => readBody(options, body, max, share)),
+    bodyStream: body && bodyStream(body),
+    user,
+    trace,
+    parent,
+    signal: request.signal,
+    upgrade: request.upgrade,
+  });
+}
+
+/** If the reader stops early, the rest is still received, because the client's next request follows it. */
+async function* bodyStream(body: Readable): AsyncGenerator<Uint8Array> {
+  try {
+    yield* body.iterator({ destroyOnReturn: false });
+  } finally {
+    body.resume();
+  }
+}

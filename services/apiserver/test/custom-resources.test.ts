@@ -480,3 +480,19 @@ t.test('a definition whose rules do not compile is refused', async (t) => {
     '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: "self.nothing > 1": compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });
+
+t.test('a definition that is deleted while its status is being written disappears', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const made = definition({ plural: 'crontabs', kind: 'CronTab' });
+  const path = `${definitions}/${made.metadata.name}`;
+  server.store.afterTxn = async ({ success: [first] }) => {
+    if (first?.type !== 'put' || !Buffer.from(first.value).includes('InitialNamesAccepted')) return;
+    server.store.afterTxn = () => undefined;
+    await server.call('DELETE', path);
+    // A list waits until the cache has the deletion.
+    await server.call('GET', definitions);
+  };
+  t.equal((await server.call('POST', definitions, { body: made })).code, 201);
+  await eventually('gone', async () => (await server.call('GET', path)).code === 404);
+});

@@ -29,6 +29,8 @@ export class FaultyStore implements Store {
   watchDelayMs = 0;
   /** Called before each transaction, to test race conditions. */
   beforeTxn: (request: TxnRequest) => Promise<void> | void = () => undefined;
+  /** Called after each transaction, before its response is returned. */
+  afterTxn: (request: TxnRequest) => Promise<void> | void = () => undefined;
 
   constructor(
     store: Store,
@@ -60,7 +62,9 @@ export class FaultyStore implements Store {
 
   async txn(request: TxnRequest, options?: StoreCallOptions) {
     await this.beforeTxn(request);
-    return this.#call(() => this.#store.txn(request, options));
+    const response = await this.#call(() => this.#store.txn(request, options));
+    await this.afterTxn(request);
+    return response;
   }
 
   watch(request: WatchRequest, options?: { readonly signal?: AbortSignal }): StoreWatch {

@@ -61,6 +61,8 @@ export class CustomResources {
   readonly #begun: Promise<void>;
   #unfollow = () => {};
   readonly #working = new Set<string>();
+  /** Definitions that have not been looked at since the last change. */
+  readonly #dirty = new Set<string>();
 
   readonly #webhook: WebhookParts;
 
@@ -221,14 +223,19 @@ export class CustomResources {
    */
 
   /**
-   * Reconciles a definition, with one reconciliation at a time. Repeats it after
-   * errors of the store and conflicts.
+   * Reconciles a definition, with one reconciliation at a time. Repeats it after errors of the store and
+   * conflicts, and if a definition has changed meanwhile.
    */
   async #reconcile(name: string): Promise<void> {
+    this.#dirty.add(name);
     if (this.#working.has(name)) return;
     this.#working.add(name);
     try {
-      while (!this.#stopped && !(await this.#attempt(name))) await this.#world.timers.sleep(againMs);
+      while (!this.#stopped && this.#dirty.delete(name)) {
+        if (await this.#attempt(name)) continue;
+        this.#dirty.add(name);
+        await this.#world.timers.sleep(againMs);
+      }
     } finally {
       this.#working.delete(name);
     }

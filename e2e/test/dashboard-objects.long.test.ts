@@ -232,6 +232,10 @@ t.test('users who cannot list namespaces can type the name of one', { timeout: 1
   await go('#/workloads');
   const field = page.getByRole('textbox', { name: 'Namespace' });
   await field.fill('crowd');
+  await cluster.kubectl()('create', 'deployment', 'meanwhile', '--image=kubelab/echo', '--replicas=0');
+  await page.locator('[data-workload="Deployment/default/meanwhile"]').waitFor();
+  t.equal(await field.inputValue(), 'crowd', 'the text stays when the view is drawn again');
+  await cluster.kubectl()('delete', 'deployment', 'meanwhile');
   await field.press('Enter');
   await page.waitForURL(/ns=crowd/);
   await page.locator('[data-workload="Deployment/crowd/crowd"]').waitFor();

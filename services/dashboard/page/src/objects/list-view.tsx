@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { route, setQuery } from '../router.js';
+import { DraftInput } from '../ui/draft-input.js';
 import { Notice } from '../ui/notice.js';
 import { kinds, kindsError } from './discovery.js';
 import type { Feed } from './feed.js';
@@ -59,14 +60,13 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         {kind.namespaced ? (
           <NamespaceField all value={namespace} onChange={(ns) => setQuery({ ns })} />
         ) : null}
+        {/* biome-ignore lint/a11y/noLabelWithoutControl: DraftInput is the control */}
         <label class="o-inline">
           <span>Labels</span>
-          <input
-            class="input"
+          <DraftInput
             placeholder="app=web,tier!=cache"
-            spellcheck={false}
             value={labels}
-            onChange={(event) => setQuery({ labels: event.currentTarget.value.trim() })}
+            onChange={(labels) => setQuery({ labels })}
           />
         </label>
         <label class="o-inline">

@@ -2,6 +2,7 @@ import { formatAge } from '@kubelab/api/names';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
+import { DraftInput } from '../ui/draft-input.js';
 import { Notice } from '../ui/notice.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
@@ -74,13 +75,7 @@ export function NamespaceField(props: {
     <label class="o-inline">
       <span>Namespace</span>
       {names === undefined ? (
-        <input
-          class="input"
-          placeholder={all ? 'All' : ''}
-          spellcheck={false}
-          value={value}
-          onChange={(event) => onChange(event.currentTarget.value.trim())}
-        />
+        <DraftInput placeholder={all ? 'All' : ''} value={value} onChange={onChange} />
       ) : (
         <select class="input" value={value} onChange={(event) => onChange(event.currentTarget.value)}>
           {all ? <option value="">All</option> : null}

@@ -144,7 +144,7 @@ t.test('a server is refused if its certificate has another name', async (sub) =>
   const misnamed = await startEtcd({ tls: await filesOf(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']) });
   sub.teardown(() => misnamed.stop());
   const other = connect({ endpoints: misnamed.endpoints, tls: await ownTls() });
-  await sub.rejects(other.range({ key: bytes('k') }, { deadlineMs: 300 }), {
+  await sub.rejects(other.range({ key: bytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
 });

@@ -219,7 +219,8 @@ class EtcdStore implements Store {
         else if (!hangs) this.#endpoints.leave(endpoint);
         if (!mayRetry(failure, write)) throw failure;
         // The last attempt may have had too little time to fail for the real reason.
-        const reason = hangs && deadlineMs < tryDeadlineMs ? (earlier ?? failure) : failure;
+        const reason =
+          clock.monotonicMs() >= untilMs - 1 && deadlineMs < tryDeadlineMs ? (earlier ?? failure) : failure;
         if (clock.monotonicMs() + delayMs >= untilMs) throw lateError(reason);
         earlier = reason;
         if (hangs) tryMs *= 2;

@@ -237,7 +237,7 @@ export const files: readonly Behaviour[] = [
         ...never,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
+          script('exec 2>&1; echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
             volumeMounts: [{ name: 'data', mountPath: '/data', readOnly: true }],
           }),
         ],

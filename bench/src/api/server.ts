@@ -4,16 +4,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
+import { allocatorSettings, memoryFlags } from 'kubelab/process-settings';
 import { type Answer, HttpClient } from './http-client.js';
 
 const firstPort = 19_510;
-/** The same settings that `kubelab up` gives to components (cli/src/supervisor/process-settings.ts). */
-const nodeFlags = ['--use-openssl-ca', '--max-semi-space-size=4'];
-const allocatorSettings = {
-  MALLOC_ARENA_MAX: '1',
-  MALLOC_MMAP_THRESHOLD_: '65536',
-  MALLOC_TRIM_THRESHOLD_: '65536',
-};
 
 export interface ApiClusterOptions {
   readonly root: string;
@@ -156,7 +150,7 @@ export class ApiCluster {
     );
   }
 
-  #spawn(name: string, main: string, args: readonly string[]): void {
+  #spawn(name: 'etcd-raft' | 'apiserver', main: string, args: readonly string[]): void {
     const pki = (file: string) => join(this.#options.directory, 'pki', file);
     const tls = [
       '--ca-file',
@@ -166,7 +160,11 @@ export class ApiCluster {
       '--key-file',
       pki(`${name}-0.key`),
     ];
-    const flags = [...nodeFlags, ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean)];
+    const flags = [
+      '--use-openssl-ca',
+      ...memoryFlags(name),
+      ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean),
+    ];
     const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
     const child = spawn(process.execPath, [...flags, main, '--name', `${name}-0`, ...tls, ...args], {
       env: { ...allocatorSettings, ...process.env },

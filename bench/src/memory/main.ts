@@ -6,19 +6,23 @@ import { machine } from '../machine.js';
 import { processFigures } from '../workloads/process-figures.js';
 import { churnDefinitions, churnTitle } from './churn.js';
 
-const settleMs = 10_000;
+/** Until the garbage of the start has been collected. */
+const settleMs = 50_000;
 /** For the apiserver. Kubernetes' default of 5 minutes would make the benchmark too slow. */
 const compactionIntervalMs = 20_000;
 /**
  * Old revisions are kept for two intervals. After that, the processes need time to
  * return freed memory to the system.
  */
-const compactedAfterMs = 4 * compactionIntervalMs;
+const compactedAfterMs = 8 * compactionIntervalMs;
 
 interface Row {
   readonly when: string;
   readonly storeBytes: number;
   readonly apiserverBytes: number;
+  /** With the pages that all Node.js processes share, as `ps` shows it. */
+  readonly storeResidentBytes: number;
+  readonly apiserverResidentBytes: number;
 }
 
 /**
@@ -34,8 +38,10 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
   });
   const rows: Row[] = [];
   const measure = (when: string) => {
-    const [storeBytes = 0, apiserverBytes = 0] = cluster.pids.map((pid) => processFigures(pid).ownBytes);
-    rows.push({ when, storeBytes, apiserverBytes });
+    const figures = cluster.pids.map(processFigures);
+    const [storeBytes = 0, apiserverBytes = 0] = figures.map(({ ownBytes }) => ownBytes);
+    const [storeResidentBytes = 0, apiserverResidentBytes = 0] = figures.map((one) => one.residentBytes);
+    rows.push({ when, storeBytes, apiserverBytes, storeResidentBytes, apiserverResidentBytes });
   };
   try {
     await cluster.start();
@@ -54,10 +60,15 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
 }
 
 function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
-  const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
-  const lines = rows.map(
-    ({ when, storeBytes, apiserverBytes }) => when.padEnd(12) + mib(storeBytes) + mib(apiserverBytes),
-  );
-  const head = `${'MiB, own'.padEnd(12)}${'store'.padStart(10)}${'apiserver'.padStart(10)}`;
+  const line = (name: string, cells: readonly string[]) =>
+    name.padEnd(12) + cells.map((cell) => cell.padStart(15)).join('');
+  const lines = rows.map((row) => {
+    const bytes = [row.storeResidentBytes, row.apiserverResidentBytes, row.storeBytes, row.apiserverBytes];
+    return line(
+      row.when,
+      bytes.map((one) => (one / 2 ** 20).toFixed(0)),
+    );
+  });
+  const head = line('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
   return `${[churnTitle, head, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
 }

@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
+import { allocatorSettings, memoryFlags } from 'kubelab/process-settings';
 
 const startTimeoutMs = 10_000;
 /** Clock ticks per second in /proc (USER_HZ): 100 on every Linux system that Node.js supports. */
@@ -120,16 +121,10 @@ interface EndpointOptions {
   readonly to: number;
 }
 
-/** `kubelab up` starts kube-proxy with these (cli/src/supervisor/process-settings.ts). */
 const nodeFlags = [
-  '--max-semi-space-size=4',
+  ...memoryFlags('kube-proxy'),
   ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== ''),
 ];
-const allocatorSettings = {
-  MALLOC_ARENA_MAX: '1',
-  MALLOC_MMAP_THRESHOLD_: '65536',
-  MALLOC_TRIM_THRESHOLD_: '65536',
-};
 
 /** endpoint.mjs uses the data plane of kube-proxy, and needs no cluster. */
 async function endpointArgs({ root, directory, debug, from, to }: EndpointOptions): Promise<string[]> {

@@ -143,7 +143,7 @@ export class KubelabCluster extends BenchCluster {
     const cluster = members.map((other) => `etcd-raft-${other}=${this.endpoint(other)}`).join(',');
     return [
       process.execPath,
-      '--max-semi-space-size=8', // The same as with `kubelab up`.
+      '--max-semi-space-size=8', // `kubelab up` uses 4, to save memory.
       ...nodeFlags(),
       join(this.#root, 'dist/etcd-raft.mjs'),
       ...['--name', name, '--listen', this.endpoint(member), '--data-dir', join(this.directory, name)],

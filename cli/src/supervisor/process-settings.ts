@@ -25,6 +25,8 @@ const semiSpaceMiB: Partial<Record<ComponentKind, number>> = {
 export const allocatorSettings = {
   MALLOC_ARENA_MAX: '1',
   MALLOC_MMAP_THRESHOLD_: '65536',
+  // With more room at the top of the heap, blocks above the threshold would be put there.
+  MALLOC_TOP_PAD_: '16384',
   MALLOC_TRIM_THRESHOLD_: '65536',
 };
 

@@ -1,6 +1,5 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import type { World } from '@kubelab/world';
+import { collectGarbage } from './garbage-collector.adapter.js';
 
 const checkEveryMs = 15_000;
 /** Minimum growth of the heap since the last collection. Less garbage is not worth a pause. */
@@ -17,7 +16,7 @@ const quietBytes = 4 * 2 ** 20;
  */
 const firstPause = 2;
 const lastPause = 32;
-/** They end when the process uses at most this many times as much memory as ever after a collection. */
+/** They end when the process uses at most this many times as much memory as at its lowest. */
 const enough = 1.2;
 
 /**
@@ -26,25 +25,12 @@ const enough = 1.2;
  * quiet, and again only after it has grown.
  */
 export function collectWhenQuiet({ timers }: Pick<World, 'timers'>): void {
-  let gc: (() => void) | undefined;
   // The first collection empties pages of the heap, and only the second one returns them to the system.
   const collect = () => {
-    gc ??= garbageCollector();
-    gc();
-    gc();
+    collectGarbage('major');
+    collectGarbage('major');
   };
   timers.setInterval(idleCollector(collect, usedMemory), checkEveryMs);
-}
-
-/**
- * Node.js has no other way to request a collection. The flag must not stay set, because V8 would then refuse
- * all compiled code that was made without it (scripts/load-program.cjs).
- */
-function garbageCollector(): () => void {
-  setFlagsFromString('--expose-gc');
-  const gc: () => void = runInNewContext('gc');
-  setFlagsFromString('--no-expose-gc');
-  return gc;
 }
 
 interface UsedMemory {
@@ -60,8 +46,9 @@ interface UsedMemory {
  * kept until it is compacted, after ten minutes at most. That is why a few more collections follow.
  */
 export function idleCollector(collect: () => void, used: () => UsedMemory): () => void {
-  let kept: UsedMemory = { heap: 0, buffers: 0 };
-  let last = kept;
+  /** After the latest collection. There is always a first one, for the garbage of the start. */
+  let kept: UsedMemory = { heap: Number.NEGATIVE_INFINITY, buffers: 0 };
+  let last: UsedMemory = { heap: 0, buffers: 0 };
   let lowest = Number.POSITIVE_INFINITY;
   let pause = Number.POSITIVE_INFINITY;
   let checksLeft = pause;
@@ -69,6 +56,8 @@ export function idleCollector(collect: () => void, used: () => UsedMemory): () =
     const now = used();
     const isQuiet = now.heap + now.buffers - last.heap - last.buffers < quietBytes;
     last = now;
+    // The first collection may come in the middle of a busy period.
+    lowest = Math.min(lowest, now.heap + now.buffers);
     checksLeft -= 1;
     if (!isQuiet) return;
     const hasGrown = now.heap - kept.heap >= heapGarbageMin || now.buffers - kept.buffers >= bufferGarbageMin;

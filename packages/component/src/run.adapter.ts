@@ -12,10 +12,12 @@ import {
 } from '@kubelab/telemetry';
 import { createLinks, type WireService } from '@kubelab/wire';
 import { createRealWorld, type World } from '@kubelab/world';
+import { chunkCollector } from './chunk-collection.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
 import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
+import { collectGarbage } from './garbage-collector.adapter.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectWhenQuiet } from './idle-collection.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
@@ -143,6 +145,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   process.on('unhandledRejection', (error) => dieLoudly(telemetry, 'unhandled rejection', error));
   processMetrics(telemetry.metrics);
   collectWhenQuiet(world);
+  telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
   const exporter = exporterOf(telemetry);
   const links = createLinks();
   // Logs, spans and messages use the real clock, because people compare those of several components.

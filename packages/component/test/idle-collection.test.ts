@@ -52,3 +52,14 @@ t.test('memory that is released minutes after a burst is collected, too', async 
   memory.live = 20 * mebibyte;
   t.equal(checks(1_000), 1, 'it ends when all is released');
 });
+
+t.test('memory is released also if the first collection came during the work', async (t) => {
+  const { memory, checks } = observed();
+  checks(1);
+  memory.live += 40 * mebibyte;
+  t.equal(checks(2), 1);
+  memory.live -= 40 * mebibyte;
+  memory.garbage += 40 * mebibyte;
+  checks(2);
+  t.equal(memory.garbage, 0);
+});

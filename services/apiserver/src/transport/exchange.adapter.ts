@@ -167,7 +167,8 @@ export async function readBody(
     refuse(error);
     throw error;
   }
-  const { buffer, byteOffset, byteLength } = Buffer.concat(chunks);
+  // The listeners last as long as the request. The chunks would become old objects, which are freed late.
+  const { buffer, byteOffset, byteLength } = Buffer.concat(chunks.splice(0));
   return new Uint8Array(buffer, byteOffset, byteLength);
 }
 

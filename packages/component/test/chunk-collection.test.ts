@@ -1,0 +1,28 @@
+import { runInNewContext } from 'node:vm';
+import t from 'tap';
+import { chunkCollector } from '../src/chunk-collection.js';
+import { collectGarbage } from '../src/garbage-collector.adapter.js';
+
+t.test('each MiB of large received messages leads to a collection', async (t) => {
+  let collections = 0;
+  const follow = chunkCollector(() => {
+    collections += 1;
+  });
+  for (let n = 0; n < 1_000; n += 1) {
+    follow({ direction: 'receive', bytes: 3_000 });
+    follow({ direction: 'send', bytes: 100_000 });
+    follow({ direction: 'receive', bytes: Number.NaN });
+  }
+  t.equal(collections, 0);
+  for (let n = 0; n < 32; n += 1) follow({ direction: 'receive', bytes: 2 ** 17 });
+  t.equal(collections, 4);
+});
+
+t.test('a collection frees garbage, and leaves no flag of V8 set', async (t) => {
+  const garbage = new WeakRef({});
+  await new Promise((resolve) => setImmediate(resolve));
+  collectGarbage('minor');
+  collectGarbage('major');
+  t.equal(garbage.deref(), undefined);
+  t.equal(runInNewContext('typeof gc'), 'undefined');
+});

@@ -1,4 +1,4 @@
-import { allocatorSettings, memoryFlags } from './supervisor/process-settings.js';
+import { allocatorSettings, memoryFlags, ownAllocatorSettings } from './supervisor/process-settings.js';
 import { componentKinds } from './topology.js';
 
 /**
@@ -7,12 +7,16 @@ import { componentKinds } from './topology.js';
  * container sets itself take precedence.
  */
 export function containerStart(): string {
-  const variables = Object.entries(allocatorSettings).map(
-    ([name, value]) => `export ${name}="\${${name}-${value}}"`,
-  );
   const programs = componentKinds.flatMap((kind) => {
     const flags = memoryFlags(kind);
-    return flags.length === 0 ? [] : [`  dist/${kind}.mjs) set -- ${flags.join(' ')} "$@" ;;`];
+    const commands = exported(ownAllocatorSettings(kind));
+    if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
+    return commands.length === 0 ? [] : [`  dist/${kind}.mjs) ${commands.join('; ')} ;;`];
   });
+  const variables = exported(allocatorSettings);
   return ['#!/bin/sh', ...variables, 'case $1 in', ...programs, 'esac', 'exec node "$@"', ''].join('\n');
+}
+
+function exported(defaults: Readonly<Record<string, string>>): string[] {
+  return Object.entries(defaults).map(([name, value]) => `export ${name}="\${${name}-${value}}"`);
 }

@@ -21,7 +21,8 @@ t.test('a container runs a component with the settings of kubelab up', async (t)
   const program = 'dist/etcd-raft.mjs';
   const flags = memoryFlags('etcd-raft');
   t.not(flags.length, 0);
-  t.same(lines([program, '--name=a b']), [...flags, program, '--name=a b', ...allocator]);
+  const variables = [...allocator, 'MALLOC_TOP_PAD_=16384'].sort();
+  t.same(lines([program, '--name=a b']), [...flags, program, '--name=a b', ...variables]);
 });
 
 t.test('other programs get their arguments unchanged', async (t) => {

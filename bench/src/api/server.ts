@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { allocatorSettings, memoryFlags } from 'kubelab/process-settings';
+import { allocatorSettings, memoryFlags, ownAllocatorSettings } from 'kubelab/process-settings';
 import { type Answer, HttpClient } from './http-client.js';
 
 const firstPort = 19_510;
@@ -167,7 +167,7 @@ export class ApiCluster {
     ];
     const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
     const child = spawn(process.execPath, [...flags, main, '--name', `${name}-0`, ...tls, ...args], {
-      env: { ...allocatorSettings, ...process.env },
+      env: { ...allocatorSettings, ...ownAllocatorSettings(name), ...process.env },
       stdio: ['ignore', out, out],
     });
     this.#processes.push(child);

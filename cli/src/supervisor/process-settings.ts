@@ -25,10 +25,17 @@ const semiSpaceMiB: Partial<Record<ComponentKind, number>> = {
 export const allocatorSettings = {
   MALLOC_ARENA_MAX: '1',
   MALLOC_MMAP_THRESHOLD_: '65536',
-  // With more room at the top of the heap, blocks above the threshold would be put there.
-  MALLOC_TOP_PAD_: '16384',
   MALLOC_TRIM_THRESHOLD_: '65536',
 };
+
+/**
+ * Further settings of one kind. glibc puts large blocks into the free top of its heap if they fit, whatever
+ * the threshold. The store keeps them for long, so its heap would grow with each. A smaller top costs a few
+ * per cent of processor time.
+ */
+export function ownAllocatorSettings(kind: ComponentKind): Readonly<Record<string, string>> {
+  return kind === 'etcd-raft' ? { MALLOC_TOP_PAD_: '16384' } : {};
+}
 
 /** The arguments for Node.js that limit a component's memory. They come before the program's name. */
 export function memoryFlags(kind: ComponentKind): readonly string[] {
@@ -47,7 +54,7 @@ export function environmentOf(
   kind: ComponentKind,
   given: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-  const env: Record<string, string> = { ...allocatorSettings, ...given };
+  const env: Record<string, string> = { ...allocatorSettings, ...ownAllocatorSettings(kind), ...given };
   const exportsSpans = (given.OTEL_EXPORTER_OTLP_ENDPOINT ?? '') !== '';
   if (exportsSpans || trustingKinds.includes(kind)) return env;
   const { SSL_CERT_FILE: _, ...others } = env;

@@ -54,7 +54,10 @@ export interface AdmissionPlugin {
   readonly kinds?: readonly KindInfo[];
   /** Nor for other operations. Default: all. */
   readonly operations?: readonly ReviewedAttributes['operation'][];
-  /** Nor while there is no object of this kind, such as a webhook's configuration. */
+  /**
+   * Nor while there is no object of this kind, such as a webhook's configuration. Writes of webhooks and
+   * policies are the exception, because their plugins check them.
+   */
   readonly configuredBy?: KindInfo;
   /**
    * Set for webhooks and policies: they see requests as the client sent them, but not the

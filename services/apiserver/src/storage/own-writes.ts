@@ -1,7 +1,7 @@
 import type { KeyValue } from '@kubelab/store';
 import type { WrittenValue } from './stored-json.js';
 
-/** Failed writes get no event, so their entries stay until they are displaced. */
+/** Failed writes get no event, so their entries stay until the map is full and is emptied. */
 const writesMax = 256;
 /** For larger values, that would hold too much memory. */
 const valueBytesMax = 8 * 1024;

@@ -60,7 +60,7 @@ export class WrittenValue {
   readonly #start: number | undefined;
   #line: { readonly revision: number; readonly bytes: Buffer } | undefined;
 
-  /** `text` is the JSON of an object of a built-in kind, in one line and without its resourceVersion. */
+  /** `text` is the JSON of an object, in one line and without its resourceVersion. */
   constructor(text: string) {
     this.bytes = Buffer.from(text);
     this.#start = beginning.exec(text)?.[0].length;

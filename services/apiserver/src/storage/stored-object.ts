@@ -42,7 +42,7 @@ export class StoredObject {
 
   /**
    * `json` is that of a value which this server has written. Such a value is known to be an object, so it is
-   * decoded only if somebody looks into it. Its JSON needs a third of the memory.
+   * decoded only if somebody looks into it. Its JSON needs less memory.
    */
   constructor(kind: KindInfo, kv: ConvertedValue, json?: Uint8Array) {
     this.key = textOf(kv.key);

@@ -1,8 +1,18 @@
 import { createServer } from 'node:http';
 
 const { PORT = '8080', POD_IP = '', POD_NAME, HOSTNAME = '', NODE_NAME = '' } = process.env;
+// A pod and the proxies hear of its end at the same time, and a busy proxy is late. A connection that arrives
+// while the server closes is reset. So after SIGTERM, it serves until clients have stayed away for a while.
+const quietMs = 1_000;
+const drainMsMax = 10_000;
+let quiet;
+
 const server = createServer((request, response) => {
   if (request.url === '/healthz') return response.end('ok\n');
+  if (quiet !== undefined) {
+    quiet.refresh();
+    response.setHeader('connection', 'close');
+  }
   const { method, url: path, headers } = request;
   console.log(`${method} ${path}`);
   response.setHeader('content-type', 'application/json');
@@ -11,6 +21,9 @@ const server = createServer((request, response) => {
   );
 });
 server.listen(Number(PORT), () => console.log(`echo listens on ${JSON.stringify(server.address())}`));
-// Whoever balances hears of a pod's end when the pod does: it serves on until nobody comes any more.
-const lameDuckMs = 1_000;
-process.on('SIGTERM', () => setTimeout(() => server.close(() => process.exit(0)), lameDuckMs));
+
+const stop = () => server.close(() => process.exit(0));
+process.on('SIGTERM', () => {
+  quiet ??= setTimeout(stop, quietMs);
+  setTimeout(stop, drainMsMax);
+});

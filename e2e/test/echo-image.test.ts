@@ -1,0 +1,37 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import t from 'tap';
+import { root } from '../src/cluster.js';
+import { curl } from '../src/http.js';
+import { sleep } from '../src/run.js';
+
+const quietMs = 1_000;
+
+t.test('kubelab/echo serves after SIGTERM until its clients stay away', async (t) => {
+  const server = spawn(process.execPath, [join(root, 'images/kubelab/echo/server.mjs')], {
+    env: { PORT: '0' },
+  });
+  t.teardown(() => server.kill('SIGKILL'));
+  const exited = once(server, 'exit');
+  const [line] = await once(server.stdout, 'data');
+  const url = `http://127.0.0.1:${/"port":(\d+)/.exec(String(line))?.[1]}/`;
+  await curl(url, 10_000);
+
+  let servedMs = performance.now();
+  const endMs = servedMs + 2 * quietMs;
+  server.kill('SIGTERM');
+  let failedAfterMs = Number.POSITIVE_INFINITY;
+  while (performance.now() < endMs) {
+    const startedMs = performance.now();
+    if ((await curl(url, 10_000).catch(() => undefined)) === undefined) {
+      failedAfterMs = performance.now() - servedMs;
+      break;
+    }
+    servedMs = startedMs;
+    await sleep(20);
+  }
+  // On a busy machine, this client can pause for so long that the server is right to stop.
+  t.ok(failedAfterMs >= quietMs / 2, `no request fails soon after an answer (${failedAfterMs} ms)`);
+  t.same(await exited, [0, null]);
+});

@@ -13,8 +13,9 @@ export function containerStart(): string {
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
     return commands.length === 0 ? [] : [`  dist/${kind}.mjs) ${commands.join('; ')} ;;`];
   });
+  // The first default of a variable applies, so those of a kind come before the general ones.
   const variables = exported(allocatorSettings);
-  return ['#!/bin/sh', ...variables, 'case $1 in', ...programs, 'esac', 'exec node "$@"', ''].join('\n');
+  return ['#!/bin/sh', 'case $1 in', ...programs, 'esac', ...variables, 'exec node "$@"', ''].join('\n');
 }
 
 function exported(defaults: Readonly<Record<string, string>>): string[] {

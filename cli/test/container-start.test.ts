@@ -29,6 +29,10 @@ t.test('other programs get their arguments unchanged', async (t) => {
   t.same(lines(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
 });
 
+t.test('the settings of a kind replace the general ones', async (t) => {
+  t.ok(lines(['dist/apiserver.mjs']).includes('MALLOC_ARENA_MAX=8'));
+});
+
 t.test('environment variables of the container have precedence', async (t) => {
   t.ok(lines(['dist/apiserver.mjs'], { MALLOC_ARENA_MAX: '4' }).includes('MALLOC_ARENA_MAX=4'));
 });

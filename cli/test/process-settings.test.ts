@@ -5,7 +5,7 @@ t.test('only components that connect to other servers read the authorities of th
   const given = { PATH: '/bin', SSL_CERT_FILE: '/etc/ssl/all.pem' };
   t.same(environmentOf('scheduler', given), { ...allocatorSettings, PATH: '/bin' });
   t.same(environmentOf('kubelet', given), { ...allocatorSettings, ...given });
-  t.same(environmentOf('apiserver', given), { ...allocatorSettings, ...given });
+  t.same(environmentOf('apiserver', given), { ...allocatorSettings, MALLOC_ARENA_MAX: '8', ...given });
   const exporting = { ...given, OTEL_EXPORTER_OTLP_ENDPOINT: 'https://traces.example' };
   t.same(environmentOf('scheduler', exporting), { ...allocatorSettings, ...exporting });
 });

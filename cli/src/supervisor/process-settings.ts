@@ -28,13 +28,17 @@ export const allocatorSettings = {
   MALLOC_TRIM_THRESHOLD_: '65536',
 };
 
-/**
- * Further settings of one kind. glibc puts large blocks into the free top of its heap if they fit, whatever
- * the threshold. The store keeps them for long, so its heap would grow with each. A smaller top costs a few
- * per cent of processor time.
- */
+const allocatorSettingsByKind: Partial<Record<ComponentKind, Readonly<Record<string, string>>>> = {
+  // glibc puts large blocks into the free top of its heap if they fit, whatever the threshold. The store
+  // keeps them for long, so its heap would grow with each. A smaller top costs a few per cent of its time.
+  'etcd-raft': { MALLOC_TOP_PAD_: '16384' },
+  // V8's compiler needs much memory for a short time. In the arena of the main thread, it would leave gaps.
+  apiserver: { MALLOC_ARENA_MAX: '8' },
+};
+
+/** Further settings of one kind, which take precedence over `allocatorSettings`. */
 export function ownAllocatorSettings(kind: ComponentKind): Readonly<Record<string, string>> {
-  return kind === 'etcd-raft' ? { MALLOC_TOP_PAD_: '16384' } : {};
+  return allocatorSettingsByKind[kind] ?? {};
 }
 
 /** The arguments for Node.js that limit a component's memory. They come before the program's name. */

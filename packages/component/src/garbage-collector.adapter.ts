@@ -12,13 +12,25 @@ export function collectGarbage(type: 'minor' | 'major'): void {
   else gc();
 }
 
-/**
- * Node.js has no other way to request a collection. The flag must not stay set, because V8 would then refuse
- * all compiled code that was made without it (scripts/load-program.cjs).
- */
+/** Collects the whole heap, and moves all its objects together. That takes longer the more there are. */
+export function compactHeap(): void {
+  withFlag('compact-on-every-full-gc', () => collectGarbage('major'));
+}
+
+/** Node.js has no other way to request a collection. */
 function exposed(): Collect {
-  setFlagsFromString('--expose-gc');
-  const collect: Collect = runInNewContext('gc');
-  setFlagsFromString('--no-expose-gc');
-  return collect;
+  return withFlag('expose-gc', () => runInNewContext('gc'));
+}
+
+/**
+ * A flag must not stay set, because V8 would then refuse all compiled code that was made without it
+ * (scripts/load-program.cjs).
+ */
+function withFlag<T>(name: string, work: () => T): T {
+  setFlagsFromString(`--${name}`);
+  try {
+    return work();
+  } finally {
+    setFlagsFromString(`--no-${name}`);
+  }
 }

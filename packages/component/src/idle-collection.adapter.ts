@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { collectGarbage } from './garbage-collector.adapter.js';
+import { collectGarbage, compactHeap } from './garbage-collector.adapter.js';
 
 const checkEveryMs = 15_000;
 /** Minimum growth of the heap since the last collection. Less garbage is not worth a pause. */
@@ -18,6 +18,8 @@ const firstPause = 2;
 const lastPause = 32;
 /** They end when the process uses at most this many times as much memory as at its lowest. */
 const enough = 1.2;
+/** Gaps between objects are a large part of a small heap. To close them in a large one would take too long. */
+const compactedHeapMax = 48 * 2 ** 20;
 
 /**
  * V8 collects old objects only when a process allocates memory. A process that has become idle therefore
@@ -25,9 +27,10 @@ const enough = 1.2;
  * quiet, and again only after it has grown.
  */
 export function collectWhenQuiet({ timers }: Pick<World, 'timers'>): void {
-  // The first collection empties pages of the heap, and only the second one returns them to the system.
+  // A collection empties pages of the heap, and only the next one returns them to the system.
   const collect = () => {
     collectGarbage('major');
+    if (usedMemory().heap <= compactedHeapMax) compactHeap();
     collectGarbage('major');
   };
   timers.setInterval(idleCollector(collect, usedMemory), checkEveryMs);

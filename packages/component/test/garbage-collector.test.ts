@@ -1,0 +1,26 @@
+// Own process: it measures memory.
+import { cachedDataVersionTag, getHeapSpaceStatistics } from 'node:v8';
+import t from 'tap';
+import { collectGarbage, compactHeap } from '../src/garbage-collector.adapter.js';
+
+function gapBytes(): number {
+  const old = getHeapSpaceStatistics().find((space) => space.space_name === 'old_space');
+  if (old === undefined) throw new Error('V8 has no old space');
+  return old.space_size - old.space_used_size;
+}
+
+t.test('compaction closes the gaps that collections leave, and keeps compiled code usable', async (t) => {
+  const tag = cachedDataVersionTag();
+  const objects: unknown[] = Array.from({ length: 600_000 }, (_, at) => ({ at }));
+  collectGarbage('major');
+  // V8 leaves pages as they are if most of their objects are alive.
+  for (let at = 0; at < objects.length; at += 4) objects[at] = undefined;
+  collectGarbage('major');
+  collectGarbage('major');
+  const before = gapBytes();
+  compactHeap();
+  collectGarbage('major');
+  const after = gapBytes();
+  t.ok(after < before / 2, `from ${before} to ${after} bytes, among ${objects.length} objects`);
+  t.equal(cachedDataVersionTag(), tag);
+});

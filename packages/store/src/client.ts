@@ -52,6 +52,7 @@ export function connectStore(context: WireContext, options: StoreClientOptions):
 }
 
 interface CallKind extends StoreCallOptions {
+  readonly deadlineMs: number;
   readonly write: boolean;
 }
 
@@ -76,13 +77,15 @@ class StoreClient implements Store {
   async range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const message = { head: null, payload: encodeRange(request) };
     return decodeRangeResponse(
-      (await this.#call('store.range', message, { ...options, write: false })).payload,
+      (await this.#call('store.range', message, callKind(options, { write: false }))).payload,
     );
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions): Promise<TxnResponse> {
     const message = { head: null, payload: encodeTxn(request) };
-    return decodeTxnResponse((await this.#call('store.txn', message, { ...options, write: true })).payload);
+    return decodeTxnResponse(
+      (await this.#call('store.txn', message, callKind(options, { write: true }))).payload,
+    );
   }
 
   watch(request: WatchRequest, options?: { readonly signal?: AbortSignal }): StoreWatch {
@@ -114,7 +117,7 @@ class StoreClient implements Store {
     options?: StoreCallOptions & { readonly physical?: boolean },
   ): Promise<void> {
     const head = { revision, physical: options?.physical === true };
-    await this.#call('store.compact', { head, payload: noBytes }, { ...options, write: true });
+    await this.#call('store.compact', { head, payload: noBytes }, callKind(options, { write: true }));
   }
 
   async leaseGrant(request: LeaseGrantRequest, options?: StoreCallOptions): Promise<LeaseGrantResponse> {
@@ -151,14 +154,14 @@ class StoreClient implements Store {
     write: boolean,
     options: StoreCallOptions | undefined,
   ): Promise<Uint8Array> {
-    return (await this.#call(method, { head: null, payload }, { ...options, write })).payload;
+    return (await this.#call(method, { head: null, payload }, callKind(options, { write }))).payload;
   }
 
   async status(options?: StoreCallOptions): Promise<StatusResponse> {
     const { head } = await this.#call(
       'store.status',
       { head: {}, payload: noBytes },
-      { ...options, write: false },
+      callKind(options, { write: false }),
     );
     if (!isStatus(head)) throw storeError('corrupt', { detail: 'status answer not understood' });
     return head;
@@ -176,7 +179,7 @@ class StoreClient implements Store {
    */
   async #call(method: string, message: Message, options: CallKind): Promise<Message> {
     const { clock, timers, random } = this.#context.world;
-    const untilMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
+    const untilMs = clock.monotonicMs() + options.deadlineMs;
     const gone = () => options.signal?.aborted === true;
     let delayMs = retryDelayMinMs;
     let failingSinceMs: number | undefined;
@@ -185,7 +188,7 @@ class StoreClient implements Store {
       const member =
         this.#members.ready(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
       try {
-        const answer = await this.#ask(member, method, message, { ...options, untilMs, tryMs });
+        const answer = await this.#ask(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.answered(member, answer.head);
         return answer;
       } catch (error) {
@@ -222,6 +225,11 @@ class StoreClient implements Store {
       member.underWay -= 1;
     }
   }
+}
+
+function callKind(options: StoreCallOptions | undefined, { write }: Pick<CallKind, 'write'>): CallKind {
+  const { deadlineMs = deadlineMsDefault, signal, trace } = options ?? {};
+  return { deadlineMs, signal, trace, write };
 }
 
 function isStatus(head: unknown): head is StatusResponse {

@@ -34,7 +34,9 @@ function pick<T>(options: readonly T[], index: number): T {
 }
 
 function list<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
-  return Array.from({ length: reader.count() }, () => read(reader));
+  const items: T[] = [];
+  for (let left = reader.count(); left > 0; left -= 1) items.push(read(reader));
+  return items;
 }
 
 function writeList<T>(
@@ -160,9 +162,9 @@ function readCompare(reader: ByteReader): Compare {
   const range = readKeyRange(reader);
   const target = pick(compareTargets, reader.u8());
   const result = pick(compareResults, reader.u8());
-  if (target === 'value') return { ...range, target, result, bytes: reader.bytes() };
-  if (target === 'lease') return { ...range, target, result, lease: reader.bigUint() };
-  return { ...range, target, result, number: reader.int() };
+  if (target === 'value') return { target, result, bytes: reader.bytes(), ...range };
+  if (target === 'lease') return { target, result, lease: reader.bigUint(), ...range };
+  return { target, result, number: reader.int(), ...range };
 }
 
 function writeTxn(writer: ByteWriter, request: TxnRequest): void {
@@ -248,7 +250,7 @@ export function readKeyValue(reader: ByteReader): KeyValue {
   const modRevision = reader.uint();
   const kv = { key, value, createRevision, modRevision, version: reader.uint(), lease: reader.bigUint() };
   const trace = reader.text();
-  return trace === '' ? kv : { ...kv, trace };
+  return trace === '' ? kv : { trace, ...kv };
 }
 
 export function writeHeader(writer: ByteWriter, header: ResponseHeader): void {

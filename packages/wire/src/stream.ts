@@ -109,7 +109,7 @@ export class StreamEnd implements WireStream {
 
   receive(message: Message, trace: CallOptions['trace']): void {
     if (this.over || this.#inboxEnded) return;
-    this.#take({ ...message, trace });
+    this.#take({ trace, ...message });
     if (this.#unreadBytes > 2 * limits.streamWindowBytes + limits.messageBytesMax)
       throw new ProtocolError('more was sent on a stream than was granted');
   }

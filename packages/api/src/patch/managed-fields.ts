@@ -147,7 +147,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const mine = entries.find((entry) => isSame(entry, context, 'Update'));
   const set = union(difference(mine?.set ?? emptySet, removed), changed);
   const time = mine !== undefined && deepEqual(mine.set, set) ? mine.time : timestamp(context.nowMs);
-  writeEntries(after, [...others, { ...identity(context, 'Update'), time, set }]);
+  writeEntries(after, [...others, { time, set, ...identity(context, 'Update') }]);
 }
 
 /**
@@ -217,7 +217,7 @@ export function applyIntent(
     mine !== undefined && deepEqual(mine.set, wanted) && sameContent(start, result)
       ? mine.time
       : timestamp(context.nowMs);
-  writeEntries(result, [...left, { ...identity(context, 'Apply'), time, set: wanted }]);
+  writeEntries(result, [...left, { time, set: wanted, ...identity(context, 'Apply') }]);
   return result;
 }
 

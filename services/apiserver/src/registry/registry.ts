@@ -283,7 +283,7 @@ export class Registry {
       const old = kind.custom === undefined ? withoutZeros(kind.schema, stored) : stored;
       let attributes: Attributes;
       try {
-        attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, ...options, attempt });
+        attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, attempt, ...options });
       } catch (error) {
         if (!(error instanceof ApiError) || !(await isOutdated())) throw error;
         cached = undefined;

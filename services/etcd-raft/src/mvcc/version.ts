@@ -91,7 +91,7 @@ export function toKeyValue(version: Version, body: Uint8Array, at: number): KeyV
   const kv = { key, value, createRevision, modRevision, version: version.version, lease };
   if (traceLength === 0) return kv;
   const trace = Buffer.from(buffer, keyAt + keyLength + valueLength, traceLength).toString('latin1');
-  return { ...kv, trace };
+  return { trace, ...kv };
 }
 
 export function withoutValue(kv: KeyValue): KeyValue {

@@ -18,7 +18,7 @@ const firstPause = 2;
 const lastPause = 32;
 /** They end when the process uses at most this many times as much memory as at its lowest. */
 const enough = 1.2;
-/** Gaps between objects are a large part of a small heap. To close them in a large one would take too long. */
+/** Gaps between objects are a large part of a small heap. Closing them in a large one takes too long. */
 const compactedHeapMax = 48 * 2 ** 20;
 
 /**

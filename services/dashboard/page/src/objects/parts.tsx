@@ -1,6 +1,6 @@
 import { formatAge } from '@kubelab/api/names';
 import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
 import { DraftInput } from '../ui/draft-input.js';
 import { Notice } from '../ui/notice.js';
@@ -107,7 +107,8 @@ export function Dialog(props: {
   const title = useId();
   const [error, setError] = useState('');
   const [busy, setBusy] = useState(false);
-  useEffect(() => {
+  // useEffect would wait for the next frame, and keys pressed until then would miss the dialog.
+  useLayoutEffect(() => {
     dialog.current?.showModal();
   }, []);
   const act = async () => {

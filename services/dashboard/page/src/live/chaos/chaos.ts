@@ -97,7 +97,9 @@ export async function heal(id?: string): Promise<void> {
 
 export async function setVerdict(on: boolean): Promise<void> {
   await said(async () => {
-    verdict.value = await call<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
+    const report = await call<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
+    // The answer to a stop has the last result as its state, and can arrive after the news that it is off.
+    verdict.value = on ? report : { ...report, state: 'off' };
   });
 }
 

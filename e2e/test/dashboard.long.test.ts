@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { type DashboardPage, openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
-import { until } from '../src/run.js';
+import { sleep, until } from '../src/run.js';
 
 /**
  * The dashboard in a browser: all live views, a killed component and its recovery,
@@ -297,8 +297,16 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
   }
   await page.getByText('No fault is active.').waitFor();
   await page.locator('.verdict').getByText('Clean', { exact: true }).waitFor();
+  // The answer arrives after the news that the verdict is off, which comes within half a second.
+  await page.route('**/dashboard/call', async (route) => {
+    if (route.request().postData()?.includes('verdict.stop') !== true) return route.fallback();
+    const response = await route.fetch();
+    await sleep(1_000);
+    await route.fulfill({ response });
+  });
   await page.getByRole('button', { name: 'Stop watching' }).click();
-  await page.getByRole('button', { name: 'Start watching' }).waitFor();
+  await page.getByRole('button', { name: 'Start watching', disabled: false }).waitFor();
+  await page.unrouteAll({ behavior: 'wait' });
 });
 
 t.test('while an apiserver is paused, lists continue at the other one', async (t) => {

@@ -43,6 +43,7 @@ Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trac
   --sizes N,N      numbers of keys for store's restart and memory rows (default 100000,1000000; "" for none)
   --backend NAME   of kubelab's members: memory (default) or lmdb
   --apiserver FILE api: measure another apiserver's main.js
+  --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd
   --directory DIR  containers: measure another checkout
   --chart FILE     draw store's table as SVG
   --busy N         load: number of busy processes (default 20), for --seconds (default 60)
@@ -70,6 +71,7 @@ const { values, positionals } = parseArgs({
     backend: { type: 'string', default: 'memory' },
     chart: { type: 'string' },
     apiserver: { type: 'string' },
+    'kube-apiserver': { type: 'string' },
     directory: { type: 'string' },
     nodes: { type: 'string' },
     pods: { type: 'string', default: '10000' },
@@ -87,7 +89,7 @@ else if (!values.help && what === 'fairness') await benchFairness({ root, second
 else if (!values.help && what === 'library') await benchLibrary({ root, json });
 else if (!values.help && what === 'api') {
   const { only, apiserver } = values;
-  await benchApi({ root, seconds, only, json, apiserver });
+  await benchApi({ root, seconds, only, json, apiserver, kubeApiserver: values['kube-apiserver'] });
 } else if (!values.help && what === 'store') {
   const sizes = values.sizes
     .split(',')

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,8 @@ export interface ApiBenchOptions {
   readonly json: boolean;
   /** Path of the apiserver's main.js; undefined means the one of this checkout. */
   readonly apiserver: string | undefined;
+  /** Path of Kubernetes' own apiserver, which is then measured with the installed etcd. */
+  readonly kubeApiserver: string | undefined;
 }
 
 interface Result extends ApiFigure {
@@ -39,7 +42,8 @@ const pingEveryMs = 25;
 export async function benchApi(options: ApiBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-api-'));
   const main = options.apiserver ?? join(options.root, 'dist/apiserver.mjs');
-  const cluster = await ApiCluster.create({ root: options.root, directory, main });
+  const { root, kubeApiserver } = options;
+  const cluster = await ApiCluster.create({ root, directory, main, kubeApiserver });
   process.once('SIGINT', () => void cluster.stop().finally(() => process.exit(130)));
   try {
     const started = await cluster.start();
@@ -115,14 +119,21 @@ function startText({ readyMs, cpuMs }: Started): string {
   return `apiserver ready after ${readyMs.toFixed(0)} ms, ${cpuMs} ms of them its own work`;
 }
 
+function serversOf({ kubeApiserver }: ApiBenchOptions): string {
+  if (kubeApiserver === undefined) return 'one apiserver, one member of the store';
+  const version = (program: string) =>
+    /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[0] ?? '?';
+  return `kube-apiserver ${version(kubeApiserver)}, one member of etcd ${version('etcd')}`;
+}
+
 function report(options: ApiBenchOptions, started: Started, results: readonly Result[]): void {
-  const about = { ...machine(options.root), seconds: options.seconds };
+  const about = { ...machine(options.root), servers: serversOf(options), seconds: options.seconds };
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'api', ...about, ...started, results }, undefined, 2)}\n`);
     return;
   }
   const table = [
-    'one apiserver, one member of the store, HTTPS, one client process',
+    `${about.servers}; HTTPS, one client process`,
     `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${startText(started)}`,
     '  a + b + c: processor time of apiserver, store and client for each request or event, in microseconds',
     '  loop: longest delay of the event loop; others: longest answer to /livez meanwhile, the client’s own delay included',

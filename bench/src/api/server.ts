@@ -1,13 +1,14 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { allocatorSettings, memoryFlags, ownAllocatorSettings } from 'kubelab/process-settings';
 import { type Answer, HttpClient } from './http-client.js';
+import { httpsPort, kubelabPrograms, kubernetesPrograms, type Program } from './programs.js';
 
-const firstPort = 19_510;
+const logNames = ['etcd-raft', 'apiserver'] as const;
 
 export interface ApiClusterOptions {
   readonly root: string;
@@ -16,6 +17,8 @@ export interface ApiClusterOptions {
   readonly main: string;
   /** Additional flags for the apiserver. */
   readonly args?: readonly string[];
+  /** Path of Kubernetes' own apiserver. If it is set, that and etcd run instead of kubelab's servers. */
+  readonly kubeApiserver?: string | undefined;
 }
 
 /**
@@ -43,7 +46,7 @@ export class ApiCluster {
     ]);
     const read = (name: string) => readFileSync(join(pki, name));
     const tls = { ca: read('ca.crt'), cert: read('driver.crt'), key: read('driver.key') };
-    return new ApiCluster(options, new HttpClient(firstPort + 2, tls));
+    return new ApiCluster(options, new HttpClient(httpsPort, tls));
   }
 
   /**
@@ -51,24 +54,20 @@ export class ApiCluster {
    * the processor time that it used.
    */
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
-    const { root, directory, main, args = [] } = this.#options;
-    const address = (port: number) => `127.0.0.1:${port}`;
-    const [storePort, wirePort, httpsPort] = [firstPort, firstPort + 1, firstPort + 2];
-    this.#spawn('etcd-raft', join(root, 'dist/etcd-raft.mjs'), [
-      ...['--listen', address(storePort), '--data-dir', join(directory, 'store')],
-      ...['--initial-cluster', `etcd-raft-0=${address(storePort)}`],
-    ]);
+    const { directory, kubeApiserver } = this.#options;
+    const { store, apiserver } =
+      kubeApiserver === undefined
+        ? kubelabPrograms(this.#options)
+        : kubernetesPrograms({ directory, kubeApiserver });
+    await this.#spawn('etcd-raft', store);
     await sleep(1_500);
     const startedMs = performance.now();
-    this.#spawn('apiserver', main, [
-      ...['--listen', address(wirePort), '--secure-listen', address(httpsPort)],
-      ...['--etcd-servers', address(storePort), '--advertise-address', address(httpsPort)],
-      ...args,
-    ]);
+    await this.#spawn('apiserver', apiserver);
     for (;;) {
       const ready = await this.call('GET', '/readyz').catch(() => undefined);
       if (ready?.code === 200) return { readyMs: performance.now() - startedMs, cpuMs: this.cpuMs() };
-      if (performance.now() - startedMs > 60_000) throw new Error(`not ready; see ${directory}`);
+      const hasEnded = this.#processes.some(({ exitCode }) => exitCode !== null);
+      if (hasEnded || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#logs()}`);
       await sleep(20);
     }
   }
@@ -96,7 +95,7 @@ export class ApiCluster {
     const { directory } = this.#options;
     const pki = (file: string) => join(directory, 'pki', file);
     const flags = [
-      ...['--server', `https://127.0.0.1:${firstPort + 2}`, '--certificate-authority', pki('ca.crt')],
+      ...['--server', `https://127.0.0.1:${httpsPort}`, '--certificate-authority', pki('ca.crt')],
       ...['--client-certificate', pki('driver.crt'), '--client-key', pki('driver.key')],
       ...['--cache-dir', join(directory, 'kubectl')],
     ];
@@ -143,6 +142,7 @@ export class ApiCluster {
     // On SIGTERM, Node.js still writes a profile if one was requested.
     await Promise.all(
       this.#processes.reverse().map(async (child) => {
+        if (child.exitCode !== null || child.signalCode !== null) return;
         const exited = new Promise((resolve) => child.once('exit', resolve));
         child.kill('SIGTERM');
         await Promise.race([exited, sleep(8_000).then(() => child.kill('SIGKILL'))]);
@@ -150,27 +150,20 @@ export class ApiCluster {
     );
   }
 
-  #spawn(name: 'etcd-raft' | 'apiserver', main: string, args: readonly string[]): void {
-    const pki = (file: string) => join(this.#options.directory, 'pki', file);
-    const tls = [
-      '--ca-file',
-      pki('ca.crt'),
-      '--cert-file',
-      pki(`${name}-0.crt`),
-      '--key-file',
-      pki(`${name}-0.key`),
-    ];
-    const flags = [
-      '--use-openssl-ca',
-      ...memoryFlags(name),
-      ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean),
-    ];
+  /** Rejects if the program is not installed. */
+  async #spawn(name: (typeof logNames)[number], { command, args, env }: Program): Promise<void> {
     const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
-    const child = spawn(process.execPath, [...flags, main, '--name', `${name}-0`, ...tls, ...args], {
-      env: { ...allocatorSettings, ...ownAllocatorSettings(name), ...process.env },
-      stdio: ['ignore', out, out],
-    });
+    const child = spawn(command, args, { env, stdio: ['ignore', out, out] });
+    await once(child, 'spawn');
     this.#processes.push(child);
+  }
+
+  /** The ends of both logs. */
+  #logs(): string {
+    const { directory } = this.#options;
+    return logNames
+      .map((name) => readFileSync(join(directory, `${name}.log`), 'utf8').slice(-1_000))
+      .join('\n');
   }
 }
 

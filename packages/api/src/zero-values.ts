@@ -1,5 +1,5 @@
 import { valueFields } from './generated/value-fields.js';
-import { isObject, type JsonObject } from './json.js';
+import { isObject, type JsonObject, setField } from './json.js';
 import { type FieldType, objectType } from './schema.js';
 
 const parsed = new Map<string, ReadonlySet<string>>();
@@ -38,12 +38,24 @@ function stripValue(type: FieldType, value: unknown): unknown {
   if (type.is === 'object') return isObject(value) ? strip(type.name, value) : value;
   if (type.is === 'scalar' || type.of.is === 'scalar') return value;
   if (Array.isArray(value)) {
-    const items = value.map((item) => stripValue(type.of, item));
-    return items.some((item, at) => item !== value[at]) ? items : value;
+    let items: unknown[] = value;
+    for (let at = 0; at < value.length; at += 1) {
+      const item = stripValue(type.of, value[at]);
+      if (item === value[at]) continue;
+      if (items === value) items = [...value];
+      items[at] = item;
+    }
+    return items;
   }
   if (!isObject(value)) return value;
-  const entries = Object.entries(value).map(([key, item]) => [key, stripValue(type.of, item)] as const);
-  return entries.some(([key, item]) => item !== value[key]) ? Object.fromEntries(entries) : value;
+  let map = value;
+  for (const key in value) {
+    const item = stripValue(type.of, value[key]);
+    if (item === value[key]) continue;
+    if (map === value) map = { ...value };
+    setField(map, key, item);
+  }
+  return map;
 }
 
 function isZero(value: unknown): boolean {

@@ -44,14 +44,14 @@ export function createMessageCollector(
   };
 }
 
-/** Clients choose all texts, their own name and the trace included. */
-const textFields = ['from', 'to', 'kind', 'key', 'trace'] as const;
-
-/** Returns the message itself if its texts are short, which is almost always the case. */
+/**
+ * Clients choose all texts, their own name and the trace included. Returns the message itself if they are
+ * short, which is almost always the case.
+ */
 function shortened(message: MessageRecord): MessageRecord {
-  if (!textFields.some((field) => isLong(message[field]))) return message;
-  const { from, to, kind, key, trace, ...rest } = message;
+  const { from, to, kind, key, trace } = message;
+  if (!(isLong(from) || isLong(to) || isLong(kind) || isLong(key) || isLong(trace))) return message;
   const short = { from: shortText(from), to: shortText(to), kind: shortText(kind), key: shortText(key) };
   // A trace context has a fixed length, so a long text is none.
-  return { ...rest, ...short, trace: isLong(trace) ? undefined : trace };
+  return { ...message, ...short, trace: isLong(trace) ? undefined : trace };
 }

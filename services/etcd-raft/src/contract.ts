@@ -27,9 +27,9 @@ export interface StateMachine {
   /**
    * A consistent image of the state at the last applied index, in chunks of about 256 KiB. Later apply()
    * calls must not change it while it is being read. Chunks are produced on demand, so that no single
-   * turn of the event loop takes long.
+   * turn of the event loop takes long. With `reusesMemory`, each chunk may overwrite the one before it.
    */
-  snapshot(): Iterable<Uint8Array>;
+  snapshot(options?: { readonly reusesMemory?: boolean }): Iterable<Uint8Array>;
   /**
    * Replaces the whole state. Rejects if the chunks are not a complete image. The old state is gone then, and
    * the caller may try another image.

@@ -83,7 +83,7 @@ export const storeBugs = {
     edits: [
       {
         file: 'server/snapshots.js',
-        find: 'const chunks = stateMachine.snapshot();',
+        find: 'const chunks = stateMachine.snapshot({ reusesMemory: true });',
         replace: 'const chunks = [...stateMachine.snapshot()];',
       },
       {

@@ -27,26 +27,41 @@ export function typeErrors(
   path: string,
   special: SpecialChecks = common,
 ): FieldError[] {
-  const errors: FieldError[] = [];
-  const hasSpecialChecks = special !== common;
-  for (const { name, type, isRequired, isExpected, values, range, key } of checksOf(typeName)) {
-    const value = object[name];
+  const findings: Findings = { errors: [], special };
+  checkObject(findings, typeName, object, path);
+  return findings.errors;
+}
+
+/** All steps add to one list, because nearly all of their own lists would be empty. */
+interface Findings {
+  readonly errors: FieldError[];
+  readonly special: SpecialChecks;
+}
+
+function add({ errors }: Findings, found: readonly FieldError[]): void {
+  for (const error of found) errors.push(error);
+}
+
+function checkObject(findings: Findings, typeName: string, object: JsonObject, path: string): void {
+  for (const field of checksOf(typeName)) {
+    const value = object[field.name];
     // Most fields are absent, or are scalars without rules.
-    if (value === undefined && !isRequired && !isExpected) continue;
+    if (value === undefined && !field.isRequired && !field.isExpected) continue;
+    const { name, type, values, range } = field;
     if (outside.has(name) && (path === '' || name === 'status' || name === 'metadata')) continue;
-    const check = hasSpecialChecks ? special.fields[key] : undefined;
-    const isMissing = isRequired && isEmpty(value);
+    const check = findings.special === common ? undefined : findings.special.fields[field.key];
+    const isMissing = field.isRequired && isEmpty(value);
     if (!isMissing && type.is === 'scalar' && (values ?? range ?? check) === undefined) continue;
     const here = path === '' ? name : `${path}.${name}`;
-    if (isMissing) errors.push(fieldErrors.required(here));
-    else if (value === undefined) errors.push(...valueErrors(type, {}, here, special));
+    if (isMissing) findings.errors.push(fieldErrors.required(here));
+    else if (value === undefined) checkValue(findings, type, {}, here);
     else {
-      if (values !== undefined) errors.push(...enumErrors(values, value, here));
-      if (range !== undefined) errors.push(...rangeErrors(range, value, here));
-      errors.push(...(check?.(value, here) ?? valueErrors(type, value, here, special)));
+      if (values !== undefined) add(findings, enumErrors(values, value, here));
+      if (range !== undefined) add(findings, rangeErrors(range, value, here));
+      if (check === undefined) checkValue(findings, type, value, here);
+      else add(findings, check(value, here));
     }
   }
-  return errors;
 }
 
 type Range = readonly [min: number, max?: number];
@@ -91,26 +106,20 @@ function isEmpty(value: unknown): boolean {
   return isObject(value) && Object.keys(value).length === 0;
 }
 
-function valueErrors(type: FieldType, value: unknown, path: string, special: SpecialChecks): FieldError[] {
-  switch (type.is) {
-    case 'scalar':
-      return [];
-    case 'list':
-      return errorsOfEach(Array.isArray(value) ? value : [], (item, at) =>
-        valueErrors(type.of, item, `${path}[${at}]`, special),
-      );
-    case 'map':
-      return errorsOfEach(Object.entries(isObject(value) ? value : {}), ([key, item]) =>
-        valueErrors(type.of, item, `${path}[${key}]`, special),
-      );
-    case 'object': {
-      if (!isObject(value)) return [];
-      const check = special.types[shortType(type.name)];
-      return check === undefined ? typeErrors(type.name, value, path, special) : check(value, path);
-    }
-    default:
-      return type satisfies never;
+function checkValue(findings: Findings, type: FieldType, value: unknown, path: string): void {
+  if (type.is === 'scalar') return;
+  if (type.is === 'object') {
+    if (!isObject(value)) return;
+    const check = findings.special.types[shortType(type.name)];
+    if (check === undefined) checkObject(findings, type.name, value, path);
+    else add(findings, check(value, path));
+    return;
   }
+  if (type.of.is === 'scalar') return;
+  if (type.is === 'list' && Array.isArray(value))
+    for (let at = 0; at < value.length; at += 1) checkValue(findings, type.of, value[at], `${path}[${at}]`);
+  if (type.is === 'map' && isObject(value))
+    for (const key in value) checkValue(findings, type.of, value[key], `${path}[${key}]`);
 }
 
 function enumErrors(values: readonly string[], value: unknown, path: string): FieldError[] {

@@ -16,7 +16,7 @@ import { type HashedVersions, hashMeta, hashVersions, keptAt } from './hash.js';
 import { KeyIndex, nameBounds, now } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { Readers } from './readers.js';
-import { readSnapshot, writeSnapshot } from './snapshot.js';
+import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
 import { validateRange } from './txn.js';
 import { toKeyValue, type Version } from './version.js';
 import { VersionLog } from './version-log.js';
@@ -252,10 +252,10 @@ export class MvccStore {
    * Encodes the state at the last commit() (format: snapshot.ts). Call it after commit(), before the next
    * change. The caller must read it to the end or call return(): until then compaction frees nothing.
    */
-  snapshot(): IterableIterator<Uint8Array> {
+  snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
     const bodies = (version: Version) => this.#body(version);
     const parts = { state: this.#state(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
-    const chunks = writeSnapshot(parts, bodies);
+    const chunks = writeSnapshot(parts, bodies, options);
     return this.#readers.held(chunks);
   }
 

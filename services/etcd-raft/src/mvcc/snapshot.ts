@@ -31,9 +31,18 @@ export interface SnapshotParts {
   readonly pieces: readonly (readonly Version[])[];
 }
 
+export interface SnapshotOptions {
+  /**
+   * The reader is done with each chunk when it takes the next, so they may share memory. New memory for
+   * each chunk costs page faults, and makes V8 collect its whole heap.
+   */
+  readonly reusesMemory?: boolean;
+}
+
 export function* writeSnapshot(
   { state, meta, pieces }: SnapshotParts,
   body: (version: Version) => Uint8Array,
+  { reusesMemory = false }: SnapshotOptions = {},
 ): Generator<Uint8Array, void, undefined> {
   let crc = 0;
   /** Writes the head of a frame whose payload is already in its place. */
@@ -62,8 +71,8 @@ export function* writeSnapshot(
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {
         if (used > frameHeadBytes) yield finished(kinds.versions, framed.subarray(0, used));
-        // The reader may keep each frame, so the next one needs memory of its own.
-        framed = Buffer.allocUnsafeSlow(frameHeadBytes + Math.max(chunkBytes, 4 + bytes));
+        const size = frameHeadBytes + Math.max(chunkBytes, 4 + bytes);
+        if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
         used = frameHeadBytes;
       }
       framed.writeUInt32BE(bytes, used);

@@ -135,7 +135,7 @@ export class Snapshots {
   #make(then: (file: SnapshotFile) => Promise<void>): Promise<SnapshotFile | undefined> {
     const { stateMachine, store } = this.#parts;
     const metadata = this.#metadata();
-    const chunks = stateMachine.snapshot();
+    const chunks = stateMachine.snapshot({ reusesMemory: true });
     this.#making = this.#background(async () => {
       const file = await store.write(metadata, chunks);
       await then(file);

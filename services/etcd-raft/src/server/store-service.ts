@@ -39,7 +39,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
     (answer: Answer) =>
     async (request: Message, context: RequestContext): Promise<Message> => {
       try {
-        return await answer(request, callerOf(context));
+        return await answer(request, new WireCaller(context));
       } catch (error) {
         throw refusal(error, leaderElsewhere());
       }
@@ -96,7 +96,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
     stream: {
       'store.watch': async (stream, request, context) => {
         try {
-          const caller = callerOf(context);
+          const caller = new WireCaller(context);
           const watch = decodeWatch(request.payload);
           admitKeys(caller, () => [watch]);
           await serveWatch({ server, stream, request: watch, caller });
@@ -113,17 +113,23 @@ function admitKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): voi
   if (refused !== undefined) throw refused;
 }
 
-function callerOf(context: RequestContext): Caller {
-  return {
-    identity: context.peer,
-    token: undefined,
-    trace: context.trace,
-    // Created on demand, because few callers need it and an AbortSignal costs
-    // more than the rest of a request.
-    get signal() {
-      return context.signal;
-    },
-  };
+/** A class, because V8 creates object literals with a getter slowly. */
+class WireCaller implements Caller {
+  readonly identity: Caller['identity'];
+  readonly token = undefined;
+  readonly trace: string | undefined;
+  readonly #context: RequestContext;
+
+  constructor(context: RequestContext) {
+    this.identity = context.peer;
+    this.trace = context.trace;
+    this.#context = context;
+  }
+
+  /** Created on demand, because few callers need it and it costs more than the rest of a request. */
+  get signal(): AbortSignal {
+    return this.#context.signal;
+  }
 }
 
 function readCompact(head: unknown): { readonly revision: number; readonly physical: boolean } {

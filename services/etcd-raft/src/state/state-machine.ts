@@ -8,6 +8,7 @@ import {
 } from '@kubelab/store';
 import type { Configuration, StateMachine } from '../contract.js';
 import type { MvccStore } from '../mvcc/mvcc-store.js';
+import type { SnapshotOptions } from '../mvcc/snapshot.js';
 import { AlarmTable } from './alarms.js';
 import { AuthStore } from './auth.js';
 import { type AuthOperation, type Command, decodeEntry, type Origin } from './entry.js';
@@ -107,8 +108,8 @@ export class StoreState implements StateMachine {
     for (const listener of this.#memberListeners) listener();
   }
 
-  snapshot(): Iterable<Uint8Array> {
-    return this.store.snapshot();
+  snapshot(options?: SnapshotOptions): Iterable<Uint8Array> {
+    return this.store.snapshot(options);
   }
 
   async restore(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {

@@ -3,6 +3,7 @@ import type {
   Container,
   Deployment,
   DeploymentSpec,
+  Node,
   PodSpec,
   PodTemplateSpec,
   Probe,
@@ -138,12 +139,11 @@ const before: Readonly<Record<string, Defaulter>> = {
   },
 };
 
-function copyTemplateLabels(object: KubeObject): void {
-  const labels = isObject(object.spec) ? templateLabels(object.spec) : undefined;
-  if (labels === undefined || Object.keys(object.metadata.labels ?? {}).length > 0) return;
-  object.metadata.labels = Object.fromEntries(
-    Object.entries(labels).map(([key, value]) => [key, String(value)]),
-  );
+/** Both then share one map, so that the labels which a new Job adds to its template become its own, too. */
+function copyTemplateLabels({ metadata, spec }: KubeObject): void {
+  const labels = isObject(spec) ? templateLabels(spec) : undefined;
+  if (labels !== undefined && Object.keys(metadata.labels ?? {}).length === 0)
+    Object.assign(metadata, { labels });
 }
 
 /** Not a default of the type JobSpec, because the template of a CronJob is not changed. */
@@ -167,7 +167,7 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
     const spec = object.spec;
     if (!isPodSpec(spec)) return;
     podSpec(spec);
-    spec.enableServiceLinks ??= true;
+    podOnly(spec);
     const status = isObject(object.status) ? object.status : {};
     object.status = { phase: 'Pending', ...status, qosClass: status.qosClass ?? qosClass(spec) };
   },
@@ -182,11 +182,7 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
     };
   },
   '/Secret': (object) => secret(object as Secret),
-  '/Node': (object) => {
-    const status = isObject(object.status) ? object.status : undefined;
-    if (status !== undefined && status.allocatable === undefined && status.capacity !== undefined)
-      status.allocatable = status.capacity;
-  },
+  '/Node': (object) => node(object as Node),
   'apps/Deployment': (object) => deployment(object as Deployment),
   'apps/ReplicaSet': (object) => replicaSet(object as ReplicaSet),
   'rbac.authorization.k8s.io/RoleBinding': subjects,
@@ -202,6 +198,8 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
       port.protocol ??= 'TCP';
       port.name ??= '';
     }
+    for (const endpoint of Array.isArray(object.endpoints) ? object.endpoints.filter(isObject) : [])
+      endpoint.conditions ??= {};
   },
 };
 
@@ -221,23 +219,31 @@ function podSpec(spec: PodSpec): void {
   spec.securityContext ??= {};
   if (spec.serviceAccountName !== undefined) spec.serviceAccount ??= spec.serviceAccountName;
   else if (spec.serviceAccount !== undefined) spec.serviceAccountName = spec.serviceAccount;
-  for (const item of [...(spec.initContainers ?? []), ...spec.containers])
-    container(item, spec.hostNetwork === true);
-  for (const item of spec.ephemeralContainers ?? []) container(item, false);
+  for (const item of [
+    ...(spec.initContainers ?? []),
+    ...spec.containers,
+    ...(spec.ephemeralContainers ?? []),
+  ])
+    container(item);
   for (const item of spec.volumes ?? []) volume(item);
 }
 
-function container(item: Container, hostNetwork: boolean): void {
+/** Defaults of pods that templates do not get. So a template's requests follow when its limits change. */
+function podOnly(spec: PodSpec): void {
+  spec.enableServiceLinks ??= true;
+  if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
+  for (const { resources, ports = [] } of [...(spec.initContainers ?? []), ...spec.containers]) {
+    if (resources?.limits !== undefined) resources.requests = { ...resources.limits, ...resources.requests };
+    if (spec.hostNetwork === true) for (const port of ports) port.hostPort ??= port.containerPort;
+  }
+}
+
+function container(item: Container): void {
   item.terminationMessagePath ??= '/dev/termination-log';
   item.terminationMessagePolicy ??= 'File';
   item.imagePullPolicy ??= hasFixedTag(item.image ?? '') ? 'IfNotPresent' : 'Always';
   item.resources ??= {};
-  const { limits, requests } = item.resources;
-  if (limits !== undefined) item.resources.requests = { ...limits, ...requests };
-  for (const port of item.ports ?? []) {
-    port.protocol ??= 'TCP';
-    if (hostNetwork) port.hostPort ??= port.containerPort;
-  }
+  for (const port of item.ports ?? []) port.protocol ??= 'TCP';
   for (const env of item.env ?? []) {
     if (env.valueFrom?.fieldRef !== undefined) env.valueFrom.fieldRef.apiVersion ??= 'v1';
   }
@@ -284,18 +290,18 @@ function volume(item: Volume): void {
 
 /**
  * Returns the QoS class of a pod. Guaranteed: the limits and requests of cpu and memory are set and equal in
- * all containers. BestEffort: no container has any. Burstable: all others.
+ * all containers. BestEffort: no container has any. Burstable: all others. An amount of zero counts as none.
  */
 export function qosClass(spec: PodSpec): string {
   const { containers = [], initContainers = [] } = spec;
   const all = [...containers, ...initContainers].map((item) => item.resources ?? {});
   const named = (list: Record<string, string> | undefined) =>
-    ['cpu', 'memory'].filter((name) => list?.[name] !== undefined);
+    ['cpu', 'memory'].filter((name) => (list?.[name] ?? '0') !== '0');
   if (all.every(({ limits, requests }) => named(limits).length + named(requests).length === 0))
     return 'BestEffort';
   const guaranteed = all.every(({ limits, requests }) =>
     ['cpu', 'memory'].every(
-      (name) => limits?.[name] !== undefined && (requests?.[name] ?? limits[name]) === limits[name],
+      (name) => (limits?.[name] ?? '0') !== '0' && (requests?.[name] ?? limits?.[name]) === limits?.[name],
     ),
   );
   return guaranteed ? 'Guaranteed' : 'Burstable';
@@ -315,9 +321,19 @@ function service(object: Service): void {
     port.targetPort ??= port.port;
   }
   if (spec.type !== 'ExternalName') spec.internalTrafficPolicy ??= 'Cluster';
-  if (spec.type === 'NodePort' || spec.type === 'LoadBalancer') spec.externalTrafficPolicy ??= 'Cluster';
+  const hasExternalIps = spec.type === 'ClusterIP' && (spec.externalIPs ?? []).length > 0;
+  if (spec.type === 'NodePort' || spec.type === 'LoadBalancer' || hasExternalIps)
+    spec.externalTrafficPolicy ??= 'Cluster';
   if (spec.type === 'LoadBalancer') spec.allocateLoadBalancerNodePorts ??= true;
   object.status ??= { loadBalancer: {} };
+}
+
+function node({ spec = {}, status }: Node): void {
+  if (status?.capacity !== undefined) status.allocatable ??= status.capacity;
+  // Old clients know only `podCIDR`, so it wins.
+  if (spec.podCIDR === undefined) {
+    if (spec.podCIDRs?.[0] !== undefined) spec.podCIDR = spec.podCIDRs[0];
+  } else if (spec.podCIDRs?.[0] !== spec.podCIDR) spec.podCIDRs = [spec.podCIDR];
 }
 
 /** Moves stringData, which clients can only write, to data. */
@@ -345,6 +361,7 @@ function deployment(object: Deployment): void {
     spec.strategy.rollingUpdate = { maxSurge: '25%', maxUnavailable: '25%', ...spec.strategy.rollingUpdate };
   }
   podTemplate(spec.template);
+  object.status ??= {};
 }
 
 function replicaSet(object: ReplicaSet): void {

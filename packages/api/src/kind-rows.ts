@@ -59,7 +59,7 @@ const facts: Readonly<Record<string, Facts>> = {
   'apiextensions.k8s.io/v1 CustomResourceDefinition': { shortNames: ['crd', 'crds'], ...extension },
   'apiregistration.k8s.io/v1 APIService': { categories: ['api-extensions'] },
   'scheduling.k8s.io/v1 PriorityClass': { shortNames: ['pc'], ...generation },
-  'node.k8s.io/v1 RuntimeClass': {},
+  'node.k8s.io/v1 RuntimeClass': { createOnUpdate: true },
   'resource.k8s.io/v1 DeviceClass': generation,
   'resource.k8s.io/v1 ResourceClaim': {},
   'resource.k8s.io/v1 ResourceClaimTemplate': {},

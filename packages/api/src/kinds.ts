@@ -68,6 +68,7 @@ export const nodeKind = core('Node', 'nodes', {
 });
 export const podKind = core('Pod', 'pods', {
   shortNames: ['po'],
+  hasGeneration: true,
   categories: ['all'],
   subresources: [
     status,

@@ -3,8 +3,8 @@ import { type FieldType, objectType } from './schema.js';
 
 /**
  * Removes empty optional lists and maps, in place, because Go's `omitempty` omits them when
- * Kubernetes stores an object. Call this after defaulting and validation, which may distinguish an
- * empty list from a missing one.
+ * Kubernetes stores an object. Call this after defaulting, which may distinguish an empty list from a
+ * missing one.
  */
 export function omitEmpty(typeName: string, object: JsonObject): void {
   const fields = objectType(typeName);

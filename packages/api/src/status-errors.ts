@@ -102,7 +102,12 @@ export const statusErrors = {
     const label = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
     const causes = errors.map(({ reason, field, message }) => ({ reason, message, field }));
     return apiError('Invalid', `${label} "${name}" is invalid: ${text}`, {
-      details: { name, ...(kind.group === '' ? {} : { group: kind.group }), kind: kind.kind, causes },
+      details: {
+        ...(name === '' ? {} : { name }),
+        ...(kind.group === '' ? {} : { group: kind.group }),
+        kind: kind.kind,
+        causes,
+      },
     });
   },
   methodNotAllowed: (resource: Resource, verb: string) =>

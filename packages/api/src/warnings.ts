@@ -1,7 +1,8 @@
 import type { KindInfo, KubeObject } from './contract.js';
-import type { Container, PodSpec, PodTemplateSpec } from './generated/types.js';
+import type { Container, PodSpec, PodTemplateSpec, Service } from './generated/types.js';
 import { isObject } from './json.js';
 import { parseQuantity } from './quantity.js';
+import { isQualifiedFinalizer, nameDetails } from './validate/common.js';
 import { valueAt } from './validate/structure.js';
 
 /**
@@ -20,7 +21,9 @@ function allWarnings(kind: KindInfo, object: KubeObject): string[] {
   const path = podPaths[key];
   const template = path === undefined ? undefined : path === '' ? object : valueAt(object, path);
   return [
+    ...nameWarnings(key, object.metadata.name),
     ...finalizerWarnings(object.metadata.finalizers),
+    ...(key === '/Service' ? serviceWarnings(object as Service) : []),
     ...(key === '/PersistentVolume' && valueAt(object, 'spec.persistentVolumeReclaimPolicy') === 'Recycle'
       ? [
           'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.',
@@ -43,11 +46,38 @@ const podPaths: Readonly<Record<string, string>> = {
   'batch/CronJob': 'spec.jobTemplate.spec.template',
 };
 
-const builtInFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
+const podNamers = [
+  '/ReplicationController',
+  'apps/Deployment',
+  'apps/ReplicaSet',
+  'batch/Job',
+  'batch/CronJob',
+];
+
+function nameWarnings(key: string, name: string): string[] {
+  if (key !== '/Pod' && !podNamers.includes(key)) return [];
+  // Like Kubernetes 1.33, this text counts characters.
+  const details = nameDetails('label', name).join(' ').replace('bytes', 'characters');
+  if (details === '') return [];
+  const use = key === '/Pod' ? "the Pod's hostname" : 'Pod names and hostnames';
+  return [
+    `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${details}]`,
+  ];
+}
+
+function serviceWarnings({ spec = {} }: Service): string[] {
+  if (spec.type !== 'ExternalName')
+    return spec.externalName === undefined
+      ? []
+      : ['spec.externalName is ignored when spec.type is not "ExternalName"'];
+  return spec.externalIPs === undefined
+    ? []
+    : ['spec.externalIPs is ignored when spec.type is "ExternalName"'];
+}
 
 function finalizerWarnings(finalizers: readonly string[] | undefined): string[] {
   return (finalizers ?? [])
-    .filter((name) => !name.includes('/') && !builtInFinalizers.has(name))
+    .filter((name) => !isQualifiedFinalizer(name))
     .map(
       (name) =>
         `metadata.finalizers: "${name}": prefer a domain-qualified finalizer name including a path (/) to avoid accidental conflicts with other finalizer writers`,
@@ -66,6 +96,32 @@ const oldLabels: Readonly<Record<string, readonly [since: string, now: string]>>
   'failure-domain.beta.kubernetes.io/zone': ['v1.17', 'topology.kubernetes.io/zone'],
   'beta.kubernetes.io/instance-type': ['v1.17', 'node.kubernetes.io/instance-type'],
 };
+
+const oldSources = Object.entries({
+  cephfs: 'v1.28, non-functional in v1.31+',
+  flocker: 'v1.22, non-functional in v1.25+',
+  gitRepo: 'v1.11, and disabled by default in v1.33+',
+  photonPersistentDisk: 'v1.11, non-functional in v1.16+',
+});
+
+function affinityWarnings({ affinity }: PodSpec, at: string): string[] {
+  if (affinity === undefined) return [];
+  const required = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
+  const terms = (['podAffinity', 'podAntiAffinity'] as const).flatMap((name) => [
+    ...(affinity[name]?.[required] ?? []).map((term, index) => ({
+      term,
+      field: `${name}.${required}[${index}]`,
+    })),
+    ...(affinity[name]?.[preferred] ?? []).map(({ podAffinityTerm: term }, index) => ({
+      term,
+      field: `${name}.${preferred}[${index}].podAffinityTerm`,
+    })),
+  ]);
+  return terms
+    .filter(({ term }) => term?.labelSelector === undefined)
+    .map(({ field }) => `${at}.${field}.labelSelector: a null labelSelector results in matching no pod`);
+}
 
 function podWarnings(
   { metadata, spec }: { metadata?: PodTemplateSpec['metadata']; spec: PodSpec },
@@ -86,7 +142,9 @@ function podWarnings(
       );
   }
   for (const [index, volume] of (spec.volumes ?? []).entries())
-    if (volume.gitRepo !== undefined) found.push(`${at}.volumes[${index}].gitRepo: deprecated in v1.11`);
+    for (const [source, text] of oldSources)
+      if (source in volume) found.push(`${at}.volumes[${index}].${source}: deprecated in ${text}`);
+  found.push(...affinityWarnings(spec, `${at}.affinity`));
   const hosts = new Set<string>();
   for (const [index, { ip = '' }] of (spec.hostAliases ?? []).entries()) {
     if (hosts.has(ip)) found.push(`${at}.hostAliases[${index}].ip: duplicate ip "${ip}"`);

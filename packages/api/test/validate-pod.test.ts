@@ -264,7 +264,6 @@ t.test('ranges of the fields in a pod', async (t) => {
       restartPolicy: 'Sometimes',
       dnsPolicy: 'None of them',
       activeDeadlineSeconds: 0,
-      terminationGracePeriodSeconds: -1,
       hostname: 'a.b',
       nodeSelector: { 'a/b/c': 'x y' },
     }).map((text) => text.replace(/(name part|a valid label|a qualified name).*/, '$1')),
@@ -274,7 +273,6 @@ t.test('ranges of the fields in a pod', async (t) => {
       'spec.nodeSelector: Invalid value: "a/b/c": a qualified name',
       'spec.nodeSelector: Invalid value: "x y": a valid label',
       'spec.activeDeadlineSeconds: Invalid value: 0: must be between 1 and 2147483647, inclusive',
-      'spec.terminationGracePeriodSeconds: Invalid value: -1: must be greater than or equal to 0',
       'spec.hostname: Invalid value: "a.b": must not contain dots',
     ],
   );

@@ -13,7 +13,28 @@ const prefer =
 const rows: readonly (readonly [kind: string, body: object, warnings: readonly string[]])[] = [
   ['pods', podWith(), []],
   [
-    'cm',
+    'pods',
+    { ...podWith(), metadata: { name: 'a.b' } },
+    [
+      "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]",
+    ],
+  ],
+  [
+    'pods',
+    podWith({
+      affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'z' }] } },
+    }),
+    [
+      'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector: a null labelSelector results in matching no pod',
+    ],
+  ],
+  [
+    'svc',
+    { metadata: { name: 's' }, spec: { externalName: 'a.b' } },
+    ['spec.externalName is ignored when spec.type is not "ExternalName"'],
+  ],
+  [
+    'leases',
     { metadata: { name: 'x', finalizers: ['a', 'e.com/b', 'orphan'] } },
     [`metadata.finalizers: "a": ${prefer}`],
   ],
@@ -23,16 +44,16 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
     ['spec.nodeSelector[beta.kubernetes.io/os]: deprecated since v1.14; use "kubernetes.io/os" instead'],
   ],
   [
-    'pods',
-    podWith({ terminationGracePeriodSeconds: -1 }),
+    'podtemplates',
+    { metadata: { name: 't' }, template: podWith({ terminationGracePeriodSeconds: -1 }) },
     [
-      'spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1',
+      'template.spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1',
     ],
   ],
   [
     'pods',
     podWith({ volumes: [{ name: 'v', gitRepo: { repository: 'r' } }] }),
-    ['spec.volumes[0].gitRepo: deprecated in v1.11'],
+    ['spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+'],
   ],
   [
     'pods',
@@ -83,6 +104,6 @@ t.test('accepted values with warnings', async (t) => {
 });
 
 t.test('an update does not report existing objects again', async (t) => {
-  const old = podWith({ terminationGracePeriodSeconds: -1 });
+  const old = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
   t.same(now('pods', old, old), []);
 });

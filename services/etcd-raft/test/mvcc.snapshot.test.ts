@@ -186,3 +186,21 @@ for (const kind of kinds)
     t.equal(store.counts.versions, 2, 'nobody holds off compaction any more');
     await end();
   });
+
+for (const kind of kinds)
+  t.test(`${kind.name}: a snapshot that reuses its memory has the same bytes`, async (t) => {
+    const { store, end } = kind.open();
+    for (let at = 0; at < 400; at += 1)
+      store.txn(request(put(`k${at}`, `${at}`.repeat(at === 200 ? 100_000 : 1_000))), undefined);
+    store.commit(1);
+    const copies: Buffer[] = [];
+    const memories = new Set<ArrayBufferLike>();
+    for (const chunk of store.snapshot({ reusesMemory: true })) {
+      copies.push(Buffer.from(chunk));
+      memories.add(chunk.buffer);
+    }
+    const own = [...store.snapshot()];
+    t.ok(Buffer.concat(copies).equals(Buffer.concat(own)));
+    t.ok(memories.size < new Set(own.map((chunk) => chunk.buffer)).size);
+    await end();
+  });

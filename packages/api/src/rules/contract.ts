@@ -11,6 +11,22 @@ export interface TypeRules {
   readonly enums?: Readonly<Record<string, readonly string[]>>;
   /** Minimum and maximum of a number. */
   readonly ranges?: Readonly<Record<string, readonly [min: number, max?: number]>>;
+  /** The form of a text or of the texts in a list. */
+  readonly formats?: Readonly<Record<string, TextFormat>>;
+  /** Fields that may be empty, although the document requires them. */
+  readonly optional?: readonly string[];
 }
+
+/** validate/formats.ts checks these. */
+export type TextFormat =
+  | 'subdomain'
+  | 'label'
+  | 'dns1035'
+  | 'path'
+  | 'qualifiedName'
+  | 'labelValue'
+  | 'driverName'
+  | 'provisioner'
+  | 'domainPath';
 
 export type RuleTable = Readonly<Record<string, TypeRules>>;

@@ -26,16 +26,21 @@ export const extensionRules: RuleTable = {
     defaults: { ...webhook, reinvocationPolicy: 'Never' },
     required: ['admissionReviewVersions'],
     enums: { ...webhookEnums, reinvocationPolicy: reinvocationPolicies },
+    formats: { admissionReviewVersions: 'dns1035' },
     ranges: { timeoutSeconds: [1, 30] },
   },
   'admissionregistration.v1.ValidatingWebhook': {
     defaults: webhook,
     required: ['admissionReviewVersions'],
     enums: webhookEnums,
+    formats: { admissionReviewVersions: 'dns1035' },
     ranges: { timeoutSeconds: [1, 30] },
   },
   'admissionregistration.v1.RuleWithOperations': rule,
-  'admissionregistration.v1.NamedRuleWithOperations': rule,
+  'admissionregistration.v1.NamedRuleWithOperations': { ...rule, formats: { resourceNames: 'path' } },
+  'admissionregistration.v1.Validation': {
+    enums: { reason: ['Forbidden', 'Invalid', 'RequestEntityTooLarge'] },
+  },
   'admissionregistration.v1.ServiceReference': service,
   'admissionregistration.v1.MatchResources': {
     defaults: selectors,
@@ -49,6 +54,7 @@ export const extensionRules: RuleTable = {
   'admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec': {
     required: ['policyName', 'validationActions'],
     enums: { validationActions: ['Audit', 'Deny', 'Warn'] },
+    formats: { policyName: 'subdomain' },
   },
   'admissionregistration.v1.MutatingAdmissionPolicySpec': {
     defaults: { failurePolicy: 'Fail' },
@@ -58,7 +64,11 @@ export const extensionRules: RuleTable = {
   'admissionregistration.v1.Mutation': { enums: { patchType: ['ApplyConfiguration', 'JSONPatch'] } },
   'admissionregistration.v1.MutatingAdmissionPolicyBindingSpec': { required: ['policyName'] },
   'admissionregistration.v1.ParamKind': { required: ['apiVersion', 'kind'] },
-  'admissionregistration.v1.ParamRef': { enums: { parameterNotFoundAction: ['Allow', 'Deny'] } },
+  'admissionregistration.v1.ParamRef': {
+    required: ['parameterNotFoundAction'],
+    enums: { parameterNotFoundAction: ['Allow', 'Deny'] },
+    formats: { name: 'path' },
+  },
   'apiextensions.v1.CustomResourceDefinitionSpec': {
     defaults: { conversion: { strategy: 'None' } },
     required: ['versions'],
@@ -79,6 +89,7 @@ export const extensionRules: RuleTable = {
     defaults: { matchingPrecedence: 1000 },
     ranges: { matchingPrecedence: [1, 10_000] },
   },
+  'flowcontrol.v1.PriorityLevelConfigurationReference': { formats: { name: 'subdomain' } },
   'flowcontrol.v1.FlowDistinguisherMethod': { enums: { type: ['ByNamespace', 'ByUser'] } },
   'flowcontrol.v1.PolicyRulesWithSubjects': { required: ['subjects'] },
   'flowcontrol.v1.ResourcePolicyRule': { required: ['verbs', 'apiGroups', 'resources'] },

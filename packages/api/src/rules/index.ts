@@ -46,11 +46,14 @@ export function rulesOf(typeName: string): Required<TypeRules> {
     required: [
       ...fields
         .filter(({ required, type }) => required && type.is === 'scalar' && type.scalar === 'string')
-        .map(({ name }) => name),
+        .map(({ name }) => name)
+        .filter((name) => own?.optional?.includes(name) !== true),
       ...(own?.required ?? []),
     ],
     enums: { ...Object.fromEntries(told.enums), ...own?.enums },
     ranges: own?.ranges ?? {},
+    formats: own?.formats ?? {},
+    optional: own?.optional ?? [],
   };
   joined.set(typeName, rules);
   return rules;

@@ -21,7 +21,14 @@ export const kindRules: Readonly<Record<string, KindRules>> = {
   'apps/ControllerRevision': { immutable: ['data'] },
   'batch/Job': {
     status: {},
-    immutable: ['spec.completionMode', 'spec.selector', 'spec.podFailurePolicy', 'spec.backoffLimitPerIndex'],
+    immutable: [
+      'spec.completionMode',
+      'spec.selector',
+      'spec.podFailurePolicy',
+      'spec.backoffLimitPerIndex',
+      'spec.successPolicy',
+      'spec.managedBy',
+    ],
   },
   'batch/CronJob': { status: {} },
   'autoscaling/HorizontalPodAutoscaler': { status: { desiredReplicas: 0 } },

@@ -30,6 +30,9 @@ const certificateUsages = [
 export const networkRules: RuleTable = {
   'networking.v1.HTTPIngressRuleValue': { required: ['paths'] },
   'networking.v1.HTTPIngressPath': { enums: { pathType: ['Exact', 'ImplementationSpecific', 'Prefix'] } },
+  'networking.v1.IngressServiceBackend': { formats: { name: 'dns1035' } },
+  'networking.v1.IngressTLS': { formats: { secretName: 'subdomain' } },
+  'networking.v1.IngressClassSpec': { required: ['controller'], formats: { controller: 'domainPath' } },
   'networking.v1.ServiceBackendPort': { ranges: { number: [1, 65_535] } },
   'networking.v1.IngressClassParametersReference': {
     defaults: { scope: 'Cluster' },

@@ -42,6 +42,10 @@ export const storageRules: RuleTable = {
   'core.v1.RBDPersistentVolumeSource': rbd,
   'core.v1.RBDVolumeSource': rbd,
   'core.v1.CephFSPersistentVolumeSource': { required: ['monitors'] },
+  'core.v1.CephFSVolumeSource': { required: ['monitors'] },
+  'core.v1.CSIVolumeSource': { formats: { driver: 'driverName' } },
+  'core.v1.CSIPersistentVolumeSource': { formats: { driver: 'driverName' } },
+  'core.v1.StorageOSVolumeSource': { required: ['volumeName'], formats: { volumeName: 'label' } },
   'core.v1.ScaleIOPersistentVolumeSource': scaleIo,
   'core.v1.ScaleIOVolumeSource': scaleIo,
   'core.v1.AzureDiskVolumeSource': {
@@ -59,6 +63,7 @@ export const storageRules: RuleTable = {
       reclaimPolicy: ['Delete', 'Retain'],
       volumeBindingMode: ['Immediate', 'WaitForFirstConsumer'],
     },
+    formats: { provisioner: 'provisioner' },
   },
   'storage.v1.CSIDriverSpec': {
     defaults: {
@@ -75,6 +80,10 @@ export const storageRules: RuleTable = {
       volumeLifecycleModes: ['Ephemeral', 'Persistent'],
     },
   },
-  'storage.v1.TokenRequest': { ranges: { expirationSeconds: [600, 2 ** 32] } },
+  'storage.v1.CSINodeDriver': { formats: { name: 'driverName', topologyKeys: 'qualifiedName' } },
+  'storage.v1.CSIStorageCapacity': { formats: { storageClassName: 'subdomain' } },
+  'storage.v1.VolumeAttachmentSpec': { formats: { attacher: 'driverName', nodeName: 'subdomain' } },
+  'storage.v1.VolumeAttachmentSource': { formats: { persistentVolumeName: 'subdomain' } },
+  'storage.v1.TokenRequest': { optional: ['audience'], ranges: { expirationSeconds: [600, 2 ** 32] } },
   'storage.v1.VolumeNodeResources': { ranges: { count: [0] } },
 };

@@ -2,6 +2,7 @@ import type { RuleTable } from './contract.js';
 
 const count = [0] as const;
 const metricTargetTypes = ['AverageValue', 'Utilization', 'Value'];
+const scaleTarget = { formats: { kind: 'path', name: 'path' } } as const;
 
 /** Rules for apps, batch, autoscaling, policy, scheduling, node, and related types in core. */
 export const workloadRules: RuleTable = {
@@ -23,7 +24,8 @@ export const workloadRules: RuleTable = {
       persistentVolumeClaimRetentionPolicy: {},
     },
     enums: { podManagementPolicy: ['OrderedReady', 'Parallel'] },
-    ranges: { replicas: count, minReadySeconds: count, revisionHistoryLimit: count },
+    ranges: { replicas: count, minReadySeconds: count },
+    formats: { serviceName: 'label' },
   },
   'apps.v1.StatefulSetUpdateStrategy': {
     defaults: { type: 'RollingUpdate' },
@@ -68,6 +70,7 @@ export const workloadRules: RuleTable = {
       maxFailedIndexes: count,
       ttlSecondsAfterFinished: count,
     },
+    formats: { managedBy: 'domainPath' },
   },
   'batch.v1.PodFailurePolicyRule': { enums: { action: ['Count', 'FailIndex', 'FailJob', 'Ignore'] } },
   'batch.v1.PodFailurePolicyOnExitCodesRequirement': {
@@ -84,6 +87,8 @@ export const workloadRules: RuleTable = {
     defaults: { minReplicas: 1 },
     ranges: { targetCPUUtilizationPercentage: [1] },
   },
+  'autoscaling.v2.CrossVersionObjectReference': scaleTarget,
+  'autoscaling.v1.CrossVersionObjectReference': scaleTarget,
   'autoscaling.v2.HPAScalingRules': {
     defaults: { selectPolicy: 'Max' },
     enums: { selectPolicy: ['Disabled', 'Max', 'Min'] },
@@ -100,6 +105,7 @@ export const workloadRules: RuleTable = {
     defaults: { preemptionPolicy: 'PreemptLowerPriority' },
     enums: { preemptionPolicy: ['Never', 'PreemptLowerPriority'] },
   },
+  'node.v1.RuntimeClass': { formats: { handler: 'label' } },
   'core.v1.ResourceQuotaSpec': {
     enums: {
       scopes: [

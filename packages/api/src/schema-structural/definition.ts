@@ -221,7 +221,7 @@ function selectableErrors(
 ): FieldError[] {
   const errors: FieldError[] = [];
   const seen = new Set<string>();
-  for (const [at, { jsonPath }] of selectableFields.entries()) {
+  for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
     if (jsonPath === '') {
       errors.push(fieldErrors.required(field));

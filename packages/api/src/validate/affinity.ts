@@ -7,7 +7,7 @@ import type {
   TopologySpreadConstraint,
 } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
-import { nameErrors, oneOf, qualifiedNameErrors, selectorErrors } from './common.js';
+import { labelValueErrors, nameErrors, oneOf, qualifiedNameErrors, selectorErrors } from './common.js';
 
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
@@ -70,7 +70,7 @@ function expressionErrors(
     case 'NotIn':
       if (values.length === 0)
         errors.unshift(fieldErrors.required(here, "must be specified when `operator` is 'In' or 'NotIn'"));
-      return errors;
+      return [...errors, ...values.flatMap((value, at) => labelValueErrors(`${here}[${at}]`, value))];
     case 'Exists':
     case 'DoesNotExist':
       if (values.length > 0)
@@ -119,13 +119,23 @@ function podTermErrors(term: PodAffinityTerm, field: string): FieldError[] {
     ...selectorErrors(labelSelector, `${field}.labelSelector`),
     ...selectorErrors(namespaceSelector, `${field}.namespaceSelector`),
     ...namespaces.flatMap((name, at) => nameErrors('label', `${field}.namespaces[${at}]`, name)),
-    ...keyErrors(topologyKey, `${field}.topologyKey`),
-    ...(topologyKey === '' ? qualifiedNameErrors(topologyKey, `${field}.topologyKey`) : []),
+    ...(topologyKey === '' ? [fieldErrors.required(`${field}.topologyKey`, 'can not be empty')] : []),
+    ...qualifiedNameErrors(topologyKey, `${field}.topologyKey`),
+    ...labelKeyErrors(term.matchLabelKeys, `${field}.matchLabelKeys`, labelSelector),
+    ...labelKeyErrors(term.mismatchLabelKeys, `${field}.mismatchLabelKeys`, labelSelector),
   ];
 }
 
-function keyErrors(key: string, field: string): FieldError[] {
-  return key === '' ? [fieldErrors.required(field, 'can not be empty')] : qualifiedNameErrors(key, field);
+/** Checks the keys of labels whose values are added to a selector. */
+function labelKeyErrors(
+  keys: readonly string[] | undefined,
+  field: string,
+  selector: object | undefined,
+): FieldError[] {
+  if (keys === undefined) return [];
+  if (keys.length > 0 && selector === undefined)
+    return [fieldErrors.forbidden(field, 'must not be specified when labelSelector is not set')];
+  return keys.flatMap((key, at) => qualifiedNameErrors(key, `${field}[${at}]`));
 }
 
 const actions = ['DoNotSchedule', 'ScheduleAnyway'];
@@ -141,7 +151,7 @@ export function spreadErrors(
     const { maxSkew = 0, topologyKey = '', whenUnsatisfiable = '', minDomains, labelSelector } = one;
     const errors: FieldError[] = [];
     if (maxSkew <= 0) errors.push(fieldErrors.invalid(`${here}.maxSkew`, maxSkew, notPositive));
-    errors.push(...keyErrors(topologyKey, `${here}.topologyKey`));
+    if (topologyKey === '') errors.push(fieldErrors.required(`${here}.topologyKey`, 'can not be empty'));
     errors.push(...oneOf(`${here}.whenUnsatisfiable`, whenUnsatisfiable, actions));
     const pair = `{${topologyKey}, ${whenUnsatisfiable}}`;
     if (seen.has(pair)) errors.push(fieldErrors.duplicate(`${here}.{topologyKey, whenUnsatisfiable}`, pair));
@@ -155,10 +165,7 @@ export function spreadErrors(
     }
     errors.push(...oneOf(`${here}.nodeAffinityPolicy`, one.nodeAffinityPolicy, ['Honor', 'Ignore']));
     errors.push(...oneOf(`${here}.nodeTaintsPolicy`, one.nodeTaintsPolicy, ['Honor', 'Ignore']));
-    if ((one.matchLabelKeys ?? []).length > 0 && labelSelector === undefined) {
-      const text = 'must not be specified when labelSelector is not set';
-      errors.push(fieldErrors.forbidden(`${here}.matchLabelKeys`, text));
-    }
+    errors.push(...labelKeyErrors(one.matchLabelKeys, `${here}.matchLabelKeys`, labelSelector));
     return [...errors, ...selectorErrors(labelSelector, `${here}.labelSelector`)];
   });
 }

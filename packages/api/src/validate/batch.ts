@@ -14,27 +14,10 @@ import { matchesSelector } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { behaviorErrors, metricErrors } from './autoscaler.js';
 import { immutableErrors, labelErrors } from './common.js';
-import { shareErrors, workloadErrors } from './workload.js';
+import { lastingErrors, partErrors, workloadErrors } from './workload.js';
 
 /** The names of its Jobs have 11 more characters for the time, and at most 63 in total. */
 const cronJobNameMax = 52;
-
-/**
- * Checks templates whose pods run until they are deleted: those of DaemonSets,
- * StatefulSets and ReplicationControllers.
- */
-function lastingErrors(template: PodTemplateSpec | undefined, what: string): FieldError[] {
-  const { restartPolicy, activeDeadlineSeconds: deadline } = template?.spec ?? {};
-  if (template?.spec === undefined) return [];
-  const field = 'spec.template.spec';
-  const errors =
-    restartPolicy === 'Always'
-      ? []
-      : [fieldErrors.notSupported(`${field}.restartPolicy`, restartPolicy, ['Always'])];
-  if (deadline === undefined) return errors;
-  const text = `activeDeadlineSeconds in ${what} is not Supported`;
-  return [...errors, fieldErrors.forbidden(`${field}.activeDeadlineSeconds`, text)];
-}
 
 /**
  * Checks that the pods of a Job end. `Always` is reported as a missing value,
@@ -65,8 +48,8 @@ export function daemonSetErrors({ spec }: DaemonSet): FieldError[] {
       ? [mismatch(spec?.template)]
       : workloadErrors(spec.selector, spec.template, 'daemonset')),
     ...lastingErrors(spec?.template, 'DaemonSet'),
-    ...shareErrors(`${field}.maxUnavailable`, maxUnavailable),
-    ...shareErrors(`${field}.maxSurge`, maxSurge),
+    ...partErrors(`${field}.maxUnavailable`, maxUnavailable),
+    ...partErrors(`${field}.maxSurge`, maxSurge),
     ...(isZero(maxUnavailable) && isZero(maxSurge)
       ? [fieldErrors.invalid(`${field}.maxUnavailable`, maxUnavailable, both)]
       : []),
@@ -148,6 +131,8 @@ export function jobErrors({ spec }: Job, old: Job | undefined): FieldError[] {
   if (spec === undefined) return [];
   const { completionMode, completions, parallelism = 0, selector, template } = spec;
   const errors = [...indexErrors(spec, 'spec'), ...endingErrors(spec, 'spec')];
+  if (selector === undefined && spec.manualSelector === true)
+    errors.push(fieldErrors.required('spec.selector'));
   if (selector !== undefined && !matchesSelector(selector, template?.metadata?.labels))
     errors.push(mismatch(template));
   if (old?.spec === undefined) return errors;
@@ -266,6 +251,14 @@ export function cronJobErrors({ metadata, spec }: CronJob): FieldError[] {
       ...indexErrors(jobSpec, 'spec.jobTemplate.spec'),
       ...endingErrors(jobSpec, 'spec.jobTemplate.spec'),
     );
+  if (jobSpec?.selector !== undefined)
+    errors.push(
+      fieldErrors.invalid(
+        'spec.jobTemplate.spec.selector',
+        jobSpec.selector,
+        '`selector` will be auto-generated',
+      ),
+    );
   if (jobSpec?.manualSelector === true)
     errors.push(fieldErrors.notSupported('spec.jobTemplate.spec.manualSelector', true, ['false']));
   return errors;
@@ -315,7 +308,7 @@ export function disruptionBudgetErrors({ spec }: PodDisruptionBudget): FieldErro
     return [fieldErrors.invalid('spec', spec, text)];
   }
   return [
-    ...shareErrors('spec.minAvailable', minAvailable),
-    ...shareErrors('spec.maxUnavailable', maxUnavailable),
+    ...partErrors('spec.minAvailable', minAvailable),
+    ...partErrors('spec.maxUnavailable', maxUnavailable),
   ];
 }

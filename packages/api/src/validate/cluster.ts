@@ -1,11 +1,12 @@
 import type { FieldError } from '../contract.js';
-import type { Lease, Node } from '../generated/types.js';
+import type { Lease, Node, RuntimeClass } from '../generated/types.js';
 import { parseCidr } from '../ip.js';
 import { deepEqual, equalityText } from '../json.js';
 import { compareQuantities } from '../quantity.js';
 import { fieldErrors } from '../status-errors.js';
-import { nonNegative } from './common.js';
-import { taintErrors } from './taints.js';
+import { labelErrors, nonNegative } from './common.js';
+import { resourceErrors } from './resources.js';
+import { taintErrors, tolerationErrors } from './taints.js';
 
 export function nodeErrors(node: Node, old: Node | undefined): FieldError[] {
   const { taints } = node.spec ?? {};
@@ -57,6 +58,15 @@ function nodeUpdateErrors(node: Node, old: Node): FieldError[] {
       ? [changed('spec.podCIDRs', 'podCIDR')]
       : []),
     ...(oldProvider !== '' && provider !== oldProvider ? [changed('spec.providerID', 'providerID')] : []),
+  ];
+}
+
+export function runtimeClassErrors({ overhead, scheduling }: RuntimeClass): FieldError[] {
+  return [
+    ...resourceErrors({ limits: overhead?.podFixed }, 'overhead'),
+    ...labelErrors(scheduling?.nodeSelector, 'scheduling.nodeSelector'),
+    // Kubernetes repeats the name in this path.
+    ...tolerationErrors(scheduling?.tolerations, 'scheduling.tolerations.tolerations'),
   ];
 }
 

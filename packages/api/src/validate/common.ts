@@ -85,6 +85,25 @@ export function metadataErrors(metadata: ObjectMeta, rule: NameRule): FieldError
   );
 }
 
+const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
+
+export function isQualifiedFinalizer(name: string): boolean {
+  return name.includes('/') || builtInFinalizers.includes(name);
+}
+
+export function finalizerNameErrors(
+  names: readonly string[] | undefined,
+  field: string,
+  { needsDomain }: { readonly needsDomain: boolean },
+): FieldError[] {
+  const text = 'name is neither a standard finalizer name nor is it fully qualified';
+  return errorsOfEach(names, (name, at) => {
+    const errors = qualifiedNameErrors(name, field);
+    if (errors.length > 0 || !needsDomain || isQualifiedFinalizer(name)) return errors;
+    return [fieldErrors.invalid(`${field}[${at}]`, name, text)];
+  });
+}
+
 function controllerErrors(owners: readonly OwnerReference[]): FieldError[] {
   if (owners.length < 2) return [];
   const [first, ...others] = owners
@@ -188,11 +207,12 @@ function expressionErrors(
   ];
 }
 
-export function annotationErrors(annotations: Readonly<Record<string, string>> | undefined): FieldError[] {
+export function annotationErrors(
+  annotations: Readonly<Record<string, string>> | undefined,
+  field = 'metadata.annotations',
+): FieldError[] {
   const entries = Object.entries(annotations ?? {});
-  const errors = errorsOfEach(entries, ([key]) =>
-    qualifiedNameErrors(key.toLowerCase(), 'metadata.annotations'),
-  );
+  const errors = errorsOfEach(entries, ([key]) => qualifiedNameErrors(key.toLowerCase(), field));
   const bytes = entries.reduce(
     (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value),
     0,
@@ -202,7 +222,7 @@ export function annotationErrors(annotations: Readonly<Record<string, string>> |
     ...errors,
     {
       reason: 'FieldValueTooLong',
-      field: 'metadata.annotations',
+      field,
       message: `Too long: may not be more than ${annotationsBytesMax} bytes`,
     },
   ];

@@ -21,6 +21,7 @@ import {
   protocolErrors,
 } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
+import { fieldRefErrors, resourceRefErrors } from './field-references.js';
 import { resourceErrors } from './resources.js';
 
 /** Checks a container, except for the uniqueness of its name. */
@@ -51,7 +52,28 @@ export function containerErrors(
     probeErrors(container.startupProbe, `${field}.startupProbe`, { succeedsOnce: true }),
     oneOf(`${field}.imagePullPolicy`, container.imagePullPolicy, ['Always', 'IfNotPresent', 'Never']),
     resourceErrors(container.resources, `${field}.resources`),
+    errorsOfEach(container.resizePolicy, ({ resourceName, restartPolicy }) =>
+      allErrors(
+        requiredOneOf(`${field}.resizePolicy`, resourceName, ['cpu', 'memory']),
+        requiredOneOf(`${field}.resizePolicy`, restartPolicy, ['NotRequired', 'RestartContainer']),
+      ),
+    ),
   );
+}
+
+function requiredOneOf(field: string, value: string | undefined, supported: readonly string[]): FieldError[] {
+  return (value ?? '') === '' ? [fieldErrors.required(field)] : oneOf(field, value, supported);
+}
+
+/** A handler that sleeps must end within the pod's grace period. */
+export function sleepErrors({ lifecycle }: Container, field: string, graceSeconds = 30): FieldError[] {
+  if (lifecycle === undefined) return [];
+  return errorsOfEach(['postStart', 'preStop'] as const, (name) => {
+    const seconds = lifecycle[name]?.sleep?.seconds ?? 0;
+    if (seconds === 0 || (seconds > 0 && seconds <= graceSeconds)) return [];
+    const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
+    return [fieldErrors.invalid(`${field}.${name}.sleep`, seconds, text)];
+  });
 }
 
 function imageErrors(image: string | undefined, field: string): FieldError[] {
@@ -102,9 +124,13 @@ function envSourceErrors(
   const errors: FieldError[] = [];
   if (fieldRef !== undefined && (fieldRef.fieldPath ?? '') === '')
     errors.push(fieldErrors.required(`${field}.fieldRef.fieldPath`));
+  if (resourceFieldRef !== undefined && (resourceFieldRef.resource ?? '') === '')
+    errors.push(fieldErrors.required(`${field}.resourceFieldRef.resource`));
+  errors.push(...fieldRefErrors(fieldRef, `${field}.fieldRef`, 'variable'));
+  errors.push(...resourceRefErrors(resourceFieldRef, `${field}.resourceFieldRef`));
   for (const [key, ref] of Object.entries({ configMapKeyRef, secretKeyRef })) {
     if (ref === undefined) continue;
-    if ((ref.name ?? '') === '') errors.push(fieldErrors.required(`${field}.${key}.name`));
+    errors.push(...nameErrors('subdomain', `${field}.${key}.name`, ref.name));
     if ((ref.key ?? '') === '') errors.push(fieldErrors.required(`${field}.${key}.key`));
   }
   if (given.length === 0) errors.push(fieldErrors.invalid(field, '', envSourceNoneText));
@@ -125,8 +151,7 @@ function envFromErrors(source: EnvFromSource, field: string): FieldError[] {
       ? []
       : [fieldErrors.invalid(`${field}.prefix`, prefix, envNameText)];
   for (const [key, ref] of Object.entries({ configMapRef, secretRef }))
-    if (ref !== undefined && (ref.name ?? '') === '')
-      errors.push(fieldErrors.required(`${field}.${key}.name`));
+    if (ref !== undefined) errors.push(...nameErrors('subdomain', `${field}.${key}.name`, ref.name));
   if (configMapRef === undefined && secretRef === undefined)
     errors.push(fieldErrors.invalid(field, '', 'must specify one of: `configMapRef` or `secretRef`'));
   if (configMapRef !== undefined && secretRef !== undefined)
@@ -164,6 +189,8 @@ interface Handler {
   readonly sleep?: { seconds?: number };
 }
 
+const headerText =
+  "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')";
 const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 
 /** There must be exactly one handler. Each further one is reported at its field. */
@@ -182,6 +209,11 @@ function handlerErrors(handler: Handler, field: string): FieldError[] {
       (httpGet.path ?? '') === '' ? [fieldErrors.required(`${field}.httpGet.path`)] : [],
       portOrNameErrors(`${field}.httpGet.port`, httpGet.port),
       oneOf(`${field}.httpGet.scheme`, httpGet.scheme, ['HTTP', 'HTTPS']),
+      errorsOfEach(httpGet.httpHeaders, ({ name = '' }) =>
+        /^[-A-Za-z0-9]+$/.test(name)
+          ? []
+          : [fieldErrors.invalid(`${field}.httpGet.httpHeaders`, name, headerText)],
+      ),
     );
   if (tcpSocket !== undefined) return portOrNameErrors(`${field}.tcpSocket.port`, tcpSocket.port);
   return grpc === undefined ? [] : portOrNameErrors(`${field}.grpc.port`, grpc.port);

@@ -20,6 +20,7 @@ import {
   portErrors,
   protocolErrors,
 } from './common.js';
+import { formatErrors } from './formats.js';
 
 const addressText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const sliceEndpointsMax = 1000;
@@ -52,7 +53,7 @@ function addressErrors(address: EndpointAddress, field: string): FieldError[] {
       ? endpointAddressErrors(`${field}.ip`, ip)
       : [fieldErrors.invalid(`${field}.ip`, ip, addressText)]),
     ...optionalNameErrors('label', `${field}.hostname`, hostname),
-    ...optionalNameErrors('subdomain', `${field}.nodeName`, nodeName),
+    ...formatErrors('subdomain', `${field}.nodeName`, nodeName),
   ];
 }
 
@@ -65,6 +66,7 @@ function endpointPortErrors(
   return [
     ...(isNamed || name !== '' ? nameErrors('label', `${field}.name`, name) : []),
     ...portErrors(`${field}.port`, port.port ?? 0),
+    ...formatErrors('qualifiedName', `${field}.appProtocol`, port.appProtocol),
     ...(protocol === ''
       ? [fieldErrors.required(`${field}.protocol`)]
       : protocolErrors(`${field}.protocol`, protocol)),
@@ -100,7 +102,7 @@ function endpointErrors(endpoint: Endpoint, addressType: string, field: string):
     ...addresses.flatMap((one, index) =>
       sliceAddressErrors(one, addressType, `${field}.addresses[${index}]`),
     ),
-    ...optionalNameErrors('subdomain', `${field}.nodeName`, nodeName),
+    ...formatErrors('subdomain', `${field}.nodeName`, nodeName),
     ...optionalNameErrors('label', `${field}.hostname`, hostname),
   ];
 }
@@ -123,7 +125,7 @@ function sliceAddressErrors(address: string, addressType: string, field: string)
 /** The names of a slice's ports must be unique. One port may have no name. */
 function slicePortErrors(ports: readonly DiscoveryEndpointPort[]): FieldError[] {
   const seen = new Set<string>();
-  return ports.flatMap(({ name = '', port, protocol = '' }, index) => {
+  return ports.flatMap(({ name = '', port, protocol = '', appProtocol }, index) => {
     const field = `ports[${index}]`;
     const isRepeated = seen.has(name);
     seen.add(name);
@@ -131,6 +133,7 @@ function slicePortErrors(ports: readonly DiscoveryEndpointPort[]): FieldError[] 
       ...optionalNameErrors('label', `${field}.name`, name),
       ...(isRepeated ? [fieldErrors.duplicate(`${field}.name`, name)] : []),
       ...portErrors(`${field}.port`, port),
+      ...formatErrors('qualifiedName', `${field}.appProtocol`, appProtocol),
       ...(protocol === ''
         ? [fieldErrors.required(`${field}.protocol`)]
         : protocolErrors(`${field}.protocol`, protocol)),

@@ -1,12 +1,10 @@
-import type { FieldError, KubeObject } from '../contract.js';
+import type { FieldError } from '../contract.js';
 import type {
   APIService,
   CertificateSigningRequest,
   PriorityClass,
-  PriorityLevelConfiguration,
   ValidatingWebhookConfiguration,
 } from '../generated/types.js';
-import { isObject } from '../json.js';
 import { fieldErrors } from '../status-errors.js';
 import { clientConfigErrors } from './client-config.js';
 import { nameErrors } from './common.js';
@@ -36,7 +34,7 @@ export function priorityClassErrors({ metadata, value, preemptionPolicy }: Prior
 /** Checks mutating and validating webhook configurations. */
 export function webhookErrors({ webhooks = [] }: ValidatingWebhookConfiguration): FieldError[] {
   const names = new Set<string>();
-  return webhooks.flatMap(({ name, clientConfig }, at) => {
+  return webhooks.flatMap(({ name, clientConfig, admissionReviewVersions: versions = [] }, at) => {
     const field = `webhooks[${at}]`;
     const errors = name === '' ? [] : nameErrors('subdomain', `${field}.name`, name);
     if (errors.length === 0 && (name ?? '').split('.').length < 3) {
@@ -45,6 +43,10 @@ export function webhookErrors({ webhooks = [] }: ValidatingWebhookConfiguration)
     }
     if (names.has(name)) errors.push(fieldErrors.duplicate(`${field}.name`, name));
     names.add(name);
+    if (versions.length > 0 && !versions.includes('v1') && !versions.includes('v1beta1')) {
+      const text = 'must include at least one of v1, v1beta1';
+      errors.push(fieldErrors.invalid(`${field}.admissionReviewVersions`, versions, text));
+    }
     errors.push(...clientConfigErrors(clientConfig ?? {}, `${field}.clientConfig`));
     return errors;
   });
@@ -99,56 +101,5 @@ export function certificateErrors({ spec }: CertificateSigningRequest): FieldErr
     const why = 'must be a fully qualified domain and path of the form "example.com/signer-name"';
     errors.push(fieldErrors.invalid('spec.signerName', signerName, why));
   }
-  return errors;
-}
-
-export function priorityLevelErrors({ spec }: PriorityLevelConfiguration): FieldError[] {
-  const { type, limited, exempt } = spec ?? {};
-  if (type === 'Limited' && limited === undefined)
-    return [fieldErrors.required('spec.limited', 'must not be empty when type is Limited')];
-  if (type === 'Exempt' && limited !== undefined)
-    return [fieldErrors.forbidden('spec.limited', 'must be nil if the type is not Limited')];
-  if (type === 'Limited' && exempt !== undefined)
-    return [fieldErrors.forbidden('spec.exempt', 'must be nil if the type is Limited')];
-  const { limitResponse } = limited ?? {};
-  if (limitResponse?.type === 'Reject' && limitResponse.queuing !== undefined)
-    return [
-      fieldErrors.forbidden(
-        'spec.limited.limitResponse.queuing',
-        'must be nil if limited.limitResponse.type is not Limited',
-      ),
-    ];
-  if (limitResponse?.type === 'Queue' && limitResponse.queuing === undefined)
-    return [
-      fieldErrors.required(
-        'spec.limited.limitResponse.queuing',
-        'must not be empty if limited.limitResponse.type is Queue',
-      ),
-    ];
-  return [];
-}
-
-/** Events in events.k8s.io have stricter rules than those in core (KEP-383). */
-export function eventErrors(event: KubeObject): FieldError[] {
-  const errors: FieldError[] = [];
-  if (event.eventTime === undefined) errors.push(fieldErrors.required('eventTime'));
-  for (const [field, max] of [
-    ['reportingController', 128],
-    ['reportingInstance', 128],
-    ['action', 128],
-    ['reason', 128],
-  ] as const) {
-    const value = event[field];
-    if (typeof value !== 'string' || value === '') errors.push(fieldErrors.required(field));
-    else if (value.length > max)
-      errors.push(fieldErrors.invalid(field, '', `can have at most ${max} characters`));
-  }
-  if (event.type !== 'Normal' && event.type !== 'Warning')
-    errors.push(fieldErrors.invalid('type', '', `has invalid value: ${String(event.type ?? '')}`));
-  const regarding = isObject(event.regarding) ? event.regarding : {};
-  const namespace = typeof regarding.namespace === 'string' ? regarding.namespace : '';
-  const inside = namespace === '' ? ['default', 'kube-system'] : [namespace];
-  if (!inside.includes(event.metadata.namespace ?? ''))
-    errors.push(fieldErrors.invalid('regarding.namespace', namespace, 'does not match event.namespace'));
   return errors;
 }

@@ -10,6 +10,7 @@ import type {
   Deployment,
   EndpointSlice,
   Endpoints,
+  FlowSchema,
   HorizontalPodAutoscaler,
   Ingress,
   IPAddress,
@@ -28,6 +29,7 @@ import type {
   ReplicationController,
   ResourceQuota,
   RoleBinding,
+  RuntimeClass,
   Secret,
   Service,
   ServiceCIDR,
@@ -45,24 +47,20 @@ import {
   replicationControllerErrors,
   statefulSetErrors,
 } from './batch.js';
-import { leaseErrors, nodeErrors } from './cluster.js';
-import { metadataErrors, type NameRule } from './common.js';
+import { leaseErrors, nodeErrors, runtimeClassErrors } from './cluster.js';
+import { finalizerNameErrors, metadataErrors, type NameRule } from './common.js';
 import { configMapErrors, secretErrors } from './config.js';
 import { endpointSliceErrors, endpointsErrors } from './endpoints.js';
 import { allErrors } from './error-lists.js';
-import {
-  apiServiceErrors,
-  certificateErrors,
-  eventErrors,
-  priorityClassErrors,
-  priorityLevelErrors,
-  webhookErrors,
-} from './extension.js';
+import { eventErrors } from './events.js';
+import { apiServiceErrors, certificateErrors, priorityClassErrors, webhookErrors } from './extension.js';
+import { flowSchemaErrors, priorityLevelErrors } from './flow-control.js';
 import { jobPolicyErrors } from './job-policies.js';
 import { limitRangeErrors, resourceQuotaErrors } from './limits.js';
 import { ingressErrors, ipAddressErrors, networkPolicyErrors, serviceCidrErrors } from './network.js';
 import { podErrors } from './pod.js';
 import { bindingErrors, roleErrors } from './rbac.js';
+import { replicaCountErrors } from './replica-counts.js';
 import { serviceErrors } from './service.js';
 import { persistentVolumeClaimErrors, persistentVolumeErrors, volumeAttachmentErrors } from './storage.js';
 import { structureErrors } from './structure.js';
@@ -71,16 +69,41 @@ import { deploymentErrors, replicaSetErrors } from './workload.js';
 /**
  * Validates an object with Kubernetes' messages. `old` is the object that an update replaces.
  * Returns no errors if it is valid.
+ *
+ * An update may keep the faults of `old`, which an earlier release has accepted. Otherwise nobody could
+ * change such an object, or remove its finalizers.
  */
 export function validate(kind: KindInfo, object: KubeObject, old?: KubeObject): FieldError[] {
+  const errors = builtInErrors(kind, object, old);
+  const textOf = ({ field, message }: FieldError) => `${field}: ${message}`;
+  const kept = new Set(
+    errors.length > 0 && old !== undefined ? builtInErrors(kind, old, undefined).map(textOf) : [],
+  );
+  const added = errors.filter((error) => !kept.has(textOf(error)));
+  return kind.custom === undefined ? added : allErrors(added, kind.custom.validate(object, old));
+}
+
+/** All errors except those from the schema of a custom resource. */
+function builtInErrors(kind: KindInfo, object: KubeObject, old: KubeObject | undefined): FieldError[] {
   const key = `${kind.group}/${kind.kind}`;
-  const errors = metadataErrors(object.metadata, nameRules[key] ?? 'subdomain');
-  if (kind.custom !== undefined) return allErrors(errors, kind.custom.validate(object, old));
+  const errors = allErrors(
+    metadataErrors(object.metadata, nameRules[key] ?? 'subdomain'),
+    finalizerNameErrors(object.metadata.finalizers, 'metadata.finalizers', {
+      needsDomain: kind.custom === undefined && strictFinalizerGroups.includes(kind.group),
+    }),
+    replicatedKinds.includes(key) ? replicaCountErrors(object) : [],
+  );
+  if (kind.custom !== undefined) return errors;
   const own = validators[key];
   if (own !== undefined && kind.storedAs === undefined) return allErrors(errors, own(object, old));
   const across = further[`${kind.group}/${kind.version} ${kind.kind}`] ?? further[key];
   return allErrors(errors, structureErrors(kind, object, old), across?.(object, old) ?? []);
 }
+
+/** Other groups accept finalizers without a domain, with a warning. */
+const strictFinalizerGroups = ['', 'apps', 'batch'];
+
+const replicatedKinds = ['/ReplicationController', 'apps/Deployment', 'apps/ReplicaSet', 'apps/StatefulSet'];
 
 /** Names that depend on other fields and are checked together with them. */
 const namedByContent: NameRule = 'path';
@@ -88,6 +111,9 @@ const namedByContent: NameRule = 'path';
 const nameRules: Readonly<Record<string, NameRule>> = {
   '/Namespace': 'label',
   '/Service': 'dns1035',
+  '/Event': 'path',
+  'apps/StatefulSet': 'label',
+  'policy/PodDisruptionBudget': 'path',
   'networking.k8s.io/IPAddress': namedByContent,
   'apiregistration.k8s.io/APIService': namedByContent,
   'rbac.authorization.k8s.io/Role': 'path',
@@ -165,5 +191,7 @@ const further: Readonly<Record<string, (object: KubeObject, old: KubeObject | un
   'apiregistration.k8s.io/APIService': (object) => apiServiceErrors(object as APIService),
   'flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration': (object) =>
     priorityLevelErrors(object as PriorityLevelConfiguration),
+  'flowcontrol.apiserver.k8s.io/FlowSchema': (object) => flowSchemaErrors(object as FlowSchema),
+  'node.k8s.io/RuntimeClass': (object) => runtimeClassErrors(object as RuntimeClass),
   'events.k8s.io/v1 Event': eventErrors,
 };

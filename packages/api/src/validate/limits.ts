@@ -3,7 +3,7 @@ import type { LimitRange, LimitRangeItem, ResourceQuota } from '../generated/typ
 import { compareQuantities } from '../quantity.js';
 import { fieldErrors } from '../status-errors.js';
 import { qualifiedNameErrors } from './common.js';
-import { standard, standardText } from './resources.js';
+import { containerResourceErrors, standard, standardText } from './resources.js';
 
 const computed = [
   'cpu',
@@ -19,6 +19,7 @@ const computed = [
 /** Resources that a quota with these scopes may limit. */
 const podScoped = new Set(['pods', 'count/pods', ...computed]);
 const onlyPods = new Set(['pods', 'count/pods']);
+const quotaText = 'must be a standard resource for quota';
 
 export function resourceQuotaErrors({ spec }: ResourceQuota): FieldError[] {
   const { hard = {}, scopes = [], scopeSelector } = spec ?? {};
@@ -28,8 +29,8 @@ export function resourceQuotaErrors({ spec }: ResourceQuota): FieldError[] {
     errors.push(...qualifiedNameErrors(name, field));
     if (!name.includes('/') && !standard.has(name) && !/^(requests\.)?hugepages-/.test(name)) {
       errors.push(fieldErrors.invalid(field, name, standardText));
-      errors.push(fieldErrors.invalid(field, name, 'must be a standard resource for quota'));
-    }
+      errors.push(fieldErrors.invalid(field, name, quotaText));
+    } else if (name === 'storage') errors.push(fieldErrors.invalid(field, name, quotaText));
     if (compareQuantities(value, '0') < 0)
       errors.push(fieldErrors.invalid(field, value, 'must be greater than or equal to 0'));
   }
@@ -89,6 +90,14 @@ export function limitRangeErrors({ spec }: LimitRange): FieldError[] {
 function itemErrors(item: LimitRangeItem, field: string): FieldError[] {
   const { type = '', min = {}, max = {}, maxLimitRequestRatio: ratios = {} } = item;
   const errors: FieldError[] = [];
+  if (type !== '' && !type.includes('/') && !['Container', 'PersistentVolumeClaim', 'Pod'].includes(type))
+    errors.push(
+      fieldErrors.invalid(`${field}.type`, type, 'must be a standard limit type or fully qualified'),
+    );
+  if (type === 'Pod' || type === 'Container')
+    for (const list of ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const)
+      for (const name of Object.keys(item[list] ?? {}))
+        errors.push(...containerResourceErrors(name, `${field}.${list}[${name}]`));
   if (type === 'Pod')
     for (const key of ['default', 'defaultRequest'] as const)
       if (Object.keys(item[key] ?? {}).length > 0)

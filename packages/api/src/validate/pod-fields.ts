@@ -90,12 +90,12 @@ function hostPortErrors({ containers = [], hostNetwork }: PodSpec, field: string
       const errors: FieldError[] = [];
       if (hostIP !== '' && isIP(hostIP) === 0)
         errors.push(fieldErrors.invalid(`${here}.hostIP`, hostIP, ipText));
-      if (hostNetwork === true && hostPort !== containerPort)
+      if (hostNetwork === true && hostPort !== 0 && hostPort !== containerPort)
         errors.push(
           fieldErrors.invalid(
-            `${here}.containerPort`,
-            containerPort,
-            'must match `hostPort` when `hostNetwork` is true',
+            `${here}.hostPort`,
+            hostPort,
+            'must match `containerPort` when `hostNetwork` is true',
           ),
         );
       const key = `${protocol}/${hostIP}/${hostPort}`;

@@ -56,13 +56,19 @@ export function resourceErrors(resources: ResourceRequirements | undefined, fiel
   return errors;
 }
 
-function amountErrors(name: string, value: string, field: string): FieldError[] {
+/** Checks the name of a resource that containers can have. */
+export function containerResourceErrors(name: string, field: string): FieldError[] {
   const errors = qualifiedNameErrors(name, field);
   if (!name.includes('/') && !ofContainers.has(name) && !isHugePage(name))
     errors.push(
       ...(standard.has(name) ? [] : [fieldErrors.invalid(field, name, standardText)]),
       fieldErrors.invalid(field, name, 'must be a standard resource for containers'),
     );
+  return errors;
+}
+
+function amountErrors(name: string, value: string, field: string): FieldError[] {
+  const errors = containerResourceErrors(name, field);
   if (compareQuantities(value, '0') < 0) errors.push(fieldErrors.invalid(field, value, notNegative));
   if (isExtended(name) && (parseQuantity(value)?.nanos ?? 0n) % whole !== 0n)
     errors.push(fieldErrors.invalid(field, value, 'must be an integer'));

@@ -40,6 +40,7 @@ export function podSecurityErrors(spec: PodSpec, field: string): FieldError[] {
     errors,
     oneOf(`${field}.fsGroupChangePolicy`, context.fsGroupChangePolicy, ['Always', 'OnRootMismatch']),
     oneOf(`${field}.supplementalGroupsPolicy`, context.supplementalGroupsPolicy, ['Merge', 'Strict']),
+    oneOf(`${field}.seLinuxChangePolicy`, context.seLinuxChangePolicy, ['MountOption', 'Recursive']),
     seccompErrors(context.seccompProfile, `${field}.seccompProfile`, 'seccomp'),
     seccompErrors(context.appArmorProfile, `${field}.appArmorProfile`, 'AppArmor'),
   );

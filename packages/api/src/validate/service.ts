@@ -12,6 +12,7 @@ import {
   portOrNameErrors,
   protocolErrors,
 } from './common.js';
+import { formatErrors } from './formats.js';
 import { ipText } from './pod-fields.js';
 import {
   externalNameAddressErrors,
@@ -39,7 +40,8 @@ export function serviceErrors(object: Service, old: Service | undefined): FieldE
     ...repeatedPortErrors(ports),
   );
   if (spec.type === 'ExternalName') {
-    errors.push(...nameErrors('subdomain', 'spec.externalName', spec.externalName));
+    // A name may end with a dot, which marks it as complete.
+    errors.push(...nameErrors('subdomain', 'spec.externalName', spec.externalName?.replace(/\.$/, '')));
   } else if (ports.length === 0 && spec.clusterIP !== 'None') errors.push(fieldErrors.required('spec.ports'));
   errors.push(...addressErrors(spec, old?.spec), ...affinityErrors(spec), ...typeErrors(spec, old));
   errors.push(...balancerErrors(object, old));
@@ -49,7 +51,7 @@ export function serviceErrors(object: Service, old: Service | undefined): FieldE
 type Spec = NonNullable<Service['spec']>;
 
 function addressErrors(spec: Spec, before: Spec | undefined): FieldError[] {
-  const { clusterIP = '', externalIPs = [], loadBalancerIP = '' } = spec;
+  const { clusterIP = '', externalIPs = [] } = spec;
   const errors = before === undefined ? [] : serviceFamilyChanges(spec, before);
   if (clusterIP === 'None' && (spec.type === 'NodePort' || spec.type === 'LoadBalancer')) {
     const text = `may not be set to 'None' for ${spec.type} services`;
@@ -62,8 +64,6 @@ function addressErrors(spec: Spec, before: Spec | undefined): FieldError[] {
     errors.push(...(isExternal ? externalNameAddressErrors(spec) : serviceFamilyErrors(spec)));
   for (const [at, address] of externalIPs.entries())
     if (isIP(address) === 0) errors.push(fieldErrors.invalid(`spec.externalIPs[${at}]`, address, ipText));
-  if (loadBalancerIP !== '' && isIP(loadBalancerIP) === 0)
-    errors.push(fieldErrors.invalid('spec.loadBalancerIP', loadBalancerIP, ipText));
   return errors;
 }
 
@@ -110,11 +110,11 @@ function typeErrors(spec: Spec, old: Service | undefined): FieldError[] {
   if (!isBalancer) {
     if ((spec.loadBalancerSourceRanges ?? []).length > 0)
       errors.push(fieldErrors.forbidden('spec.LoadBalancerSourceRanges', onlyBalancer));
-    if (spec.allocateLoadBalancerNodePorts !== undefined && old === undefined)
+    if (spec.allocateLoadBalancerNodePorts !== undefined)
       errors.push(fieldErrors.forbidden('spec.allocateLoadBalancerNodePorts', onlyBalancer));
-    if (spec.loadBalancerClass !== undefined && old === undefined)
+    if (spec.loadBalancerClass !== undefined)
       errors.push(fieldErrors.forbidden('spec.loadBalancerClass', onlyBalancer));
-  }
+  } else errors.push(...formatErrors('qualifiedName', 'spec.loadBalancerClass', spec.loadBalancerClass));
   for (const [at, range] of (isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []).entries())
     if (parseCidr(range) === undefined)
       errors.push(fieldErrors.invalid(`spec.LoadBalancerSourceRanges[${at}]`, range, cidrText));
@@ -144,8 +144,7 @@ function typeErrors(spec: Spec, old: Service | undefined): FieldError[] {
   const { healthCheckNodePort = 0 } = old?.spec ?? {};
   if (healthCheckNodePort !== 0 && ![undefined, 0, healthCheckNodePort].includes(spec.healthCheckNodePort))
     errors.push(fieldErrors.forbidden('spec.healthCheckNodePort', 'field is immutable'));
-  // If an update changes the type, node ports are removed instead of rejected.
-  if (spec.type === 'ClusterIP' && old === undefined)
+  if (spec.type === 'ClusterIP')
     for (const [at, { nodePort = 0 }] of (spec.ports ?? []).entries())
       if (nodePort !== 0)
         errors.push(
@@ -179,5 +178,6 @@ function servicePortErrors(port: ServicePort, field: string, count: number): Fie
     ...portErrors(`${field}.port`, port.port ?? 0),
     ...protocolErrors(`${field}.protocol`, port.protocol),
     ...(targetPort === undefined ? [] : portOrNameErrors(`${field}.targetPort`, targetPort)),
+    ...formatErrors('qualifiedName', `${field}.appProtocol`, port.appProtocol),
   ];
 }

@@ -6,6 +6,7 @@ import { objectType } from '../schema.js';
 import { fieldErrors } from '../status-errors.js';
 import { nodeSelectorErrors } from './affinity.js';
 import { optionalNameErrors } from './common.js';
+import { upwardsErrors } from './volumes.js';
 
 const volumeSpec = 'io.k8s.api.core.v1.PersistentVolumeSpec';
 
@@ -32,6 +33,7 @@ export function persistentVolumeErrors(
     else if (compareQuantities(value, '0') <= 0)
       errors.push(fieldErrors.invalid('spec.capacity[storage]', value, 'must be greater than zero'));
   }
+  errors.push(...upwardsErrors('spec.hostPath.path', spec.hostPath?.path ?? ''));
   if (spec.local !== undefined && spec.nodeAffinity === undefined)
     errors.push(fieldErrors.required('spec.nodeAffinity', 'Local volume requires node affinity'));
   if (spec.hostPath?.path === '/' && spec.persistentVolumeReclaimPolicy === 'Recycle') {

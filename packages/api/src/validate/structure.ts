@@ -5,11 +5,11 @@ import { kindRules } from '../rules/kinds.js';
 import type { SelectorLike } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors, selectorErrors } from './common.js';
-import { podSpecErrors } from './pod.js';
+import { podTemplateErrors, templateMetadataErrors } from './pod.js';
 import { type SpecialChecks, typeErrors } from './type-errors.js';
 
 /**
- * Checks required fields, enums and ranges of an object with the rules of its types. Decoding
+ * Checks required fields, enums, ranges and formats of an object with the rules of its types. Decoding
  * has checked the types already.
  */
 export function structureErrors(kind: KindInfo, object: KubeObject, old?: KubeObject): FieldError[] {
@@ -31,12 +31,7 @@ export function valueAt(object: unknown, path: string): unknown {
 
 const specialTypes: SpecialChecks['types'] = {
   'meta.v1.LabelSelector': (value, path) => selectorErrors(value as SelectorLike, path),
-  'core.v1.PodTemplateSpec': (value, path) => {
-    const { spec } = value as PodTemplateSpec;
-    return spec === undefined
-      ? [fieldErrors.required(`${path}.spec.containers`)]
-      : podSpecErrors(spec, `${path}.spec`);
-  },
+  'core.v1.PodTemplateSpec': (value, path) => podTemplateErrors(value as PodTemplateSpec, path),
 };
 
 /**
@@ -45,7 +40,9 @@ const specialTypes: SpecialChecks['types'] = {
  */
 const specialFields: SpecialChecks['fields'] = {
   'apps.v1.StatefulSetSpec.template': (value, path) =>
-    isObject(value) && isObject(value.spec) ? [] : [fieldErrors.required(`${path}.spec.containers`)],
+    isObject(value) && isObject(value.spec)
+      ? templateMetadataErrors(value, path)
+      : [fieldErrors.required(`${path}.spec.containers`)],
   'apps.v1.StatefulSetSpec.volumeClaimTemplates': () => [],
 };
 

@@ -1,11 +1,13 @@
 import type { FieldError } from '../contract.js';
 import { isObject, type JsonObject } from '../json.js';
+import type { TextFormat } from '../rules/contract.js';
 import { rulesOf, shortType } from '../rules/index.js';
 import { type FieldType, objectType } from '../schema.js';
 import type { SelectorLike } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { selectorErrors } from './common.js';
 import { errorsOfEach } from './error-lists.js';
+import { formatErrors } from './formats.js';
 
 /** Functions for types and fields that the general rules do not cover. Keys are short type names. */
 export interface SpecialChecks {
@@ -20,7 +22,7 @@ const common: SpecialChecks = {
   fields: {},
 };
 
-/** Checks the required fields, enums and ranges of one type, and of the types in its fields. */
+/** Checks the required fields, enums, ranges and formats of one type, and of the types in its fields. */
 export function typeErrors(
   typeName: string,
   object: JsonObject,
@@ -47,17 +49,18 @@ function checkObject(findings: Findings, typeName: string, object: JsonObject, p
     const value = object[field.name];
     // Most fields are absent, or are scalars without rules.
     if (value === undefined && !field.isRequired && !field.isExpected) continue;
-    const { name, type, values, range } = field;
+    const { name, type, values, range, format } = field;
     if (outside.has(name) && (path === '' || name === 'status' || name === 'metadata')) continue;
     const check = findings.special === common ? undefined : findings.special.fields[field.key];
     const isMissing = field.isRequired && isEmpty(value);
-    if (!isMissing && type.is === 'scalar' && (values ?? range ?? check) === undefined) continue;
+    if (!isMissing && type.is === 'scalar' && (values ?? range ?? format ?? check) === undefined) continue;
     const here = path === '' ? name : `${path}.${name}`;
     if (isMissing) findings.errors.push(fieldErrors.required(here));
     else if (value === undefined) checkValue(findings, type, {}, here);
     else {
       if (values !== undefined) add(findings, enumErrors(values, value, here));
       if (range !== undefined) add(findings, rangeErrors(range, value, here));
+      if (format !== undefined) add(findings, textErrors(format, value, here));
       if (check === undefined) checkValue(findings, type, value, here);
       else add(findings, check(value, here));
     }
@@ -75,6 +78,7 @@ interface FieldCheck {
   readonly isExpected: boolean;
   readonly values: readonly string[] | undefined;
   readonly range: Range | undefined;
+  readonly format: TextFormat | undefined;
   /** The field's key in SpecialChecks. */
   readonly key: string;
 }
@@ -84,7 +88,7 @@ const checksByType = new Map<string, readonly FieldCheck[]>();
 function checksOf(typeName: string): readonly FieldCheck[] {
   const known = checksByType.get(typeName);
   if (known !== undefined) return known;
-  const { required, enums, ranges } = rulesOf(typeName);
+  const { required, enums, ranges, formats } = rulesOf(typeName);
   const checks = [...objectType(typeName).values()].map(
     ({ name, type, required: isAlways }): FieldCheck => ({
       name,
@@ -93,6 +97,7 @@ function checksOf(typeName: string): readonly FieldCheck[] {
       isExpected: (isAlways || name === 'spec') && type.is === 'object',
       values: enums[name],
       range: ranges[name],
+      format: formats[name],
       key: `${shortType(typeName)}.${name}`,
     }),
   );
@@ -130,6 +135,11 @@ function enumErrors(values: readonly string[], value: unknown, path: string): Fi
   return errorsOfEach(value, (item, at) =>
     values.includes(String(item)) ? [] : [fieldErrors.notSupported(`${path}[${at}]`, item, values)],
   );
+}
+
+function textErrors(format: TextFormat, value: unknown, path: string): FieldError[] {
+  if (!Array.isArray(value)) return formatErrors(format, path, String(value));
+  return errorsOfEach(value, (item, at) => formatErrors(format, `${path}[${at}]`, String(item)));
 }
 
 function rangeErrors(range: Range, value: unknown, path: string): FieldError[] {

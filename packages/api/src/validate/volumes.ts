@@ -13,6 +13,7 @@ import { objectType } from '../schema.js';
 import { fieldErrors } from '../status-errors.js';
 import { nameErrors, oneOf } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
+import { fieldRefErrors, resourceRefErrors } from './field-references.js';
 import { typeErrors } from './type-errors.js';
 
 const modeMax = 0o777;
@@ -73,14 +74,19 @@ function sourceErrors(volume: Volume, field: string): FieldError[] {
   return errors;
 }
 
-function upwardsErrors(field: string, path: string): FieldError[] {
+export function upwardsErrors(field: string, path: string): FieldError[] {
   return /(^|\/)\.\.(\/|$)/.test(path) ? [fieldErrors.invalid(field, path, "must not contain '..'")] : [];
 }
 
-/** Paths must stay within the volume. Names that begin with `..` are reserved for the kubelet. */
+function insideErrors(field: string, path: string): FieldError[] {
+  return path.startsWith('/')
+    ? [fieldErrors.invalid(field, path, 'must be a relative path')]
+    : upwardsErrors(field, path);
+}
+
+/** Checks the path of a file that the kubelet writes. It keeps names that begin with `..` for itself. */
 function relativeErrors(field: string, path: string): FieldError[] {
-  if (path.startsWith('/')) return [fieldErrors.invalid(field, path, 'must be a relative path')];
-  const errors = upwardsErrors(field, path);
+  const errors = insideErrors(field, path);
   return errors.length === 0 && path.startsWith('..')
     ? [fieldErrors.invalid(field, path, "must not start with '..'")]
     : errors;
@@ -115,7 +121,12 @@ function downwardErrors(items: readonly DownwardAPIVolumeFile[] | undefined, fie
       );
     if (fieldRef === undefined && resourceFieldRef === undefined)
       errors.push(fieldErrors.required(field, 'one of fieldRef and resourceFieldRef is required'));
-    return allErrors(errors, modeErrors(`${field}.mode`, mode));
+    return allErrors(
+      errors,
+      fieldRefErrors(fieldRef, `${field}.fieldRef`, 'file'),
+      resourceRefErrors(resourceFieldRef, `${field}.resourceFieldRef`),
+      modeErrors(`${field}.mode`, mode),
+    );
   });
 }
 
@@ -154,6 +165,7 @@ function projectionErrors(source: VolumeProjection, field: string): FieldError[]
 }
 
 const propagations = ['Bidirectional', 'HostToContainer', 'None'];
+const recursions = ['Disabled', 'Enabled', 'IfPossible'];
 
 /** Checks mounts and devices of a container. container.ts checks the names and paths of mounts. */
 export function mountRuleErrors(container: Container, field: string, spec: PodSpec): FieldError[] {
@@ -161,7 +173,7 @@ export function mountRuleErrors(container: Container, field: string, spec: PodSp
   for (const [at, mount] of (container.volumeMounts ?? []).entries()) {
     const here = `${field}.volumeMounts[${at}]`;
     const { subPath = '', subPathExpr = '', mountPropagation } = mount;
-    if (subPath !== '') errors.push(...relativeErrors(`${here}.subPath`, subPath));
+    if (subPath !== '') errors.push(...insideErrors(`${here}.subPath`, subPath));
     if (subPathExpr !== '' && subPath !== '')
       errors.push(
         fieldErrors.invalid(
@@ -170,8 +182,9 @@ export function mountRuleErrors(container: Container, field: string, spec: PodSp
           'subPathExpr and subPath are mutually exclusive',
         ),
       );
-    else if (subPathExpr !== '') errors.push(...relativeErrors(`${here}.subPathExpr`, subPathExpr));
+    else if (subPathExpr !== '') errors.push(...insideErrors(`${here}.subPathExpr`, subPathExpr));
     errors.push(...oneOf(`${here}.mountPropagation`, mountPropagation, propagations));
+    errors.push(...oneOf(`${field}.volumeMounts.recursiveReadOnly`, mount.recursiveReadOnly, recursions));
     if (mountPropagation === 'Bidirectional' && container.securityContext?.privileged !== true) {
       const text = 'Bidirectional mount propagation is available only to privileged containers';
       errors.push(fieldErrors.forbidden(`${here}.mountPropagation`, text));

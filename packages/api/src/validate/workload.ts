@@ -27,6 +27,20 @@ export function workloadErrors(
   ];
 }
 
+/** Checks templates whose pods run until they are deleted. `what` is the kind that the message names. */
+export function lastingErrors(template: PodTemplateSpec | undefined, what: string): FieldError[] {
+  const { restartPolicy, activeDeadlineSeconds: deadline } = template?.spec ?? {};
+  if (template?.spec === undefined) return [];
+  const field = 'spec.template.spec';
+  const errors =
+    restartPolicy === 'Always'
+      ? []
+      : [fieldErrors.notSupported(`${field}.restartPolicy`, restartPolicy, ['Always'])];
+  if (deadline === undefined) return errors;
+  const text = `activeDeadlineSeconds in ${what} is not Supported`;
+  return [...errors, fieldErrors.forbidden(`${field}.activeDeadlineSeconds`, text)];
+}
+
 export function deploymentErrors(object: Deployment, old: Deployment | undefined): FieldError[] {
   const { spec } = object;
   if (spec === undefined)
@@ -35,6 +49,7 @@ export function deploymentErrors(object: Deployment, old: Deployment | undefined
     ...nonNegative('spec.replicas', spec.replicas),
     ...workloadErrors(spec.selector, spec.template),
     ...podTemplateErrors(spec.template, 'spec.template'),
+    ...lastingErrors(spec.template, 'ReplicaSet'),
     ...strategyErrors(spec.strategy),
     ...nonNegative('spec.minReadySeconds', spec.minReadySeconds),
     ...nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit),
@@ -76,26 +91,25 @@ function strategyErrors(strategy: NonNullable<Deployment['spec']>['strategy']): 
     );
   }
   const field = 'spec.strategy.rollingUpdate';
-  errors.push(...shareErrors(`${field}.maxUnavailable`, maxUnavailable));
-  if (
-    typeof maxUnavailable === 'string' &&
-    /^\d+%$/.test(maxUnavailable) &&
-    Number.parseInt(maxUnavailable, 10) > 100
-  )
-    errors.push(
-      fieldErrors.invalid(`${field}.maxUnavailable`, maxUnavailable, 'must not be greater than 100%'),
-    );
+  errors.push(...partErrors(`${field}.maxUnavailable`, maxUnavailable));
   errors.push(...shareErrors(`${field}.maxSurge`, maxSurge));
   return errors;
 }
 
 /** Checks a number or a percentage. */
-export function shareErrors(field: string, value: number | string | undefined): FieldError[] {
+function shareErrors(field: string, value: number | string | undefined): FieldError[] {
   if (typeof value === 'number') return nonNegative(field, value);
   if (value === undefined || /^\d+%$/.test(value)) return [];
   const detail =
     "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
   return [fieldErrors.invalid(field, value, detail)];
+}
+
+/** Checks a number, or a percentage of at most 100. */
+export function partErrors(field: string, value: number | string | undefined): FieldError[] {
+  const errors = shareErrors(field, value);
+  if (errors.length > 0 || typeof value !== 'string' || Number.parseInt(value, 10) <= 100) return errors;
+  return [fieldErrors.invalid(field, value, 'must not be greater than 100%')];
 }
 
 export function replicaSetErrors(object: ReplicaSet, old: ReplicaSet | undefined): FieldError[] {
@@ -106,6 +120,7 @@ export function replicaSetErrors(object: ReplicaSet, old: ReplicaSet | undefined
     ...nonNegative('spec.minReadySeconds', spec.minReadySeconds),
     ...workloadErrors(spec.selector, spec.template),
     ...podTemplateErrors(spec.template, 'spec.template'),
+    ...lastingErrors(spec.template, 'ReplicaSet'),
     ...(old === undefined ? [] : immutableErrors('spec.selector', spec.selector, old.spec?.selector)),
   ];
 }

@@ -2,6 +2,8 @@ import {
   ApiError,
   decodeAs,
   decodeObject,
+  type FieldError,
+  fieldErrors,
   isObject,
   jsonText,
   type KindInfo,
@@ -112,7 +114,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, registry, call, form } = request;
   const scope = deletionScope(request);
   const { object, gone } = await registry.delete(scope, ref(request), readDeleteOptions(call));
-  if (!gone || (kind.group === '' && kindsAnsweredWhole.has(kind.kind)))
+  if (!gone || (kind.custom === undefined && kindsAnsweredWhole.has(kind.kind)))
     return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
   const details = { name, ...group, kind: kind.resource, uid: object.metadata.uid };
@@ -134,7 +136,10 @@ function deletionScope({ scope, call }: ObjectCall): RequestScope {
 }
 
 /** Kinds whose deletion returns the deleted object, like in Kubernetes. */
-const kindsAnsweredWhole = new Set(['Pod', 'Service', 'ServiceAccount', 'Namespace']);
+const kindsAnsweredWhole = new Set([
+  ...['Namespace', 'PersistentVolume', 'PersistentVolumeClaim', 'Pod', 'PodTemplate', 'ResourceQuota'],
+  ...['Service', 'ServiceAccount', 'CSIDriver', 'CSINode', 'StorageClass', 'VolumeAttachment'],
+]);
 
 export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, registry, call, form } = request;
@@ -344,7 +349,8 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
   const grace =
     body.gracePeriodSeconds ??
     (query.gracePeriodSeconds === undefined ? undefined : Number(query.gracePeriodSeconds[0]));
-  const policy = body.propagationPolicy ?? query.propagationPolicy?.[0] ?? olderPolicy(body, query);
+  const [named, older] = [body.propagationPolicy ?? query.propagationPolicy?.[0], olderPolicy(body, query)];
+  const policy = named ?? older;
   if (
     grace !== undefined &&
     grace !== null &&
@@ -355,11 +361,20 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
     (known) => known === policy,
   );
-  if (policy !== undefined && propagationPolicy === undefined) {
-    throw statusErrors.badRequest(
-      `propagationPolicy: Unsupported value: ${JSON.stringify(policy)}: supported values: "Foreground", "Background", "Orphan"`,
+  const refusal = (error: FieldError) =>
+    statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
+  if (named !== undefined && older !== undefined)
+    throw refusal(
+      fieldErrors.invalid(
+        'propagationPolicy',
+        named,
+        'orphanDependents and deletionPropagation cannot be both set',
+      ),
     );
-  }
+  if (policy !== undefined && propagationPolicy === undefined)
+    throw refusal(
+      fieldErrors.notSupported('propagationPolicy', policy, ['Foreground', 'Background', 'Orphan', 'nil']),
+    );
   const conditions = isObject(body.preconditions) ? body.preconditions : {};
   const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {

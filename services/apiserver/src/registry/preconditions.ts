@@ -45,9 +45,18 @@ function isVersion(text = ''): boolean {
   return text !== '' && text !== '0';
 }
 
-/** A PUT without a resourceVersion overwrites the current object. Custom resources require one. */
+/** Groups and kinds that Kubernetes updates only with a resourceVersion, like custom resources. */
+const conditional: ReadonlySet<string> = new Set([
+  ...['admissionregistration.k8s.io', 'apiextensions.k8s.io', 'apiregistration.k8s.io'],
+  ...['coordination.k8s.io', 'node.k8s.io', 'policy'],
+  ...['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment'],
+]);
+
+/** For most kinds, a PUT without a resourceVersion overwrites the current object. */
 export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
-  if (ref.kind.custom === undefined || isVersion(sent.metadata.resourceVersion)) return;
+  const { custom, group, kind } = ref.kind;
+  const isConditional = custom !== undefined || conditional.has(group) || conditional.has(kind);
+  if (!isConditional || isVersion(sent.metadata.resourceVersion)) return;
   const message = 'Invalid value: 0x0: must be specified for an update';
   throw statusErrors.invalid(ref.kind, ref.name, [
     { reason: 'FieldValueInvalid', field: 'metadata.resourceVersion', message },

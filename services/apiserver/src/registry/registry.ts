@@ -18,7 +18,6 @@ import {
   trackUpdate,
   validate,
   warningsFor,
-  withoutZeros,
 } from '@kubelab/api';
 import { type Admission, together } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
@@ -26,7 +25,7 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
-import { isUnchanged, shareEqual } from './comparison.js';
+import { comparable, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors, isGone, markDeleted } from './deletion.js';
 import { keepIdentity } from './identity.js';
 import { withVersions, withVersionsIfPossible } from './owned-versions.js';
@@ -40,6 +39,7 @@ import {
 } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
+import { trackCreate } from './track-create.js';
 
 const generateNameTries = 8;
 const conflictTries = 8;
@@ -52,6 +52,11 @@ const raceWaitMsMax = 20;
 
 /** Returns the object that replaces `old`. It must not change `old`, nor share parts that may change. */
 type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
+
+interface Tracking {
+  /** The managed fields are complete, because the object is the result of an apply. */
+  readonly tracked?: boolean;
+}
 
 /** The body of a request to a subresource. `old` is its state before an update. */
 export interface SentBody {
@@ -97,6 +102,7 @@ export class Registry {
     kind: KindInfo,
     namespace: string,
     sent: KubeObject,
+    options: Tracking = {},
   ): Promise<KubeObject> {
     if (sent.metadata.resourceVersion !== undefined && sent.metadata.resourceVersion !== '') {
       throw new ApiError({
@@ -110,7 +116,7 @@ export class Registry {
     }
     const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#prepareCreate(scope, kind, namespace, deepClone(sent));
+      const object = await this.#prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
       try {
         return await this.#storeNew(scope, kind, object);
       } catch (error) {
@@ -132,9 +138,9 @@ export class Registry {
   /** Returns the object that will be stored: with metadata and defaults, after admission and validation. */
   async #prepareCreate(
     scope: RequestScope,
-    kind: KindInfo,
-    namespace: string,
+    { kind, namespace }: Omit<ObjectRef, 'name'>,
     object: KubeObject,
+    { tracked }: Tracking,
   ): Promise<KubeObject> {
     const { metadata } = object;
     const { world } = scope;
@@ -149,14 +155,14 @@ export class Registry {
     if (kind.hasGeneration) metadata.generation = 1;
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
     applyDefaults(kind, object);
-    trackCreate(scope, kind, object);
+    if (tracked !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     await this.#admission.admit(attributes);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
+    if (kind.custom === undefined) omitEmpty(kind.schema, object);
     throwInvalid(kind, object, this.#findings(kind, object, undefined));
     for (const text of warningsFor(kind, object)) scope.warn(text);
     await this.#admission.validate(attributes);
-    if (kind.custom === undefined) omitEmpty(kind.schema, object);
     return annotateTrace(scope, object);
   }
 
@@ -243,8 +249,11 @@ export class Registry {
     };
     const live = await this.storage.get(kind, ref.namespace, ref.name);
     if (live === undefined && aspect.subresource === '') {
-      const object = await this.create(scope, kind, ref.namespace, applyIntent(context, undefined, intent));
-      return { object, created: true };
+      const applied = applyIntent(context, undefined, intent);
+      return {
+        object: await this.create(scope, kind, ref.namespace, applied, { tracked: true }),
+        created: true,
+      };
     }
     const wanted = intent.metadata.resourceVersion;
     const object = await this.#change(
@@ -272,15 +281,14 @@ export class Registry {
     ref: ObjectRef,
     aspect: Aspect,
     change: Change,
-    options: { readonly tracked?: boolean } = {},
+    options: Tracking = {},
   ): Promise<KubeObject> {
     const { kind } = ref;
     let cached = scope.dryRun ? undefined : this.storage.cached(kind, ref.namespace, ref.name);
     for (let attempt = 1; ; attempt += 1) {
       const stored = cached ?? (await this.get(ref));
       const isOutdated = async () => cached !== undefined && !isSameRevision(stored, await this.get(ref));
-      // Earlier releases stored zero values that this one omits. Omitting them does not count as a change.
-      const old = kind.custom === undefined ? withoutZeros(kind.schema, stored) : stored;
+      const old = comparable(kind, stored);
       let attributes: Attributes;
       try {
         attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, attempt, ...options });
@@ -330,6 +338,8 @@ export class Registry {
     const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
     await this.#admission.admit(attributes);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource);
+    // Stored objects have no empty lists, so with one, an immutable field would seem to change.
+    if (kind.custom === undefined) omitEmpty(kind.schema, next);
     const isFree = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
     const findings = isFree && subresource === 'status' ? [] : this.#findings(kind, next, old, isFree);
@@ -337,9 +347,9 @@ export class Registry {
     if (subresource === '' && options.attempt === 1)
       for (const text of warningsFor(kind, next, old)) scope.warn(text);
     await this.#admission.validate(attributes);
-    if (kind.custom === undefined) omitEmpty(kind.schema, next);
     shareEqual(next, old);
-    if (kind.hasGeneration && !deepEqual(desiredState(kind, next), desiredState(kind, old)))
+    const countsGeneration = kind.hasGeneration && subresource !== 'binding';
+    if (countsGeneration && !deepEqual(desiredState(kind, next), desiredState(kind, old)))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
     if (options.tracked !== true) {
       const nowMs = scope.world.clock.nowMs();
@@ -452,18 +462,6 @@ export class Registry {
 
 function isSameRevision(one: KubeObject, other: KubeObject): boolean {
   return one.metadata.resourceVersion === other.metadata.resourceVersion;
-}
-
-/**
- * The client owns the fields that it sent and their defaults, but not those that admission and the
- * server add (like in Kubernetes).
- */
-function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
-  if ((object.metadata.managedFields ?? []).length > 0) return;
-  const nowMs = scope.world.clock.nowMs();
-  const { status: _status, ...sent } = object;
-  trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sent);
-  object.metadata.managedFields = sent.metadata.managedFields ?? [];
 }
 
 function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObject): Attributes {

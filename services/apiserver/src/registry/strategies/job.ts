@@ -17,9 +17,11 @@ export const jobStrategy: Strategy = {
       'controller-uid': uid,
       'job-name': name,
     };
+    const hasOwnLabels =
+      metadata.labels !== spec.template.metadata?.labels && Object.keys(metadata.labels ?? {}).length > 0;
     spec.template.metadata = Object.assign({}, spec.template.metadata, { labels });
     // A job without labels gets those of its pods.
-    if (Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = { ...labels };
+    if (!hasOwnLabels) metadata.labels = { ...labels };
     spec.selector = {
       ...spec.selector,
       matchLabels: { ...spec.selector?.matchLabels, 'batch.kubernetes.io/controller-uid': uid },

@@ -6,6 +6,11 @@ import type { Strategy } from '../strategy.js';
  * `kubernetes` from spec.finalizers.
  */
 export const namespaceStrategy: Strategy = {
+  prepareCreate: ({ spec }) => {
+    if (!isObject(spec)) return;
+    const finalizers: unknown[] = Array.isArray(spec.finalizers) ? spec.finalizers : [];
+    if (!finalizers.includes('kubernetes')) spec.finalizers = [...finalizers, 'kubernetes'];
+  },
   prepareUpdate: (object, old, subresource) => {
     if (subresource === 'finalize') return;
     if (isObject(object.spec) && isObject(old.spec)) object.spec.finalizers = old.spec.finalizers;

@@ -75,6 +75,8 @@ function dropOfOtherType(spec: ServiceSpec, before: ServiceSpec): void {
     if (deepEqual(spec[name], before[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';
   if (!hasNodePorts(before) || hasNodePorts(spec)) return;
-  const numbers = ({ ports = [] }: ServiceSpec) => ports.map(({ nodePort = 0 }) => nodePort).sort();
-  if (deepEqual(numbers(spec), numbers(before))) for (const port of spec.ports ?? []) delete port.nodePort;
+  const known = new Set((before.ports ?? []).map(({ nodePort }) => nodePort));
+  const { ports = [] } = spec;
+  if (ports.every(({ nodePort }) => nodePort === undefined || known.has(nodePort)))
+    for (const port of ports) delete port.nodePort;
 }

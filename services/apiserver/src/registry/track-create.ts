@@ -1,0 +1,16 @@
+import { type KindInfo, type KubeObject, trackUpdate } from '@kubelab/api';
+import type { RequestScope } from '../request/scope.js';
+
+/**
+ * Sets the managed fields of a new object. The client owns the fields that it sent and their defaults, but
+ * not those that admission and the server add (like in Kubernetes).
+ */
+export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
+  if ((object.metadata.managedFields ?? []).length > 0) return;
+  const nowMs = scope.world.clock.nowMs();
+  const { status: _status, ...sent } = object;
+  trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sent);
+  const { managedFields = [] } = sent.metadata;
+  if (managedFields.length > 0) object.metadata.managedFields = managedFields;
+  else delete object.metadata.managedFields;
+}

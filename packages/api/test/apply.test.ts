@@ -354,7 +354,7 @@ t.test('empty managedFields remove all owners', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1' }));
   for (const managedFields of [[{}], []]) {
     const cleared = update(configMapKind, 'two', first, config({ a: '1' }, { managedFields }));
-    t.same(cleared.metadata.managedFields, []);
+    t.equal(cleared.metadata.managedFields, undefined);
   }
 });
 

@@ -221,10 +221,8 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
     [`${spec}.oneOf[0].nullable: Forbidden: must be false to be structural`],
   ],
   [object({ a: text }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
-  [
-    object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }),
-    [`${spec}.properties[b]: Required value: because it is defined in ${spec}.anyOf[0].properties[b]`],
-  ],
+  [object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
+  [{ type: 'object', additionalProperties: false }, []],
   [
     { type: 'array', items: text, uniqueItems: true },
     [
@@ -362,4 +360,16 @@ t.test('the long URL of a webhook is not repeated for each of its errors', async
   const webhook = { clientConfig: { service }, conversionReviewVersions: ['v1'] };
   const found = validate(definitionKind, definition({ conversion: { strategy: 'Webhook', webhook } }));
   t.equal(found.filter(({ message }) => message.includes('segment[')).length, 10);
+});
+
+t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
+  const openAPIV3Schema = object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
+  t.same(findings(definition({}, { schema: { openAPIV3Schema } })), [
+    `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
+  ]);
+});
+
+t.test('a selectable field needs a path', async (t) => {
+  const made = definition({}, { selectableFields: JSON.parse('[{}]') });
+  t.match(findings(made), [/jsonPath: Required value/]);
 });

@@ -74,8 +74,39 @@ const flow = (part: object) => ({
 const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
+const projecting = (...paths: string[]) => ({
+  volumes: [
+    {
+      name: 'v',
+      projected: { sources: paths.map((path) => ({ secret: { name: 's', items: [{ key: 'k', path }] } })) },
+    },
+  ],
+});
+
 const tables: readonly Table[] = [
   ['pods', containers, (part) => podWith({ volumes: [{ name: 'v' }] }, part)],
+  [
+    'pods',
+    [
+      [{ dnsConfig: { searches: ['_tcp.a_b.example.'] } }],
+      [{ dnsConfig: { searches: ['a_.example'] } }, 'spec.dnsConfig.searches[0]: Invalid value'],
+      [projecting('p', 'q')],
+      [projecting('p', 'p'), 'spec.volumes[0].projected: Invalid value: "s": conflicting duplicate paths'],
+    ],
+    podWith,
+  ],
+  [
+    'ingresses',
+    [
+      [{ ingressClassName: 'a' }],
+      [{}],
+      [{ ingressClassName: 'b' }, 'annotations.kubernetes.io/ingress.class: Invalid'],
+    ],
+    (part) => ({
+      metadata: { name: 'x', annotations: { 'kubernetes.io/ingress.class': 'a' } },
+      spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } }, ...part },
+    }),
+  ],
   ['deployments', templates, workload],
   ['daemonsets', templates, workload],
   ['statefulsets', [badAnnotation], workload],
@@ -96,6 +127,7 @@ const tables: readonly Table[] = [
     'services',
     [
       [{ type: 'ExternalName', externalName: 'example.com.' }],
+      [{ type: 'LoadBalancer', loadBalancerSourceRanges: [' 10.0.0.0/8 '] }],
       [{ loadBalancerIP: '10.0.0.1,10.0.0.2' }],
       [{ ports: [{ port: 80, appProtocol: 'a b' }] }, 'spec.ports[0].appProtocol: Invalid value'],
       [{ type: 'LoadBalancer', loadBalancerClass: 'a b' }, 'spec.loadBalancerClass: Invalid value'],

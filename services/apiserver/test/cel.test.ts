@@ -418,6 +418,10 @@ t.test('rules that could take too long are refused', async (t) => {
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
   t.same(costs({ items: { ...text, maxLength: 10 }, maxItems: 100 }, nested), []);
+  const either = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
+  t.same(costs(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
+  for (const parse of ['quantity', 'ip', 'cidr'])
+    t.same(costs({ items: text, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`), [], parse);
   t.same(
     costs({ items: whole }, 'self.l.all(x, x > 0)'),
     [],

@@ -93,7 +93,11 @@ export const samples: Readonly<Record<string, Sample>> = {
     status: { desiredNumberScheduled: 2, currentNumberScheduled: 1, numberMisscheduled: 0, numberReady: 1 },
     cells: ['sample', 2, 1, 1, 0, 0, '<none>'],
   },
-  Deployment: { spec: { selector, template }, status: { readyReplicas: 1 }, cells: ['sample', '1/1', 0, 0] },
+  Deployment: {
+    spec: { selector, template },
+    status: { replicas: 1, readyReplicas: 1 },
+    cells: ['sample', '1/1', 0, 0],
+  },
   ReplicaSet: { spec: { selector, template }, status: { replicas: 1 }, cells: ['sample', 1, 1, 0] },
   StatefulSet: {
     spec: {

@@ -100,6 +100,23 @@ t.test('what is stored and answered agrees with kube-apiserver 1.33', async (t) 
     t.equal((await server.call('PUT', `${leases}/l`, { body: made.json })).code, 200);
   });
 
+  t.test('a budget with an empty selector protects all pods', async (t) => {
+    const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
+    t.same((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [{ ip: '10.0.0.1' }]);
+    const spec = { minAvailable: 1, selector: {} };
+    await make('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+      metadata: { name: 'all' },
+      spec,
+    });
+    const body = { metadata: { name: 'counted' } };
+    t.equal((await server.call('POST', `${v1}/pods/counted/eviction`, { body })).code, 429);
+  });
+
+  t.test('a negative grace period is one second', async (t) => {
+    const deleted = await server.call('DELETE', `${v1}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
+    t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 1);
+  });
+
   t.test('deletions', async (t) => {
     await make(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
     const body = { propagationPolicy: 'Orphan', orphanDependents: true };

@@ -146,7 +146,8 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
     );
     t.match(String(answer.at('message')), text, name);
   }
-  const body = { metadata: { name: 'test' }, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
+  const metadata = (await call('GET', `${validating}/test`)).at('metadata');
+  const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
   const changed = await call('PUT', `${validating}/test`, { body });
   t.equal(changed.code, 200, failed(changed));
   await eventually('passed over', async () => (await make('m')).code === 201);

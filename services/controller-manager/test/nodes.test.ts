@@ -7,6 +7,7 @@ import { TestCluster } from './harness.js';
 const heartbeatMs = 5_000;
 /** Simulates kubelets that renew their leases while they are in the set. */
 function keepAlive(cluster: TestCluster, alive: Set<string>): void {
+  const created = new Set<string>();
   const beat = async (name: string) => {
     const leases = cluster.client.for<Lease>(leaseKind);
     const lease: Lease = {
@@ -16,7 +17,9 @@ function keepAlive(cluster: TestCluster, alive: Set<string>): void {
       spec: { holderIdentity: name },
     };
     const renewTime = new Date(cluster.world.clock.nowMs()).toISOString().replace('Z', '000Z');
-    await leases.update({ ...lease, spec: { ...lease.spec, renewTime } });
+    if (created.has(name)) await leases.patch(lease.metadata, 'merge', { spec: { renewTime } });
+    else await leases.create({ ...lease, spec: { ...lease.spec, renewTime } });
+    created.add(name);
   };
   cluster.world.timers.setInterval(() => {
     for (const name of alive) beat(name).catch((error: unknown) => cluster.errors.push(String(error)));

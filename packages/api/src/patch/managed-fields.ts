@@ -90,6 +90,7 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
       ...(subresource === '' ? {} : { subresource }),
     }),
   );
+  if (kept.length === 0) delete object.metadata.managedFields;
 }
 
 function foldOld(entries: readonly Entry[]): Entry[] {

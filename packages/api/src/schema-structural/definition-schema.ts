@@ -82,10 +82,6 @@ function usageErrors(schema: Schema, path: string, structural: boolean): FieldEr
         'additionalProperties and properties are mutual exclusive',
       ),
     );
-  if (schema.additionalProperties === false)
-    errors.push(
-      fieldErrors.forbidden(`${path}.additionalProperties`, 'additionalProperties cannot be set to false'),
-    );
   if (structural) errors.push(...extensionErrors(schema, path));
   for (const [inner, at, isStructural] of children(schema, path))
     errors.push(...usageErrors(inner, at, structural && isStructural));
@@ -409,7 +405,10 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
   return errors;
 }
 
-/** Fields in anyOf, allOf, oneOf and not must also be described outside of them. */
+/**
+ * Fields in anyOf, allOf, oneOf and not must also be described outside of them. Kubernetes checks only those
+ * of the root.
+ */
 function completenessErrors(schema: Schema, structure: Schema | undefined, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const nested = (list: readonly Schema[] | undefined, name: string) => {
@@ -421,13 +420,6 @@ function completenessErrors(schema: Schema, structure: Schema | undefined, path:
   nested(schema.oneOf, 'oneOf');
   if (schema.not !== undefined)
     errors.push(...nestedCompleteness(schema.not, structure, path, `${path}.not`));
-  const items = itemsOf(schema);
-  const additional = additionalOf(schema);
-  if (items !== undefined) errors.push(...completenessErrors(items, items, `${path}.items`));
-  if (additional !== undefined)
-    errors.push(...completenessErrors(additional, additional, `${path}.additionalProperties`));
-  for (const [name, property] of propertiesOf(schema))
-    errors.push(...completenessErrors(property, property, `${path}.properties[${name}]`));
   return errors;
 }
 

@@ -57,7 +57,7 @@ function pruneObject(
     const inner = property ?? additional;
     if (inner !== undefined)
       pruneValue(inner, value, here, isEmbedded(inner), dropped, property === undefined && keeps);
-    else if (!keeps && schema.additionalProperties !== true) {
+    else if (!keeps && schema.additionalProperties === undefined) {
       delete object[name];
       dropped.push(here);
     }

@@ -223,7 +223,7 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
   if (schema.additionalProperties === false && !preservesUnknown(schema))
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
-        errors.push(invalid(at(name), '', 'is a forbidden property'));
+        errors.push(fieldErrors.invalid(shown(path), name, `${at(name)} in body is a forbidden property`));
   for (const name of required)
     if (!Object.hasOwn(object, name) && propertyOf(schema, name)?.default === undefined)
       errors.push(fieldErrors.required(at(name)));

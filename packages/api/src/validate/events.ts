@@ -12,7 +12,7 @@ const fixedFields = [
 /** Errors name the fields as core/v1 does. */
 const coreNames: Readonly<Record<string, string>> = { note: 'message', regarding: 'involvedObject' };
 
-/** Events in events.k8s.io have stricter rules than those in core, and only their series changes (KEP-383). */
+/** Events in events.k8s.io have stricter rules than those in core: only their series changes (KEP-383). */
 export function eventErrors(event: KubeObject, old: KubeObject | undefined): FieldError[] {
   if (old !== undefined)
     return errorsOfEach(fixedFields, (name) =>

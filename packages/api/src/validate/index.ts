@@ -173,7 +173,7 @@ const further: Readonly<Record<string, (object: KubeObject, old: KubeObject | un
     ),
   'autoscaling/HorizontalPodAutoscaler': (object) => autoscalerErrors(object as HorizontalPodAutoscaler),
   'policy/PodDisruptionBudget': (object) => disruptionBudgetErrors(object as PodDisruptionBudget),
-  'networking.k8s.io/Ingress': (object) => ingressErrors(object as Ingress),
+  'networking.k8s.io/Ingress': (object, old) => ingressErrors(object as Ingress, old as Ingress | undefined),
   'networking.k8s.io/NetworkPolicy': (object) => networkPolicyErrors(object as NetworkPolicy),
   'networking.k8s.io/IPAddress': (object) => ipAddressErrors(object as IPAddress),
   'networking.k8s.io/ServiceCIDR': (object, old) =>

@@ -6,12 +6,19 @@ import { nameErrors, optionalNameErrors, portOrNameErrors } from './common.js';
 
 type Backend = NonNullable<NonNullable<Ingress['spec']>['defaultBackend']>;
 
-export function ingressErrors({ spec }: Ingress): FieldError[] {
+const classAnnotation = 'kubernetes.io/ingress.class';
+
+export function ingressErrors({ metadata, spec }: Ingress, old: Ingress | undefined): FieldError[] {
   const { rules = [], defaultBackend, ingressClassName } = spec ?? {};
   const errors: FieldError[] = [];
   if (rules.length === 0 && defaultBackend === undefined) {
     const text = 'either `defaultBackend` or `rules` must be specified';
     errors.push(fieldErrors.invalid('spec', rules, text));
+  }
+  const annotated = metadata.annotations?.[classAnnotation];
+  if (old === undefined && annotated !== undefined && annotated !== (ingressClassName ?? annotated)) {
+    const text = 'must match `ingressClassName` when both are specified';
+    errors.push(fieldErrors.invalid(`annotations.${classAnnotation}`, annotated, text));
   }
   if (defaultBackend !== undefined) errors.push(...backendErrors(defaultBackend, 'spec.defaultBackend'));
   for (const [at, { host = '', http }] of rules.entries()) {

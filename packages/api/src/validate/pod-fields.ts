@@ -7,6 +7,8 @@ import { allErrors, errorsOfEach } from './error-lists.js';
 
 const nameserversMax = 3;
 const searchesMax = 32;
+/** Labels of search domains may begin with `_` or contain it (KEP-4427). */
+const searchWithUnderscores = /^(?=.{1,253}$)(_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\.|$))+$/;
 export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
 /** Checks fields of a pod's spec that concern neither containers nor scheduling. */
@@ -74,7 +76,7 @@ function dnsErrors({ dnsPolicy, dnsConfig }: PodSpec, field: string): FieldError
       ),
     );
   for (const [at, search] of searches.entries())
-    if (search !== '.')
+    if (search !== '.' && !searchWithUnderscores.test(search))
       errors.push(...nameErrors('subdomain', `${field}.searches[${at}]`, search.replace(/\.$/, '')));
   for (const [at, { name = '' }] of options.entries())
     if (name === '') errors.push(fieldErrors.required(`${field}.options[${at}]`, 'must not be empty'));

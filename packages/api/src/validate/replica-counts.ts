@@ -13,7 +13,7 @@ const parts = [
   'availableReplicas',
 ];
 
-/** Checks the numbers of pods in the status of a Deployment, ReplicaSet, StatefulSet or ReplicationController. */
+/** Checks the numbers of pods in the status of a kind with replicas, such as a Deployment. */
 export function replicaCountErrors({ status }: KubeObject): FieldError[] {
   if (!isObject(status)) return [];
   const count = (name: string) => Number(status[name] ?? 0);

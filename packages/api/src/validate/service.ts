@@ -116,7 +116,7 @@ function typeErrors(spec: Spec, old: Service | undefined): FieldError[] {
       errors.push(fieldErrors.forbidden('spec.loadBalancerClass', onlyBalancer));
   } else errors.push(...formatErrors('qualifiedName', 'spec.loadBalancerClass', spec.loadBalancerClass));
   for (const [at, range] of (isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []).entries())
-    if (parseCidr(range) === undefined)
+    if (parseCidr(range.trim()) === undefined)
       errors.push(fieldErrors.invalid(`spec.LoadBalancerSourceRanges[${at}]`, range, cidrText));
   if (
     isBalancer &&

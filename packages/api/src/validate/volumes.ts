@@ -68,6 +68,7 @@ function sourceErrors(volume: Volume, field: string): FieldError[] {
     errors.push(...modeErrors(`${field}.projected.defaultMode`, projected.defaultMode));
     for (const [at, source] of (projected.sources ?? []).entries())
       errors.push(...projectionErrors(source, `${field}.projected.sources[${at}]`));
+    errors.push(...repeatedPathErrors(projected.sources ?? [], `${field}.projected`));
   }
   if (ephemeral !== undefined && ephemeral.volumeClaimTemplate === undefined)
     errors.push(fieldErrors.required(`${field}.ephemeral.volumeClaimTemplate`));
@@ -128,6 +129,18 @@ function downwardErrors(items: readonly DownwardAPIVolumeFile[] | undefined, fie
       modeErrors(`${field}.mode`, mode),
     );
   });
+}
+
+function repeatedPathErrors(sources: readonly VolumeProjection[], field: string): FieldError[] {
+  const paths = new Set<string>();
+  return errorsOfEach(sources, ({ secret, configMap, downwardAPI }) =>
+    errorsOfEach<{ readonly path?: string }>((secret ?? configMap ?? downwardAPI)?.items, ({ path = '' }) => {
+      const isRepeated = path !== '' && paths.has(path);
+      paths.add(path);
+      const name = (secret ?? configMap)?.name ?? path;
+      return isRepeated ? [fieldErrors.invalid(field, name, 'conflicting duplicate paths')] : [];
+    }),
+  );
 }
 
 function projectionErrors(source: VolumeProjection, field: string): FieldError[] {

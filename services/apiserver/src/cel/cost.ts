@@ -1,4 +1,4 @@
-import type { Type } from './types.js';
+import { isOptional, type Type } from './types.js';
 import { isList, MapValue, sizeOf, type Value, visit } from './values.js';
 
 /** A cost or size that is only known to lie between two limits. Costs are in the units of cel-go. */
@@ -74,7 +74,7 @@ export function readingCost(times = 1, keepsSize = false): CostRule {
   };
 }
 
-/** Kubernetes does not estimate the cost of some functions that parse texts, but charges for them. */
+/** For functions that parse a text. Kubernetes' estimate grows with the text, so it refuses more rules. */
 export const parsingCost: CostRule = {
   actual: (args) => read(at(args, 0)),
   estimate: () => ({ cost: exactly(1) }),
@@ -117,6 +117,8 @@ export const findCost: CostRule = {
 export const comparisonCost: CostRule = {
   actual: (args) => read(Math.min(at(args, 0), at(args, 1))),
   estimate: (args) => {
+    // Addresses and quantities have no size that a schema could limit.
+    if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactly(1) };
     const max = Math.min(sizeAt(args, 0).max, sizeAt(args, 1).max);
     return { cost: scaled({ min: max > 0 ? 1 : 0, max }, perCharacter) };
   },

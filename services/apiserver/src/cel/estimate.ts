@@ -132,7 +132,8 @@ class Estimator {
     }
     const variable = this.#checked.nameOf(expr);
     const isVariable = variable !== undefined && this.#checked.variables.has(variable);
-    return { cost: access, source: isVariable ? this.#checked.typeOf(expr) : undefined };
+    // The name of a type, as in `type(self) == string`, is a path of one step, so it leads to `self` (#step).
+    return { cost: access, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
   }
 
   #call(expr: Call): Estimate {

@@ -104,11 +104,8 @@ async function isGranted(request: ObjectCall, pod: Pod): Promise<'granted' | 'wh
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',
   );
-  const budgets = all.filter(({ spec }) => {
-    const { matchLabels = {}, matchExpressions = [] } = spec?.selector ?? {};
-    const empty = Object.keys(matchLabels).length + matchExpressions.length === 0;
-    return !empty && matchesSelector({ matchLabels, matchExpressions }, pod.metadata.labels);
-  });
+  // An empty selector matches all pods of the namespace, an absent one none (policy/v1).
+  const budgets = all.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
   const [budget] = budgets;
   if (budgets.length > 1) {
     const text =

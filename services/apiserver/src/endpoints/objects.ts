@@ -351,13 +351,8 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
     (query.gracePeriodSeconds === undefined ? undefined : Number(query.gracePeriodSeconds[0]));
   const [named, older] = [body.propagationPolicy ?? query.propagationPolicy?.[0], olderPolicy(body, query)];
   const policy = named ?? older;
-  if (
-    grace !== undefined &&
-    grace !== null &&
-    (typeof grace !== 'number' || !Number.isInteger(grace) || grace < 0)
-  ) {
-    throw statusErrors.badRequest('gracePeriodSeconds: must be greater than or equal to 0');
-  }
+  if (grace !== undefined && !Number.isInteger(grace))
+    throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
     (known) => known === policy,
   );
@@ -378,7 +373,8 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
   const conditions = isObject(body.preconditions) ? body.preconditions : {};
   const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {
-    gracePeriodSeconds: typeof grace === 'number' ? grace : undefined,
+    // Kubernetes takes a negative period as one second.
+    gracePeriodSeconds: typeof grace !== 'number' ? undefined : grace < 0 ? 1 : grace,
     propagationPolicy,
     preconditions: { uid: text(conditions.uid), resourceVersion: text(conditions.resourceVersion) },
   };

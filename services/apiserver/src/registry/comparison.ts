@@ -23,7 +23,7 @@ export function isUnchanged(next: KubeObject, old: KubeObject): boolean {
     ...rest,
     metadata: {
       ...metadata,
-      managedFields: metadata.managedFields?.map((entry) => ({ ...entry, time: undefined })),
+      managedFields: (metadata.managedFields ?? []).map((entry) => ({ ...entry, time: undefined })),
     },
   });
   return deepEqual(untimed(next), untimed(old));

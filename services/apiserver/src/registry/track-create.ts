@@ -8,9 +8,7 @@ import type { RequestScope } from '../request/scope.js';
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
   if ((object.metadata.managedFields ?? []).length > 0) return;
   const nowMs = scope.world.clock.nowMs();
+  // This copy shares the object's metadata.
   const { status: _status, ...sent } = object;
   trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sent);
-  const { managedFields = [] } = sent.metadata;
-  if (managedFields.length > 0) object.metadata.managedFields = managedFields;
-  else delete object.metadata.managedFields;
 }

@@ -7,6 +7,13 @@ export const podStrategy: Strategy = {
     const { spec } = object as Pod;
     object.status = { phase: 'Pending', ...(spec === undefined ? {} : { qosClass: qosClass(spec) }) };
   },
+  /** Clients that stand in for a kubelet often set only `podIP`. If both fields disagree, that one wins. */
+  prepareUpdate: (object, _old, subresource) => {
+    const { status } = object as Pod;
+    if (subresource !== 'status' || status === undefined) return;
+    const [first, given] = [status.podIPs?.[0]?.ip, status.podIP ?? ''];
+    if (given !== '' && given !== first) status.podIPs = [{ ip: given }];
+  },
   decideDelete: (object, requested) => {
     const { spec, status } = object as Pod;
     const unscheduled = (spec?.nodeName ?? '') === '';

@@ -25,7 +25,8 @@ export class ProtobufWriter {
   }
 
   byte(value: number): void {
-    this.#buffer[this.#reserve(1)] = value;
+    const at = this.#reserve(1);
+    this.#buffer[at] = value;
   }
 
   bytes(value: Uint8Array): void {

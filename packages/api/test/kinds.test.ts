@@ -72,12 +72,14 @@ t.test('rules exist only for existing types and fields', async (t) => {
   for (const type of ruledTypes) {
     const name = names.get(type) ?? '';
     t.ok(hasType(name), type);
-    const { defaults, required, enums, ranges } = rulesOf(name);
+    const { defaults, required, enums, ranges, formats, optional } = rulesOf(name);
     for (const field of [
       ...Object.keys(defaults),
       ...required,
       ...Object.keys(enums),
       ...Object.keys(ranges),
+      ...Object.keys(formats),
+      ...optional,
     ])
       t.ok(objectType(name).has(field), `${type}.${field}`);
     for (const [field, values] of Object.entries(enums)) {

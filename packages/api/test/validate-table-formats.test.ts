@@ -111,6 +111,14 @@ const tables: readonly Table[] = [
   ['daemonsets', templates, workload],
   ['statefulsets', [badAnnotation], workload],
   [
+    'statefulsets',
+    [[{ revisionHistoryLimit: -1 }, 'spec.revisionHistoryLimit: Invalid value']],
+    withSpec({
+      selector: { matchLabels: { a: 'b' } },
+      template: { metadata: { labels: { a: 'b' } }, spec: pod },
+    }),
+  ],
+  [
     'configmaps',
     [
       [finalizers('example.com/a', 'orphan')],
@@ -139,6 +147,10 @@ const tables: readonly Table[] = [
     [
       [{ managedBy: 'example.com/queue' }],
       [{ managedBy: 'queue' }, 'spec.managedBy: Invalid value: "queue": must be a domain-prefixed path'],
+      [
+        { completionMode: 'Indexed', completions: 2, successPolicy: { rules: [{ succeededIndexes: '' }] } },
+        'spec.successPolicy.rules[0].succeededIndexes: Invalid value',
+      ],
       [{ manualSelector: true }, 'spec.selector: Required value'],
     ],
     withSpec(job),

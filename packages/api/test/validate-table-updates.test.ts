@@ -121,6 +121,13 @@ const rows: readonly Row[] = [
     event({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
   ],
   [
+    'a series has at least two events',
+    'events.events.k8s.io',
+    event({}),
+    event({ series: { count: 1, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
+    'series.count: Invalid value',
+  ],
+  [
     'but no note',
     'events.events.k8s.io',
     event({}),

@@ -24,7 +24,6 @@ export type TextFormat =
   | 'dns1035'
   | 'path'
   | 'qualifiedName'
-  | 'labelValue'
   | 'driverName'
   | 'provisioner'
   | 'domainPath';

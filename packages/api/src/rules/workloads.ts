@@ -24,7 +24,7 @@ export const workloadRules: RuleTable = {
       persistentVolumeClaimRetentionPolicy: {},
     },
     enums: { podManagementPolicy: ['OrderedReady', 'Parallel'] },
-    ranges: { replicas: count, minReadySeconds: count },
+    ranges: { replicas: count, minReadySeconds: count, revisionHistoryLimit: count },
     formats: { serviceName: 'label' },
   },
   'apps.v1.StatefulSetUpdateStrategy': {

@@ -29,7 +29,7 @@ const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
  */
 export function definitionSchemaErrors(schema: Schema, path: string): FieldError[] {
   const forbidden = [...usageErrors(schema, path, true)];
-  const structural = [...levelErrors(schema, 'root', path), ...completenessErrors(schema, schema, path)].sort(
+  const structural = [...levelErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort(
     (a, b) => (`${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1),
   );
   const errors = [...forbidden, ...structural];
@@ -409,17 +409,16 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
  * Fields in anyOf, allOf, oneOf and not must also be described outside of them. Kubernetes checks only those
  * of the root.
  */
-function completenessErrors(schema: Schema, structure: Schema | undefined, path: string): FieldError[] {
+function completenessErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const nested = (list: readonly Schema[] | undefined, name: string) => {
     for (const [at, one] of (list ?? []).entries())
-      errors.push(...nestedCompleteness(one, structure, path, `${path}.${name}[${at}]`));
+      errors.push(...nestedCompleteness(one, schema, path, `${path}.${name}[${at}]`));
   };
   nested(schema.allOf, 'allOf');
   nested(schema.anyOf, 'anyOf');
   nested(schema.oneOf, 'oneOf');
-  if (schema.not !== undefined)
-    errors.push(...nestedCompleteness(schema.not, structure, path, `${path}.not`));
+  if (schema.not !== undefined) errors.push(...nestedCompleteness(schema.not, schema, path, `${path}.not`));
   return errors;
 }
 

@@ -15,8 +15,9 @@ const coreNames: Readonly<Record<string, string>> = { note: 'message', regarding
 /** Events in events.k8s.io have stricter rules than those in core: only their series changes (KEP-383). */
 export function eventErrors(event: KubeObject, old: KubeObject | undefined): FieldError[] {
   if (old !== undefined)
-    return errorsOfEach(fixedFields, (name) =>
-      immutableErrors(coreNames[name] ?? name, event[name], old[name]),
+    return allErrors(
+      errorsOfEach(fixedFields, (name) => immutableErrors(coreNames[name] ?? name, event[name], old[name])),
+      seriesErrors(event.series),
     );
   const errors: FieldError[] = [];
   if (event.eventTime === undefined) errors.push(fieldErrors.required('eventTime'));

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import type { TextFormat } from '../rules/contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { labelValueDetails, nameDetails, qualifiedNameDetails } from './common.js';
+import { nameDetails, qualifiedNameDetails } from './common.js';
 
 /** Checks the form of a text. Only an absent one is not checked: an empty one is invalid in most formats. */
 export function formatErrors(format: TextFormat, field: string, text: string | undefined): FieldError[] {
@@ -13,8 +13,6 @@ function formatDetails(format: TextFormat, text: string): string[] {
   switch (format) {
     case 'qualifiedName':
       return qualifiedNameDetails(text);
-    case 'labelValue':
-      return labelValueDetails(text);
     case 'driverName':
       return nameDetails('subdomain', text.toLowerCase());
     case 'provisioner':

@@ -104,7 +104,6 @@ function successErrors(spec: Spec, field: string): FieldError[] {
 
 /** Returns the number of indexes in a text such as `1,3-5`, or an error message. */
 function parseIndexes(text: string, completions: number): number | string {
-  if (text === '') return 0;
   let count = 0;
   let last = -1;
   for (const part of text.split(',')) {

@@ -16,7 +16,8 @@ export function ingressErrors({ metadata, spec }: Ingress, old: Ingress | undefi
     errors.push(fieldErrors.invalid('spec', rules, text));
   }
   const annotated = metadata.annotations?.[classAnnotation];
-  if (old === undefined && annotated !== undefined && annotated !== (ingressClassName ?? annotated)) {
+  const hasBoth = annotated !== undefined && ingressClassName !== undefined;
+  if (old === undefined && hasBoth && annotated !== ingressClassName) {
     const text = 'must match `ingressClassName` when both are specified';
     errors.push(fieldErrors.invalid(`annotations.${classAnnotation}`, annotated, text));
   }

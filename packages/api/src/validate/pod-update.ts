@@ -8,8 +8,8 @@ import { addedTolerationErrors } from './taints.js';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 /**
- * Only images, the deadline, tolerations, scheduling gates and a negative grace period can change after the
- * creation. As long as a pod has scheduling gates, its choice of nodes can be narrowed (KEP-3838).
+ * Only images, the deadline, tolerations and scheduling gates can change after the creation. As long as a
+ * pod has scheduling gates, its choice of nodes can be narrowed (KEP-3838).
  */
 export function podUpdateErrors(spec: PodSpec, old: PodSpec): FieldError[] {
   const resized = (['containers', 'initContainers'] as const).filter(
@@ -28,7 +28,6 @@ export function podUpdateErrors(spec: PodSpec, old: PodSpec): FieldError[] {
   );
   const images = (list: Container[] | undefined, oldList: Container[] | undefined) =>
     list?.map((container, index) => ({ ...container, image: oldList?.[index]?.image }));
-  const isCutShort = (old.terminationGracePeriodSeconds ?? 0) < 0 && spec.terminationGracePeriodSeconds === 1;
   const hasSameNeighbours = deepEqual(podAffinities(spec.affinity), podAffinities(old.affinity));
   const frozen = {
     ...spec,
@@ -37,7 +36,6 @@ export function podUpdateErrors(spec: PodSpec, old: PodSpec): FieldError[] {
     activeDeadlineSeconds: old.activeDeadlineSeconds,
     tolerations: old.tolerations,
     schedulingGates: old.schedulingGates,
-    ...(isCutShort ? { terminationGracePeriodSeconds: old.terminationGracePeriodSeconds } : {}),
     ...(isGated ? { nodeSelector: old.nodeSelector } : {}),
     ...(isGated && hasSameNeighbours ? { affinity: old.affinity } : {}),
   };

@@ -3,6 +3,7 @@ import type { Container, PodSpec, SeccompProfile, SecurityContext } from '../gen
 import { fieldErrors } from '../status-errors.js';
 import { oneOf } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
+import { insideErrors } from './volumes.js';
 
 const idMax = 2 ** 31 - 1;
 const idText = `must be between 0 and ${idMax}, inclusive`;
@@ -65,9 +66,7 @@ function seccompErrors(
   if (type === 'Localhost') {
     if (path === undefined)
       errors.push(fieldErrors.required(here, `must be set when ${what} type is Localhost`));
-    else if (path.startsWith('/')) errors.push(fieldErrors.invalid(here, path, 'must be a relative path'));
-    else if (path.split('/').includes('..'))
-      errors.push(fieldErrors.invalid(here, path, "must not contain '..'"));
+    else errors.push(...insideErrors(here, path));
   } else if (path !== undefined)
     errors.push(fieldErrors.invalid(here, path, `can only be set when ${what} type is Localhost`));
   return errors;

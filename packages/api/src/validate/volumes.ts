@@ -79,7 +79,7 @@ export function upwardsErrors(field: string, path: string): FieldError[] {
   return /(^|\/)\.\.(\/|$)/.test(path) ? [fieldErrors.invalid(field, path, "must not contain '..'")] : [];
 }
 
-function insideErrors(field: string, path: string): FieldError[] {
+export function insideErrors(field: string, path: string): FieldError[] {
   return path.startsWith('/')
     ? [fieldErrors.invalid(field, path, 'must be a relative path')]
     : upwardsErrors(field, path);

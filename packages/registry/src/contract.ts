@@ -35,6 +35,8 @@ export interface ImageConfig {
     readonly Cmd?: readonly string[] | null;
     readonly Env?: readonly string[] | null;
     readonly WorkingDir?: string;
+    readonly StopSignal?: string;
+    readonly Volumes?: Readonly<Record<string, unknown>> | null;
     readonly User?: string;
   };
 }

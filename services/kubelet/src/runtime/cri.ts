@@ -16,7 +16,7 @@ export interface ContainerRuntime {
   CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string>;
   StartContainer(containerId: string): Promise<void>;
   /**
-   * Sends SIGTERM, then SIGKILL after `timeoutMs`. Resolves when none of the
+   * Sends the image's stop signal or SIGTERM, then SIGKILL after `timeoutMs`. Resolves when none of the
    * container's processes runs. Idempotent.
    */
   StopContainer(containerId: string, timeoutMs: number): Promise<void>;
@@ -140,6 +140,8 @@ export interface Mount {
    */
   readonly subPath?: { readonly volume: string; readonly path: string };
   readonly readonly?: boolean;
+  /** Mounts below the volume are read-only too. Only together with `readonly`. */
+  readonly recursiveReadOnly?: boolean;
   /** CRI's MountPropagation; PROPAGATION_PRIVATE when absent. */
   readonly propagation?: 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';
 }
@@ -162,6 +164,12 @@ export interface LinuxContainerConfig {
     readonly seccompDefault?: boolean;
     /** A localhost seccomp profile: a path below the folder `seccomp` of the kubelet's data directory. */
     readonly seccompLocalhost?: string;
+    /** The name of an AppArmor profile that is loaded on the node (type Localhost). Absent: none. */
+    readonly apparmorLocalhost?: string;
+    /** True for procMount: Unmasked: no path of /proc and /sys is hidden or read-only. */
+    readonly unmaskedProc?: boolean;
+    /** The id of a running container of the pod whose pid namespace this one joins (`targetContainerName`). */
+    readonly pidTarget?: string;
     readonly addCapabilities: readonly string[];
     readonly dropCapabilities: readonly string[];
     /** Requested features that no runtime here supports: block devices, SELinux. */

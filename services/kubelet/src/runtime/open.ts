@@ -9,6 +9,7 @@ import { type LocalRuntime, RuntimeByHandler } from './by-handler.js';
 import type { PodSandbox } from './cri.js';
 import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
+import type { OciRuntimeName } from './namespace/oci-runtimes.js';
 import { packetFilterProblem } from './namespace/packet-filter.js';
 import { nodeNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
@@ -42,6 +43,8 @@ export interface RuntimeOptions {
   readonly registries?: RegistrySettings | undefined;
   /** The control group (below its mount point) for those of pods. Default: that of the machine. */
   readonly cgroupRoot?: string | undefined;
+  /** For runtime `namespace`: the program that runs containers. Default: the best that is installed. */
+  readonly ociRuntime?: OciRuntimeName | undefined;
   /** For runtime `process`. */
   readonly dns?: DnsServers | undefined;
   /** The Unix socket of a runtime that implements CRI, which then replaces `runtime`. */

@@ -34,6 +34,7 @@ import { assertProgram, type Containment, execCommand, prepareContainer } from '
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { joinScript } from './launch.js';
 import { Notices } from './notices.js';
+import type { OciRuntimeName } from './oci-runtimes.js';
 import { type PodNetwork, routeBridgedPod, setUpPodNetwork } from './pod-network.js';
 import { forwardTo } from './port-forward.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
@@ -73,6 +74,8 @@ export interface NamespaceRuntimeOptions {
   /** Undefined: nothing is fetched from registries. */
   readonly registries: RegistrySettings | undefined;
   readonly cgroupRoot?: string | undefined;
+  /** The program that runs containers. Default: the first of findOciRuntimes(). */
+  readonly ociRuntime?: OciRuntimeName | undefined;
 }
 
 /**

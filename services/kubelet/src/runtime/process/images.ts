@@ -21,6 +21,10 @@ export interface Image {
    */
   readonly user?: string;
   readonly rootfs?: string;
+  /** The signal that asks its containers to end, as the image names it: `SIGQUIT`, `QUIT` or `3`. */
+  readonly stopSignal?: string;
+  /** Paths that are writable in its containers, also with a read-only root filesystem. */
+  readonly volumes?: readonly string[];
   /** Exactly this image, as `docker.io/library/nginx@sha256:...`. */
   readonly imageRef?: string;
   /** The compressed size of its layers. */

@@ -114,6 +114,8 @@ export class NamespaceImages {
       env: Object.fromEntries(pairs),
       workingDir: config.WorkingDir ?? '',
       user: config.User ?? '',
+      stopSignal: config.StopSignal ?? '',
+      volumes: Object.keys(config.Volumes ?? {}),
       rootfs: await this.unpacked.rootOf(layers, { layout }),
       ...(imageRef === undefined ? {} : { imageRef }),
       sizeBytes: layers.reduce((sum, layer) => sum + layer.sizeBytes, 0),

@@ -7,8 +7,16 @@ import { Node, type RuntimeUnderTest } from './harness.js';
 import { isolation } from './isolation.js';
 import { life } from './life.js';
 import { limits } from './limits.js';
+import { processes } from './processes.js';
 
-export const behaviours: readonly Behaviour[] = [...life, ...files, ...isolation, ...confinement, ...limits];
+export const behaviours: readonly Behaviour[] = [
+  ...life,
+  ...files,
+  ...processes,
+  ...isolation,
+  ...confinement,
+  ...limits,
+];
 /** The number of concurrent cases. Most cases spend most of their time waiting. */
 const together = 6;
 

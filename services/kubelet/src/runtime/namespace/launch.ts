@@ -193,7 +193,7 @@ export function startScript(options: LaunchOptions): string {
     // then unmounted (pivot_root(2)).
     'pivot_root . .',
     `${toolCommand('umount').join(' ')} -l .`,
-    `cd ${quoted(options.workingDirectory)} || fail "chdir to cwd (\\"${options.workingDirectory}\\") set in config.json failed"`,
+    `cd ${quoted(options.workingDirectory)} || fail ${quoted(`chdir to cwd ("${options.workingDirectory}") set in config.json failed`)}`,
     `path=${quoted(env.PATH ?? systemPath)}`,
     `set -- ${argv.map(quoted).join(' ')}`,
     findProgram,

@@ -154,9 +154,6 @@ export async function execCommand(
   const { filter } = (await readRecord<FilterFile>(of.world, `${directory}/filter`)) ?? {};
   const workingDirectory = config.workingDir ?? (image.workingDir || '/');
   const env = environment(config, { image, identity, sandbox });
-  // The shell that joins the control groups drops environment variables whose names are not valid in a shell,
-  // so they are set by `env` afterwards.
-  const odd = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
   return {
     argv: [
       ...['/usr/bin/env', `PATH=${systemPath}`],
@@ -174,8 +171,9 @@ export async function execCommand(
         '--',
       ],
       ...privilegeCommand(identity, context, filter),
-      ...[...toolCommand('env'), `--chdir=${workingDirectory}`, `PATH=${env.PATH ?? systemPath}`],
-      ...odd.map(([name, value]) => `${name}=${value}`),
+      // Only the command gets the container's environment: the programs before it run as root of the machine.
+      ...[...toolCommand('env'), '-i', `--chdir=${workingDirectory}`, '--'],
+      ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
       ...command,
     ],
     env,

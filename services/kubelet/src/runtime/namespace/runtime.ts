@@ -460,7 +460,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       path: env.PATH ?? '',
     });
     const groups = await this.#groups(file);
-    return { argv: ['/bin/sh', '-c', joinScript, 'kubelab', ...groups, '--', ...argv], env };
+    return { argv: ['/bin/sh', '-c', joinScript, 'kubelab', ...groups, '--', ...argv], env: {} };
   }
 
   async #groups({ podSandboxId, config }: ContainerFile): Promise<string[]> {

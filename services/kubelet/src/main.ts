@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import { proxySettings, registryFolders } from '@kubelab/registry';
+import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
 import { runtimeNames } from './runtime/open.js';
@@ -35,6 +36,8 @@ function addressesOf(
   if (runtime !== 'namespace') throw new FlagError('two IP families need --runtime namespace');
   return { nodeIp, podCidr, ipv6: { nodeIp: nodeIpv6, podCidr: ipv6Cidr } };
 }
+
+closeInheritedDescriptors();
 
 void runComponent({
   component: 'kubelet',

@@ -18,3 +18,7 @@ function inChildOfKubelet(setUp: string, command: string): string {
 t.test('descriptors of the program that started the kubelet do not reach its children', async (t) => {
   t.equal(inChildOfKubelet('exec 7</dev/null 77</dev/null', 'ls /proc/$$/fd; :'), '0\n1\n2\n');
 });
+
+t.test('the umask of the program that started the kubelet does not reach its children', async (t) => {
+  t.equal(inChildOfKubelet('umask 077', 'umask'), '0022\n');
+});

@@ -95,7 +95,7 @@ export function mountStaged(staged: readonly Mount[], sandboxDirectory: string |
         : [`mount -o bind,remount,ro "$stage/${index}"`],
     ),
     'together=yes',
-    'nsenter --root="$root" --wd="$stage" tools/ld --library-path tools/lib tools/bin/mount -n -c -a -T table 2>/dev/null || {',
+    'nsenter --mount=/proc/self/ns/mnt --root="$root" --wd="$stage" tools/ld --library-path tools/lib tools/bin/mount -n -c -a -T table 2>/dev/null || {',
     '  together=no',
     ...staged.map(one),
     '}',

@@ -43,7 +43,7 @@ export function toolCommand(tool: string): string[] {
  */
 export const mountFunctions = `within() {
   top=$1; tool=$2; shift 2
-  nsenter --root="$top" --wd="$tools" ./ld --library-path lib "bin/$tool" "$@"
+  nsenter --mount=/proc/self/ns/mnt --root="$top" --wd="$tools" ./ld --library-path lib "bin/$tool" "$@"
 }
 place() { within "$root" mount -i -n -c --move "./$from" "$1"; }
 make() { if [ -d "$tools/$from" ]; then within "$root" mkdir -p "$1"; else within "$root" touch "$1"; fi; }

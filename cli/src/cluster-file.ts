@@ -8,7 +8,7 @@ import {
 } from '@kubelab/world';
 import { ipFamilyChoices } from './ip-families.js';
 import { UsageError } from './output.js';
-import { type ClusterOptions, proxyModes, runtimeNames } from './topology.js';
+import { type ClusterOptions, ociRuntimeNames, proxyModes, runtimeNames } from './topology.js';
 
 const format = 1;
 
@@ -44,6 +44,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   const dnsUpstream = typeof parsed.dnsUpstream === 'string' ? parsed.dnsUpstream : undefined;
   const runtime = runtimeNames.find((name) => name === parsed.runtime) ?? 'process';
   const proxyMode = proxyModes.find((name) => name === parsed.proxyMode);
+  const ociRuntime = ociRuntimeNames.find((name) => name === parsed.ociRuntime);
   const { containerRuntimeEndpoint: endpoint } = parsed;
   const remote = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
   const ipFamilies = ipFamilyChoices.find((name) => name === parsed.ipFamilies) ?? 'ipv4';
@@ -54,6 +55,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...remote,
     ...containers,
     ...(proxyMode === undefined ? {} : { proxyMode }),
+    ...(ociRuntime === undefined ? {} : { ociRuntime }),
   };
 }
 

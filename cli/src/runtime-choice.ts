@@ -1,7 +1,7 @@
 import { UsageError } from './output.js';
 import type { ClusterOptions, RuntimeName } from './topology.js';
 
-type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint'>;
+type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
 type Chosen = Choice & { readonly runtime: RuntimeName };
 
 /**
@@ -48,7 +48,13 @@ export function chooseRuntime(asked: Choice, before: Choice | undefined): Choice
   const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = asked;
   if (endpoint !== undefined && asked.runtime === 'process')
     throw new UsageError('--container-runtime-endpoint does not go together with --runtime process', 2);
-  const runtime = asked.runtime ?? (endpoint === undefined ? undefined : 'namespace');
+  if (asked.ociRuntime !== undefined && (endpoint !== undefined || asked.runtime === 'process'))
+    throw new UsageError(
+      `--oci-runtime does not go together with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
+      2,
+    );
+  const needsContainers = endpoint !== undefined || asked.ociRuntime !== undefined;
+  const runtime = asked.runtime ?? (needsContainers ? 'namespace' : undefined);
   const made = before === undefined ? undefined : (before.runtime ?? 'process');
   const changes = made !== undefined && runtime !== undefined && runtime !== made;
   if (

@@ -32,6 +32,8 @@ export interface ClusterOptions {
    * The address of containerd or CRI-O, which runs the pods of the nodes. Only with the runtime `namespace`.
    */
   readonly containerRuntimeEndpoint?: string | undefined;
+  /** The program that runs containers in this start. Default: the kubelets choose. */
+  readonly ociRuntime?: OciRuntimeName | undefined;
   /** Default: `ipv4`. Both families need the runtime `namespace`. */
   readonly ipFamilies?: IpFamilies;
   /** How connections to Services get to their pods (services/kube-proxy/README.md). Default: `userspace`. */
@@ -57,6 +59,9 @@ export interface ClusterOptions {
 
 export const runtimeNames = ['process', 'namespace'] as const;
 export type RuntimeName = (typeof runtimeNames)[number];
+
+export const ociRuntimeNames = ['crun', 'runc', 'built-in'] as const;
+export type OciRuntimeName = (typeof ociRuntimeNames)[number];
 
 export const proxyModes = ['userspace', 'nftables'] as const;
 export type ProxyMode = (typeof proxyModes)[number];
@@ -453,6 +458,7 @@ function nodeComponents(
               ...['--registry-config-dirs', registryConfigOf(options.dataDirectory)],
               ...egressArgs(options),
               ...(options.cgroupRoot === undefined ? [] : ['--cgroup-root', options.cgroupRoot]),
+              ...(options.ociRuntime === undefined ? [] : ['--oci-runtime', options.ociRuntime]),
             ]
           : ['--cluster-dns-endpoints', dnsEndpoints(options).join(',')]),
         ...['--cluster-dns', addresses.dnsService],

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { readCluster, writeCluster } from '../src/cluster-file.js';
+import { components } from '../src/topology.js';
 
 /** See e2e/test/format-1.test.ts. */
 const released = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
@@ -29,4 +30,14 @@ t.test('data of a newer version is not reported as damaged; for damage, instruct
     writeFileSync(`${directory}/cluster.json`, text);
     await t.rejects(readCluster(world, directory), /'kubelab down --wipe' removes/);
   }
+});
+
+t.test('the kubelets get the OCI runtime of the stored options', async (t) => {
+  const dataDirectory = t.testdir();
+  const options = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory };
+  await writeCluster(world, { ...options, runtime: 'namespace', ociRuntime: 'runc' });
+  const kubelet = components((await readCluster(world, dataDirectory)) ?? options).find(
+    ({ kind }) => kind === 'kubelet',
+  );
+  t.match(kubelet?.args.join(' '), ' --oci-runtime runc ');
 });

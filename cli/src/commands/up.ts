@@ -153,6 +153,7 @@ export async function upDetached(
       ...(schedulerConfig === undefined ? [] : ['--scheduler-config', schedulerConfig]),
       ...(dnsUpstream === undefined ? [] : ['--dns-upstream', dnsUpstream]),
       ...(proxyMode === undefined ? [] : ['--proxy-mode', proxyMode]),
+      ...(cluster.ociRuntime === undefined ? [] : ['--oci-runtime', cluster.ociRuntime]),
       ...(untilExitOf === undefined ? [] : ['--until-exit-of', String(untilExitOf)]),
     ],
     env: { ...allocatorSettings, ...host.childEnv },

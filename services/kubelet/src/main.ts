@@ -4,6 +4,7 @@ import { proxySettings, registryFolders } from '@kubelab/registry';
 import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
+import { ociRuntimeNames } from './runtime/namespace/oci-runtimes.js';
 import { runtimeNames } from './runtime/open.js';
 import { socketOf } from './runtime/remote/node.js';
 import { evictionHardDefault, startKubelet } from './start.js';
@@ -22,6 +23,13 @@ function readImageGc(highPercent: number, lowPercent: number) {
       '--image-gc-low-threshold must be less than --image-gc-high-threshold, both from 0 to 100',
     );
   return { highPercent, lowPercent };
+}
+
+function readOciRuntime(text: string) {
+  const name = ociRuntimeNames.find((known) => known === text);
+  if (name === undefined && text !== '')
+    throw new FlagError(`--oci-runtime is one of ${ociRuntimeNames.join(', ')}, not '${text}'`);
+  return name;
 }
 
 /** The first of two addresses and ranges are those of IPv4. */
@@ -56,6 +64,11 @@ void runComponent({
     },
     network: { kind: 'string', description: 'loopback or interface', default: 'loopback' },
     runtime: { kind: 'string', description: 'process or namespace (docs/runtimes.md)', default: 'process' },
+    'oci-runtime': {
+      kind: 'string',
+      description: 'crun, runc or built-in, with --runtime namespace; default: the first that is installed',
+      default: '',
+    },
     'container-runtime-endpoint': {
       kind: 'string',
       description: 'run pods with containerd or CRI-O, for example unix:///run/containerd/containerd.sock',
@@ -165,6 +178,7 @@ void runComponent({
       ...addressesOf(flags['node-ip'], flags['pod-cidr'].split(','), runtimeSocket ?? runtime),
       network,
       runtime,
+      ociRuntime: readOciRuntime(flags['oci-runtime']),
       runtimeSocket,
       serviceCidr: flags['service-cidr'],
       clusterDns: {

@@ -22,6 +22,7 @@ import { type ClusterDns, podDns } from './pod/dns.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
 import type { ContainerRuntime } from './runtime/cri.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
+import type { OciRuntimeName } from './runtime/namespace/oci-runtimes.js';
 import { openRuntime, type RuntimeName } from './runtime/open.js';
 import type { DnsServers } from './runtime/process/names.js';
 import type { NetworkMode } from './runtime/process/network.js';
@@ -51,6 +52,8 @@ export interface KubeletConfig extends ComponentConfig {
   readonly network: NetworkMode;
   /** Default: `process`. */
   readonly runtime?: RuntimeName;
+  /** The program that runs the containers of the namespace runtime. Default: the best that is installed. */
+  readonly ociRuntime?: OciRuntimeName | undefined;
   /**
    * The CIDR of Services. Needed by the namespace runtime with network loopback, whose pods do not share
    * this machine's loopback interface.

@@ -1,0 +1,156 @@
+import { type Command, Option } from 'commander';
+import { readCluster } from '../cluster-file.js';
+import type { CommandHost } from '../command-host.js';
+import { clusterNameOf } from '../data-directory.js';
+import { chooseIpFamilies } from '../family-choice.js';
+import { examples } from '../help.js';
+import { type IpFamilies, ipFamilyChoices } from '../ip-families.js';
+import { wholeNumber } from '../option-values.js';
+import { runtimeFor } from '../runtime-choice.js';
+import {
+  type ClusterOptions,
+  defaultPort,
+  type OciRuntimeName,
+  ociRuntimeNames,
+  type ProxyMode,
+  proxyModes,
+  type RuntimeName,
+  runtimeNames,
+} from '../topology.js';
+
+const defaultNodes = 2;
+const defaultsNote =
+  '\nThe defaults are those of a new cluster. Its later starts keep the settings of the last one.';
+
+interface UpOptions {
+  readonly prepared?: boolean;
+  readonly nodes?: number;
+  readonly hollowNodes?: number;
+  readonly runtime?: RuntimeName;
+  readonly ociRuntime?: OciRuntimeName;
+  readonly ipFamilies?: IpFamilies;
+  readonly containerRuntimeEndpoint?: string;
+  readonly proxyMode?: ProxyMode;
+  readonly port?: number;
+  readonly schedulerConfig?: string;
+  readonly dnsUpstream?: string;
+  readonly untilExitOf?: number;
+  readonly mergeKubeconfig: boolean;
+  readonly detach: boolean;
+}
+
+/** Adds `kubelab up`. */
+export function addUp(
+  program: Command,
+  host: CommandHost,
+  data: () => string,
+  exit: (code: number) => void,
+): void {
+  program
+    .command('up')
+    .description('start the cluster; Ctrl-C stops it and keeps its state')
+    .option(
+      '--nodes <n>',
+      `number of nodes; each has a kubelet and a kube-proxy (default: ${defaultNodes})`,
+      wholeNumber,
+    )
+    .option('--hollow-nodes <n>', 'number of further nodes whose pods start no processes', wholeNumber)
+    .addOption(
+      new Option(
+        '--runtime <name>',
+        'how pods run: `namespace`, as containers with images from registries (the default, if this machine allows it), or `process`, as processes of this machine',
+      ).choices(runtimeNames),
+    )
+    .addOption(
+      new Option(
+        '--oci-runtime <name>',
+        'the program that runs containers, for this start (default: the first of these that works here)',
+      ).choices(ociRuntimeNames),
+    )
+    .addOption(
+      new Option(
+        '--ip-families <families>',
+        'IP families of pods and Services (default: ipv4); IPv6 needs --runtime namespace',
+      ).choices(ipFamilyChoices),
+    )
+    .option(
+      '--container-runtime-endpoint <address>',
+      'run pods with containerd or CRI-O, for example unix:///run/containerd/containerd.sock',
+    )
+    .addOption(
+      new Option(
+        '--proxy-mode <mode>',
+        'how connections to Services get to pods: through kube-proxy (the default), or by rules of the kernel, which needs --runtime namespace',
+      ).choices(proxyModes),
+    )
+    .option('--port <port>', 'port of the API; the other ports follow from it', wholeNumber)
+    .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration for the schedulers')
+    .option(
+      '--dns-upstream <servers>',
+      "DNS servers for names outside of the cluster: ADDRESS[:PORT],... or none (default: this machine's)",
+    )
+    .option(
+      '--merge-kubeconfig',
+      "add a context to your own kubeconfig and select it; 'kubelab down' removes it",
+      false,
+    )
+    .option('--until-exit-of <pid>', 'stop the cluster when this process ends', wholeNumber)
+    .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
+    .addOption(new Option('--prepared').hideHelp())
+    .addHelpText('after', defaultsNote)
+    .addHelpText(
+      'after',
+      examples(
+        'kubelab up',
+        'kubelab up --name a --detach --merge-kubeconfig',
+        'kubelab up --nodes 3 --port 7443 --data /tmp/lab --detach',
+      ),
+    )
+    .action(async (options: UpOptions) => {
+      const [cluster, { up, upDetached }] = await Promise.all([
+        clusterOf(host, data(), options),
+        import('./up.js'),
+      ]);
+      if (options.detach) return upDetached(host, cluster, options);
+      const supervisor = await up(host, cluster, options);
+      await supervisor.done;
+      return exit(0);
+    });
+}
+
+/** Returns the options of this start: from the flags, the last start, and what this machine allows. */
+async function clusterOf(
+  host: CommandHost,
+  dataDirectory: string,
+  options: UpOptions,
+): Promise<ClusterOptions> {
+  const before = await readCluster(host.world, dataDirectory);
+  const nodes = options.nodes ?? before?.nodes ?? defaultNodes;
+  const runtime = await runtimeFor(options, { before, nodes }, machineOf(host, options));
+  return {
+    port: options.port ?? before?.port ?? (await firstPort(host, dataDirectory)),
+    nodes,
+    hollowNodes: options.hollowNodes ?? before?.hollowNodes ?? 0,
+    schedulerConfig:
+      options.schedulerConfig === undefined
+        ? before?.schedulerConfig
+        : host.resolvePath(options.schedulerConfig),
+    dnsUpstream: options.dnsUpstream ?? before?.dnsUpstream,
+    proxyMode: options.proxyMode ?? before?.proxyMode,
+    ociRuntime: options.ociRuntime,
+    dataDirectory,
+    ...chooseIpFamilies(options, before),
+    ...runtime,
+  };
+}
+
+const machineOf = ({ world, terminal }: CommandHost, { prepared }: UpOptions) => ({
+  missing: async () => (prepared ? [] : (await import('@kubelab/kubelet')).missingForNamespaces(world)),
+  tell: (line: string) => terminal.progress(line),
+});
+
+async function firstPort(host: CommandHost, dataDirectory: string): Promise<number> {
+  if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
+  const { portForNewCluster } = await import('./clusters.js');
+  return portForNewCluster(host);
+}

@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
@@ -24,30 +25,41 @@ export interface ChildPipes {
 }
 
 /**
- * Creates real pipes. Node.js connects children by socket pairs, and a socket
- * cannot be opened by its name: `echo
- * >/dev/stderr` and `psql </dev/stdin` would fail. The child's ends are blocking, as programs expect.
+ * Creates real pipes. Node.js connects children by socket pairs, and a socket cannot be opened by its name:
+ * `echo >/dev/stderr` and `psql </dev/stdin` would fail. The child's ends are blocking, as programs expect.
  */
 export function openPipes(): Promise<ChildPipes> {
-  return process.platform === 'linux' ? anonymousPipes() : namedPipes();
+  return process.platform === 'linux' ? anonymousPipes('/bin/sh') : namedPipes();
 }
 
-/**
- * A shell script that creates three empty pipes, since shells store here-documents in pipes. Both ends of
- * each can be opened through /proc.
- */
-const holder = 'exec 4<<E 5<<E 6<<E\nE\nE\nE\necho; read line';
-
-async function anonymousPipes(): Promise<ChildPipes> {
-  const shell = spawn('/bin/sh', ['-c', holder], { stdio: ['pipe', 'pipe', 'ignore'] });
-  const over = once(shell, 'close');
-  await Promise.race([once(shell.stdout, 'data'), over]);
+/** Node.js cannot call pipe(2), so a shell does. `shellPath` is any POSIX shell. Needs /proc. */
+export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
+  const script = fileURLToPath(new URL('../../../assets/hold-pipes.sh', import.meta.url));
+  const shell = spawn(shellPath, [script], { argv0: 'sh', env: {}, cwd: '/' });
+  const ended = once(shell, 'close');
+  let output = '';
+  let errors = '';
+  const paths = () => output.split('\n').slice(0, -1);
+  const answered = new Promise<void>((resolve) => {
+    shell.stdout.on('data', (chunk: Buffer) => {
+      output += chunk.toString();
+      if (paths().length === 3) resolve();
+    });
+    // A shell that could start only a part of the pipeline keeps running.
+    shell.stderr.on('data', (chunk: Buffer) => {
+      errors += chunk.toString();
+      resolve();
+    });
+  });
+  await Promise.race([answered, ended]);
   try {
-    return connected(['4', '5', '6'].map((name) => `/proc/${shell.pid}/fd/${name}`));
+    if (paths().length < 3)
+      throw new Error(`${shellPath} cannot create pipes: ${errors.trim() || 'it ended'}`);
+    return connected(paths());
   } finally {
-    // Wait for the shell to end: until then it also holds the reading ends.
-    shell.stdin.end();
-    await over;
+    // Wait for the shell to end: until then it also holds the pipes.
+    shell.stdin.destroy();
+    await ended;
   }
 }
 

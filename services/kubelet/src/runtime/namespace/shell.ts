@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url';
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
 
@@ -13,23 +14,46 @@ export function quoted(word: string): string {
 
 /** Escapes a field of fstab(5): separators are written as octal numbers. */
 export function fstabField(text: string): string {
-  return text.replace(/[\\ \t\n#]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  return text.replace(
+    /[\\ \t\n#]/g,
+    (separator) => `\\${separator.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+}
+
+/** Returns the path of a script in the kubelet's assets. `name` is the file's name, as `link-layers.sh`. */
+export function scriptPath(name: string): string {
+  return fileURLToPath(new URL(`../../../../assets/${name}`, import.meta.url));
 }
 
 /**
- * Runs a script with /bin/sh, with `args` as $1, $2, ... Rejects with RuntimeError, whose message
- * contains the script's error output.
+ * Runs a script of the kubelet's assets with /bin/sh, with `args` as $1, $2, ... Returns its output. Rejects
+ * with RuntimeError, whose message begins with `what` and contains the script's error output.
  */
-export async function runScript(
+export function runScriptFile(
+  world: World,
+  name: string,
+  args: readonly string[],
+  what: string,
+  timeoutMs = toolTimeoutMs,
+): Promise<string> {
+  return runShell(world, [scriptPath(name), ...args], what, timeoutMs);
+}
+
+/** Like runScriptFile, for the text of a script. */
+export function runScript(
   world: World,
   script: string,
   args: readonly string[] = [],
   what = 'sh',
   timeoutMs = toolTimeoutMs,
 ): Promise<string> {
+  return runShell(world, ['-c', script, 'kubelab', ...args], what, timeoutMs);
+}
+
+async function runShell(world: World, args: readonly string[], what: string, timeoutMs: number) {
   const { exitCode, stdout, stderr, timedOut } = await world.processes.run({
     command: '/bin/sh',
-    args: ['-c', script, 'kubelab', ...args],
+    args,
     env: { PATH: systemPath, LC_ALL: 'C' },
     workingDirectory: '/',
     timeoutMs,
@@ -37,6 +61,6 @@ export async function runScript(
   });
   const decoder = new TextDecoder();
   if (exitCode === 0) return decoder.decode(stdout);
-  const said = decoder.decode(stderr).trim() || `exit code ${exitCode ?? 'none'}`;
-  throw new RuntimeError(`${what}: ${timedOut ? `no end after ${timeoutMs / 1000} s: ` : ''}${said}`);
+  const reason = decoder.decode(stderr).trim() || `exit code ${exitCode ?? 'none'}`;
+  throw new RuntimeError(`${what}: ${timedOut ? `no end after ${timeoutMs / 1000} s: ` : ''}${reason}`);
 }

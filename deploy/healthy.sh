@@ -44,6 +44,7 @@ while [ $rounds -lt 20 ]; do
   : >"$mark"
   sleep "$window" >/dev/null 2>&1
   [ -e "$file" ] || fail "is not $state"
+  # shellcheck disable=SC3013 # dash and busybox have -nt, and so has POSIX.1-2024.
   if [ ! "$file" -nt "$mark" ]; then
     # It may wake up again, and then writes it anew.
     rm -f "$file"

@@ -1,5 +1,5 @@
-// `npm run check`: types, format and lint, this project's own rules, dead code. All steps run, even if one
-// fails.
+// `npm run check`: types, format and lint, this project's own rules, dead code, shell scripts. All steps
+// run, even if one fails.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
@@ -18,6 +18,15 @@ const steps = [
     ],
   },
 ];
+
+// npm cannot install shellcheck. CI has a step of its own for it, which fails without it.
+if (spawnSync('shellcheck', ['--version']).status === 0)
+  steps.push({
+    name: 'shell scripts',
+    command: process.execPath,
+    args: [join(root, 'scripts/check-shell.mjs')],
+  });
+else console.log('shell scripts are not checked: install shellcheck');
 
 prepare();
 const failed = steps.filter(({ name, command, args }) => {

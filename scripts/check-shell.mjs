@@ -1,0 +1,22 @@
+// Runs shellcheck on every `.sh` file and on the scripts of .ci. Fails if shellcheck is missing.
+import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './prepare.mjs';
+
+/** Hidden folders hold the data of clusters, with the files of their images. */
+const foreignFolder = /^(\.|dist$|node_modules$)/;
+
+function scriptsBelow(folder) {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((file) => {
+    const path = join(folder, file.name);
+    if (file.isDirectory()) return foreignFolder.test(file.name) ? [] : scriptsBelow(path);
+    return file.name.endsWith('.sh') ? [path] : [];
+  });
+}
+
+const scripts = [...readdirSync(join(root, '.ci')).map((name) => `.ci/${name}`), ...scriptsBelow('.')];
+const done = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });
+if (done.error !== undefined)
+  console.error(`${done.error.message}; install shellcheck (Debian, Ubuntu: sudo apt install shellcheck)`);
+process.exit(done.status ?? 1);

@@ -1,5 +1,6 @@
 import {
   deepEqual,
+  localProvisioner,
   type Node,
   nodeKind,
   type PersistentVolume,
@@ -12,7 +13,7 @@ import { unlessGone } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../kinds.js';
 import { classOf, findVolume, isDefaultClass, isFor, selectedNodeAnnotation } from './volume-match.js';
-import { localProvisioner, provision, removeData } from './volume-provisioner.js';
+import { provision, removeData } from './volume-provisioner.js';
 
 const bindCompleted = 'pv.kubernetes.io/bind-completed';
 const boundByController = 'pv.kubernetes.io/bound-by-controller';

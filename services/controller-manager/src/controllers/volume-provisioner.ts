@@ -1,9 +1,12 @@
 import {
   ApiError,
+  isLocallyProvisioned,
+  localProvisioner,
   type Node,
   nodeKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  provisionedByAnnotation,
   type StorageClass,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
@@ -11,9 +14,6 @@ import { isTrue } from '../common/conditions.js';
 import type { ControllerContext } from '../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../kinds.js';
 
-/** For StorageClasses with this provisioner, each claim gets a folder on a node. */
-export const localProvisioner = 'kubelab.dev/local';
-export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by';
 const hostnameLabel = 'kubernetes.io/hostname';
 
 /**
@@ -105,8 +105,8 @@ export async function removeData(
   context: ControllerContext,
   volume: PersistentVolume,
 ): Promise<string | undefined> {
-  const { annotations, name } = volume.metadata;
-  if (annotations?.[provisionedByAnnotation] !== localProvisioner)
+  const { name } = volume.metadata;
+  if (!isLocallyProvisioned(volume))
     return 'error getting deleter volume plugin for volume: no volume plugin matched';
   const path = volume.spec?.hostPath?.path ?? '';
   if (!/^pvc-[0-9a-f-]{36}$/.test(name) || !path.endsWith(`/${name}`))

@@ -1,4 +1,15 @@
-import { mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { createServer } from 'node:http2';
 import { tmpdir } from 'node:os';
 import type { Container, Pod, Volume } from '@kubelab/api';
@@ -208,7 +219,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
     '500',
     '8',
   ]);
-  t.equal((await stat(`${at}/token`)).mode & 0o777, 0o600);
+  t.equal((await stat(`${at}/token`)).mode & 0o777, 0o644);
   await mount({ name: 'p', projected }, { app: 'other' });
   t.equal(await read('labels'), 'app="other"');
 });
@@ -229,6 +240,10 @@ t.test('hostPath types', async (t) => {
   ] as const;
   for (const [path, type, why] of refused)
     await t.rejects(at(path, type), { message: new RegExp(`hostPath type check failed: .*${why}`) }, type);
+  await t.rejects(at('file/below', 'DirectoryOrCreate'), {
+    name: 'ConfigError',
+    message: /ENOTDIR.* mkdir /,
+  });
   await at('made/deep', 'DirectoryOrCreate');
   t.ok((await stat(`${directory}/made/deep`)).isDirectory());
   await at('touched', 'FileOrCreate');
@@ -252,6 +267,40 @@ t.test('claims are bound to a volume of this machine, or the reason is reported'
     `${directory}/pv`,
     'of the pod and volume by name',
   );
+});
+
+t.test('claims of the local provisioner are open to pods and closed to the machine', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
+  const claim = (path: string) => {
+    const metadata = { name: 'pv', annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } };
+    sources.claims.set('disk', { spec: { volumeName: 'pv' }, status: { phase: 'Bound' } });
+    sources.volumes.set('pv', { metadata, spec: { hostPath: { path: `${directory}/${path}` } } });
+    return mount({ name: 'data', persistentVolumeClaim: { claimName: 'disk' } });
+  };
+  for (const path of ['old', 'old/pvc-1', 'old/pvc-postgres', 'shared', 'shared/photos']) {
+    await mkdir(`${directory}/${path}`);
+    await chmod(`${directory}/${path}`, path.endsWith('postgres') ? 0o700 : 0o755);
+  }
+  await claim('old/pvc-2');
+  const older = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
+  t.same(await Promise.all(older.map(mode)), [0o700, 0o777, 0o777, 0o700], 'the folder of an older version');
+  await chmod(`${directory}/old/pvc-2`, 0o755);
+  await claim('old/pvc-2');
+  t.equal(await mode('old/pvc-2'), 0o755, 'a mode that a pod chose stays');
+  await claim('shared/pvc-3');
+  t.same([await mode('shared'), await mode('shared/pvc-3')], [0o755, 0o755], 'a folder with other files');
+});
+
+t.test('modes of volumes do not depend on the umask', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const before = process.umask(0o077);
+  t.teardown(() => void process.umask(before));
+  sources.objects.set('configmap/app', { key: bytes('') });
+  await mount({ name: 'c', configMap: { name: 'app', items: [{ key: 'key', path: 'a/b/key' }] } });
+  await mount({ name: 'h', hostPath: { path: `${directory}/made/deep`, type: 'DirectoryOrCreate' } });
+  for (const path of ['volumes/c', 'volumes/c/a', 'volumes/c/a/b', 'made', 'made/deep'])
+    t.equal((await stat(`${directory}/${path}`)).mode & 0o777, 0o755, path);
 });
 
 t.test('subPath and subPathExpr cannot leave their volume', async (t) => {

@@ -1,7 +1,6 @@
 import {
   chmod,
   lstat,
-  mkdir,
   mkdtemp,
   readdir,
   readFile,
@@ -14,6 +13,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeFiles } from './volume-files.js';
+import { codeOf, giveTo, makeFolder } from './volume-owner.adapter.js';
 
 /**
  * Replaces all files of a volume at once, in the directory layout of Kubernetes' volumes,
@@ -23,22 +23,38 @@ import type { VolumeFiles } from './volume-files.js';
  *     ..data -> ..2026_01_02_03_04_05.x8Qz1k replaced by one rename
  *     color  -> ..data/color
  *
- * Returns whether any file changed. If none did, nothing is written.
+ * Files have their owners before they become visible. With `gid`, the pod's fsGroup, everything belongs to
+ * that group, which may read it. If no file changed, nothing is written.
  */
-export async function writePayload(directory: string, files: VolumeFiles, nowIso: string): Promise<boolean> {
-  await mkdir(directory, { recursive: true });
+export async function writePayload(
+  directory: string,
+  files: VolumeFiles,
+  { gid, nowIso }: { readonly gid: number | undefined; readonly nowIso: string },
+): Promise<void> {
+  await makeFolder(directory);
   const data = join(directory, '..data');
   const target = await readlink(data).catch(absent);
   // Any other link is not from here. What it leads to must not be deleted below.
   const before = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
-  if (before !== undefined && (await isSame(join(directory, before), files))) return false;
+  if (before !== undefined && (await isSame(join(directory, before), files, gid))) return;
+  const folderMode = gid === undefined ? 0o755 : 0o2755;
+  // Everything below a folder with the setgid bit inherits its group.
+  await giveTo(directory, { uid: undefined, gid });
+  await chmod(directory, folderMode);
   const stamp = nowIso.slice(0, 19).replace(/[-T:]/g, '_');
   const fresh = await mkdtemp(join(directory, `..${stamp}.`));
-  await chmod(fresh, 0o755);
-  for (const [path, { data: bytes, mode }] of files) {
-    await mkdir(dirname(join(fresh, path)), { recursive: true });
-    await writeFile(join(fresh, path), bytes, { mode });
-    await chmod(join(fresh, path), mode); // mkdir and writeFile apply the umask.
+  try {
+    await chmod(fresh, folderMode);
+    for (const [path, { data: bytes, mode, uid }] of files) {
+      const file = join(fresh, path);
+      if (path.includes('/')) await makeFolder(dirname(file), folderMode);
+      await writeFile(file, bytes, { mode });
+      await giveTo(file, { uid, gid });
+      await chmod(file, modeFor(mode, gid)); // writeFile applies the umask.
+    }
+  } catch (error) {
+    await rm(fresh, { recursive: true, force: true });
+    throw error;
   }
   const name = fresh.slice(fresh.lastIndexOf('/') + 1);
   await rm(join(directory, '..data_tmp'), { force: true });
@@ -46,7 +62,6 @@ export async function writePayload(directory: string, files: VolumeFiles, nowIso
   await rename(join(directory, '..data_tmp'), data);
   await link(directory, files);
   if (before !== undefined) await rm(join(directory, before), { recursive: true, force: true });
-  return true;
 }
 
 /**
@@ -67,48 +82,23 @@ async function link(directory: string, files: VolumeFiles): Promise<void> {
   }
 }
 
-async function isSame(directory: string, files: VolumeFiles): Promise<boolean> {
+const modeFor = (mode: number, gid: number | undefined) => (gid === undefined ? mode : mode | 0o440);
+
+async function isSame(directory: string, files: VolumeFiles, gid: number | undefined): Promise<boolean> {
   const there = await readdir(directory, { recursive: true, withFileTypes: true }).catch(absent);
   if (there === undefined || there.filter((entry) => entry.isFile()).length !== files.size) return false;
-  for (const [path, { data, mode }] of files) {
-    const found = await readFile(join(directory, path)).catch(absent);
-    if (found === undefined || !found.equals(data)) return false;
-    if (((await stat(join(directory, path))).mode & 0o777) !== (mode & 0o777)) return false;
+  const folder = await stat(directory);
+  for (const [path, { data, mode, uid = folder.uid }] of files) {
+    const found = await stat(join(directory, path)).catch(absent);
+    if (found?.uid !== uid || found.gid !== (gid ?? found.gid)) return false;
+    if ((found.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;
+    if (!(await readFile(join(directory, path))).equals(data)) return false;
   }
   return true;
 }
 
 function absent(error: unknown): undefined {
-  const code: unknown = typeof error === 'object' && error !== null ? Reflect.get(error, 'code') : undefined;
+  const code = codeOf(error);
   if (code === 'ENOENT' || code === 'EINVAL' || code === 'ENOTDIR') return undefined;
-  throw error;
-}
-
-/**
- * Checks the path against hostPath's `type`, and creates it if the type says so. Returns an error in
- * Kubernetes' words, or undefined if the path is valid.
- */
-export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
-  if (type === '') return undefined;
-  if (type === 'DirectoryOrCreate') await mkdir(path, { recursive: true }).catch(exists);
-  if (type === 'FileOrCreate') await writeFile(path, '', { flag: 'a', mode: 0o644 }).catch(exists);
-  const found = await stat(path).catch(absent);
-  const is: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
-    DirectoryOrCreate: ['a directory', found?.isDirectory()],
-    Directory: ['a directory', found?.isDirectory()],
-    FileOrCreate: ['a file', found?.isFile()],
-    File: ['a file', found?.isFile()],
-    Socket: ['a socket file', found?.isSocket()],
-    CharDevice: ['a character device', found?.isCharacterDevice()],
-    BlockDevice: ['a block device', found?.isBlockDevice()],
-  };
-  const [what, holds] = is[type] ?? ['of a known type', false];
-  return holds === true ? undefined : `hostPath type check failed: ${path} is not ${what}`;
-}
-
-/** Ignores these errors, because the check that follows reports the problem. */
-function exists(error: unknown): undefined {
-  const code: unknown = typeof error === 'object' && error !== null ? Reflect.get(error, 'code') : undefined;
-  if (['EEXIST', 'EISDIR', 'ENOTDIR', 'ENOENT', 'EACCES'].includes(String(code))) return undefined;
   throw error;
 }

@@ -104,6 +104,7 @@ export class PodManager {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#end(pod, memory, sandbox);
     if (isOver(pod, memory)) {
       this.#allocations.release(pod.metadata.uid);
+      memory.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
       return undefined;
@@ -259,14 +260,24 @@ export class PodManager {
   async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
     const { world } = this.#options;
     const { labels, annotations } = pod.metadata;
-    const said = JSON.stringify([labels, annotations]);
+    const metadataText = JSON.stringify([labels, annotations]);
     const known = memory.mounted;
-    if (known?.said === said && world.clock.monotonicMs() < known.dueMs) return known;
-    const directories = await setUpVolumes(world, pod, sandbox, this.#sources(pod, memory, sandbox));
+    if (known?.metadataText === metadataText && world.clock.monotonicMs() < known.dueMs) return known;
+    const isInUse = (path: string) => this.#isInUse(path, sandbox);
+    const sources = this.#sources(pod, memory, sandbox);
+    const directories = await setUpVolumes(world, pod, sandbox, sources, { isInUse });
     const syncMs = hasLiveVolumes(pod) ? volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));
-    memory.mounted = { directories, dueMs, said };
+    memory.mounted = { directories, dueMs, metadataText };
     return memory.mounted;
+  }
+
+  /** A kubelet that has just started remembers no mounts, but finds the pod's containers running. */
+  async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
+    for (const { mounted } of this.#memory.values())
+      if ([...(mounted?.directories.values() ?? [])].includes(path)) return true;
+    const runs = await this.#options.runtime.ListContainers(sandbox.id);
+    return runs.some(({ state }) => state === 'CONTAINER_RUNNING');
   }
 
   /**

@@ -9,7 +9,7 @@ import { isFromFile } from './spec.js';
 export interface PodMemory extends PodTrace {
   /** Monotonic time when the kubelet first saw the pod. */
   readonly knownSinceMs: number;
-  mounted?: MountedVolumes;
+  mounted?: MountedVolumes | undefined;
   readonly containers: Map<string, ContainerMemory>;
   /** Termination messages of ended runs, by container id. */
   readonly messages: Map<string, string>;
@@ -31,7 +31,7 @@ export interface MountedVolumes {
   readonly directories: ReadonlyMap<string, string>;
   readonly dueMs: number;
   /** The pod's labels and annotations, which the volumes may contain. */
-  readonly said: string;
+  readonly metadataText: string;
 }
 
 /** A pull that has not been reported yet. It continues when its pod is handled again, or deleted. */

@@ -4,6 +4,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import type { Container } from '@kubelab/api';
 import type { Mount } from '../runtime/cri.js';
 import { ConfigError } from './env.js';
+import { codeOf } from './volume-owner.adapter.js';
 
 /**
  * Creates the folders of subPaths that do not exist, and returns the mounts with their `subPath`. Containers
@@ -52,8 +53,9 @@ async function resolveLinks(path: string): Promise<{ readonly path: string; read
 }
 
 /**
- * Creates the folders of `path` in the volume. Each one is opened without following links and holds the next,
- * so a container that replaces a folder by a link at the same time cannot lead this out of the volume.
+ * Creates the folders of `path` in the volume, with the volume's mode. Each one is opened without following
+ * links and holds the next, so a container that replaces a folder by a link at the same time cannot lead this
+ * out of the volume.
  */
 async function makeFolders(volume: string, path: string): Promise<void> {
   if (process.platform !== 'linux') {
@@ -62,18 +64,19 @@ async function makeFolders(volume: string, path: string): Promise<void> {
   }
   let folder = await open(volume, constants.O_DIRECTORY);
   try {
+    const mode = (await folder.stat()).mode & 0o7777;
     for (const name of path.split('/')) {
       const next = `/proc/self/fd/${folder.fd}/${name}`;
-      await mkdir(next).catch((error) => {
-        if (codeOf(error) !== 'EEXIST') throw error;
-      });
+      const isNew = await mkdir(next).then(
+        () => true,
+        (error) => (codeOf(error) === 'EEXIST' ? false : Promise.reject(error)),
+      );
       const outer = folder;
       folder = await open(next, constants.O_DIRECTORY | constants.O_NOFOLLOW);
       await outer.close();
+      if (isNew) await folder.chmod(mode);
     }
   } finally {
     await folder.close();
   }
 }
-
-const codeOf = (error: unknown): unknown => Reflect.get(Object(error), 'code');

@@ -1,10 +1,13 @@
 import { ApiError, type Pod, type Volume } from '@kubelab/api';
 import { type ConfigError, type EnvSources, fieldValue, resourceValue } from './env.js';
+import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
 
 /** A file that the kubelet writes to a volume. */
 export interface VolumeFile {
   readonly data: Uint8Array;
   readonly mode: number;
+  /** Default: the kubelet's user. */
+  readonly uid?: number | undefined;
 }
 
 /** Files by their path in the volume. */
@@ -24,11 +27,6 @@ interface Item {
 }
 
 const modeDefault = 0o644;
-/**
- * Tokens are readable only for their owner, because the volume has no file system of
- * its own that would protect them.
- */
-const tokenMode = 0o600;
 
 /** Returns the files that the kubelet writes to the volume, or undefined for other types of volumes. */
 export async function volumeFiles(
@@ -108,13 +106,16 @@ function addFields(
   }
 }
 
+/** A token is private only if the pod names the user or the group that reads it (KEP-1205). */
 async function tokenFile(
   source: { readonly audience?: string; readonly expirationSeconds?: number },
-  { sources, fail }: SourceContext,
+  { pod, sources, fail, defaultMode }: SourceContext,
 ): Promise<VolumeFile> {
+  const owner = volumeOwnerOf(pod);
+  const mode = owner.uid === undefined && owner.gid === undefined ? defaultMode : 0o600;
   try {
     const token = await sources.serviceAccountToken(source);
-    return { data: new TextEncoder().encode(token), mode: tokenMode };
+    return { data: new TextEncoder().encode(token), mode, uid: effectiveOwner(owner).uid };
   } catch (error) {
     if (error instanceof ApiError) throw fail(`failed to fetch token: ${error.message}`);
     throw error;

@@ -1,4 +1,5 @@
 import {
+  isLocallyProvisioned,
   kinds,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -9,12 +10,20 @@ import {
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../runtime/cri.js';
-import { checkHostPath, writePayload } from './atomic-writer.adapter.js';
+import { writePayload } from './atomic-writer.adapter.js';
 import { emptyDirOf } from './empty-dir.js';
 import { ConfigError, type EnvSources } from './env.js';
+import { checkHostPath, makeProvisionedFolder } from './host-path.adapter.js';
 import { isWrittenByKubelet } from './spec.js';
 import { volumeFiles } from './volume-files.js';
-import { giveTo, makeEmptyDir, readableFor, volumeOwnerOf } from './volume-owner.adapter.js';
+import {
+  applyGroup,
+  codeOf,
+  effectiveOwner,
+  makeEmptyDir,
+  makeFolder,
+  volumeOwnerOf,
+} from './volume-owner.adapter.js';
 
 /**
  * The longest time for which files of a running pod may lag behind their ConfigMaps,
@@ -36,51 +45,64 @@ export function hasLiveVolumes(pod: Pod): boolean {
   return (pod.spec?.volumes ?? []).some(isWrittenByKubelet);
 }
 
+export interface VolumeOptions {
+  /** Whether containers of any pod may already use this folder. Default: no. */
+  readonly isInUse?: (path: string) => Promise<boolean>;
+}
+
+interface VolumeContext extends VolumeOptions {
+  readonly world: World;
+  readonly pod: Pod;
+  readonly sandbox: PodSandbox;
+  readonly sources: EnvSources;
+  readonly fail: (why: string) => ConfigError;
+}
+
 /**
  * Sets up the pod's volumes and updates the files that the kubelet writes. Returns the path of each volume.
- * Rejects with ConfigError if something is missing or not supported.
+ * Rejects with ConfigError if something is missing, not supported, or refused by the system.
  */
 export async function setUpVolumes(
   world: World,
   pod: Pod,
   sandbox: PodSandbox,
   sources: EnvSources,
+  options: VolumeOptions = {},
 ): Promise<ReadonlyMap<string, string>> {
   const directories = new Map<string, string>();
-  for (const volume of pod.spec?.volumes ?? [])
-    directories.set(volume.name, await setUpVolume(world, pod, volume, sandbox, sources));
+  for (const volume of pod.spec?.volumes ?? []) {
+    const fail = (why: string) =>
+      new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
+    try {
+      directories.set(
+        volume.name,
+        await setUpVolume(volume, { world, pod, sandbox, sources, fail, ...options }),
+      );
+    } catch (error) {
+      throw error instanceof Error && codeOf(error) !== undefined ? fail(error.message) : error;
+    }
+  }
   return directories;
 }
 
-async function setUpVolume(
-  world: World,
-  pod: Pod,
-  volume: Volume,
-  sandbox: PodSandbox,
-  sources: EnvSources,
-): Promise<string> {
+async function setUpVolume(volume: Volume, context: VolumeContext): Promise<string> {
+  const { world, pod, sandbox, fail } = context;
   const directory = `${sandbox.directory}/volumes/${volume.name}`;
-  const fail = (why: string) =>
-    new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
   if (hostPath !== undefined) return onHost(hostPath.path, hostPath.type ?? '', fail);
-  // A generic ephemeral volume has a claim that belongs to the pod (KEP-1698).
-  const claimName = persistentVolumeClaim?.claimName ?? `${pod.metadata.name}-${volume.name}`;
-  if (persistentVolumeClaim !== undefined || ephemeral !== undefined)
-    return claimed(pod, claimName, sources, fail);
+  if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return claimed(volume, context);
+  const owner = effectiveOwner(volumeOwnerOf(pod));
   if (emptyDir !== undefined) {
     const empty = await emptyDirOf(world, volume, sandbox);
     if (empty === undefined) throw fail(`medium "${emptyDir.medium}" is not supported`);
     // All users of the pod may write to the emptyDir, so its parent directory is closed to other users.
     await world.disk.makeDirectory(empty.slice(0, empty.lastIndexOf('/')), { private: true });
-    await makeEmptyDir(empty, volumeOwnerOf(pod));
+    await makeEmptyDir(empty, owner);
     return empty;
   }
-  const files = await volumeFiles(volume, { pod, sources, fail });
+  const files = await volumeFiles(volume, context);
   if (files === undefined) throw fail('this kind of volume is not supported');
-  const owner = volumeOwnerOf(pod);
-  if (await writePayload(directory, readableFor(owner, files), timestamp(world.clock.nowMs())))
-    await giveTo(directory, owner);
+  await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
   await makeNestedMountPoints(world, pod, volume.name, directory);
   return directory;
 }
@@ -106,7 +128,7 @@ async function makeNestedMountPoints(
         if (await disk.exists(path)) continue;
         // A subPath of such a volume is usually one of its files.
         const isFile = hasSubPath(inner) && files.has(inner.name);
-        await disk.makeDirectory(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
+        await makeFolder(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
         if (isFile) await disk.writeFileAtomic(path, '', { mode: 0o644 });
       }
 }
@@ -122,12 +144,10 @@ async function onHost(path: string, type: string, fail: (why: string) => ConfigE
 /**
  * Returns the directory of a claim's volume, which must be bound and on this machine (`local` or `hostPath`).
  */
-async function claimed(
-  pod: Pod,
-  claimName: string,
-  sources: EnvSources,
-  fail: (why: string) => ConfigError,
-): Promise<string> {
+async function claimed({ name, persistentVolumeClaim }: Volume, context: VolumeContext): Promise<string> {
+  const { pod, sources, fail, isInUse } = context;
+  // A generic ephemeral volume has a claim that belongs to the pod (KEP-1698).
+  const claimName = persistentVolumeClaim?.claimName ?? `${pod.metadata.name}-${name}`;
   const { namespace = 'default' } = pod.metadata;
   const claim: PersistentVolumeClaim | undefined = await sources.claim(claimName);
   if (claim === undefined)
@@ -139,7 +159,16 @@ async function claimed(
     throw new ConfigError(`error processing PVC ${namespace}/${claimName}: PVC is not bound`);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath } = volume?.spec ?? {};
-  if (local !== undefined) return onHost(local.path, 'Directory', fail);
-  if (hostPath !== undefined) return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
-  throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+  const owner = effectiveOwner(volumeOwnerOf(pod));
+  // fsGroup does not apply to a hostPath, as in Kubernetes.
+  if (volume !== undefined && hostPath !== undefined) {
+    if (isLocallyProvisioned(volume)) await makeProvisionedFolder(hostPath.path, owner);
+    return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
+  }
+  if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+  const path = await onHost(local.path, 'Directory', fail);
+  // Programs such as postgres restrict their files again, so the group is only applied before the first use.
+  if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))
+    await applyGroup(path, owner.gid, pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+  return path;
 }

@@ -7,12 +7,14 @@ import { Node, type RuntimeUnderTest } from './harness.js';
 import { isolation } from './isolation.js';
 import { life } from './life.js';
 import { limits } from './limits.js';
+import { owners } from './owners.js';
 import { processes } from './processes.js';
 
 export const behaviours: readonly Behaviour[] = [
   ...life,
   ...files,
   ...processes,
+  ...owners,
   ...isolation,
   ...confinement,
   ...limits,

@@ -1,0 +1,61 @@
+import { chmod, lstat, readdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { codeOf, giveTo, makeFolder, type VolumeOwner } from './volume-owner.adapter.js';
+
+/**
+ * Checks the path against hostPath's `type`, and creates it if the type says so. Returns an error in
+ * Kubernetes' words, or undefined if the path is valid. Rejects with the system's error if it cannot be made.
+ */
+export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
+  if (type === '') return undefined;
+  let found = await stat(path).catch(absent);
+  if (found === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
+  if (found === undefined && type === 'FileOrCreate') {
+    await writeFile(path, '', { flag: 'a' });
+    await chmod(path, 0o644);
+  }
+  found ??= await stat(path).catch(absent);
+  const is: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
+    DirectoryOrCreate: ['a directory', found?.isDirectory()],
+    Directory: ['a directory', found?.isDirectory()],
+    FileOrCreate: ['a file', found?.isFile()],
+    File: ['a file', found?.isFile()],
+    Socket: ['a socket file', found?.isSocket()],
+    CharDevice: ['a character device', found?.isCharacterDevice()],
+    BlockDevice: ['a block device', found?.isBlockDevice()],
+  };
+  const [what, holds] = is[type] ?? ['of a known type', false];
+  return holds === true ? undefined : `hostPath type check failed: ${path} is not ${what}`;
+}
+
+/**
+ * Creates the folder of a volume of the local provisioner. Every user of a pod may write to it (0777, as with
+ * Rancher's local-path-provisioner), so its parent is closed to the other users of the machine. A parent with
+ * other files, such as /tmp, cannot be closed; there the folder belongs to the first pod's user and group.
+ */
+export async function makeProvisionedFolder(path: string, owner: VolumeOwner): Promise<void> {
+  if (await closeParent(dirname(path))) await makeFolder(path, 0o777);
+  else if (await makeFolder(path, owner.gid === undefined ? 0o755 : 0o775)) await giveTo(path, owner);
+}
+
+/** Returns whether only the kubelet's user can enter the folder. */
+async function closeParent(parent: string): Promise<boolean> {
+  await makeFolder(parent, 0o700);
+  const { mode, uid } = await stat(parent);
+  if ((mode & 0o077) === 0) return true;
+  if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return false;
+  const names = await readdir(parent);
+  if (!names.every((name) => name.startsWith('pvc-'))) return false;
+  await chmod(parent, 0o700);
+  // Older kubelets made the parent and the volumes with the same mode. Volumes that a pod changed stay.
+  for (const name of names) {
+    const volume = await lstat(join(parent, name)).catch(absent);
+    if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);
+  }
+  return true;
+}
+
+function absent(error: unknown): undefined {
+  if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR') return undefined;
+  throw error;
+}

@@ -5,3 +5,4 @@ export { type DiskFault, type DnsFault, faultyWorld, type WorldFaults } from './
 export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
 export { expiredFile, holdPortOffset } from './self-control.adapter.js';
+export { TableWatch } from './table-watch.js';

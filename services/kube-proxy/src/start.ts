@@ -8,13 +8,13 @@ import {
 } from '@kubelab/api';
 import { Client, connectApiserver, EventRecorder, Informer } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { TableWatch } from '@kubelab/component';
 import { serveWire } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { LocalAddresses } from './addresses.js';
 import { ClusterNodes } from './cluster-nodes.js';
 import { DeniedPorts } from './denied-ports.js';
 import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nftables/node-services.js';
-import { TableWatch } from './nftables/table-watch.js';
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
 import { NodePolicies } from './policy/node-policies.js';

@@ -15,7 +15,8 @@ import { parseThresholds, type Threshold } from './node/eviction.js';
 import { capacityOf, Heartbeat } from './node/heartbeat.js';
 import { Housekeeping } from './node/housekeeping.js';
 import type { ImageGcThresholds } from './node/image-gc.js';
-import { NodeRoutes } from './node/routes.js';
+import { MasqueradeKeeper } from './node/masquerade.js';
+import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/backoff.js';
 import { type ClusterDns, podDns } from './pod/dns.js';
@@ -23,6 +24,7 @@ import { PodSyncLoop } from './pod/sync-loop.js';
 import type { ContainerRuntime } from './runtime/cri.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
 import type { OciRuntimeName } from './runtime/namespace/oci-runtimes.js';
+import type { PodNetwork } from './runtime/namespace/pod-network.js';
 import { openRuntime, type RuntimeName } from './runtime/open.js';
 import type { DnsServers } from './runtime/process/names.js';
 import type { NetworkMode } from './runtime/process/network.js';
@@ -105,7 +107,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const { runtime: name = 'process', serviceCidr = '', resolvConf = '/etc/resolv.conf' } = config;
   const { clusterDns = { servers: [], endpoints: [], domain: 'cluster.local' } } = config;
   const dns = { service: clusterDns.servers, endpoints: clusterDns.endpoints };
-  const { runtime, ...runtimeInfo } = await openRuntime({
+  const { runtime, podNetwork, ...runtimeInfo } = await openRuntime({
     ...{ ...config, world, log, machine, runtime: name, serviceCidr, dns },
   });
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
@@ -151,8 +153,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
   const node = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
   const heartbeat = new Heartbeat({ ...node, capacity: allocatable });
-  // With network loopback, all pod addresses belong to this machine, so no routes are needed.
-  const routes = config.network === 'interface' ? new NodeRoutes(shared) : undefined;
+  const routes = routesOf(shared, config.network, podNetwork);
   const periods = config.shutdown ?? podsStay;
   const shutdown = shutdownOf({ world, log, runtime, pods, heartbeat, periods });
   const kept = { thresholds, dataDirectory, runtime, pods, stats, metrics, imageGc: config.imageGc };
@@ -171,7 +172,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       metrics.shutdownStart.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
       heartbeat.stop();
-      routes?.stop();
+      await routes?.stop();
       stats.stop();
       housekeeping.stop();
       await pods.stop();
@@ -185,6 +186,19 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       if (left !== undefined) log.warn({ dataDirectory }, left);
     },
   };
+}
+
+/**
+ * With network `interface`, a node needs routes to the pods of other nodes. With `loopback`, all pod
+ * addresses belong to this machine, and only the way to other networks has to be kept.
+ */
+function routesOf(
+  shared: NodeRoutesOptions,
+  mode: NetworkMode,
+  network: PodNetwork | undefined,
+): NodeRoutes | MasqueradeKeeper | undefined {
+  if (mode === 'interface') return new NodeRoutes(shared);
+  return network && new MasqueradeKeeper({ world: shared.world, log: shared.log, network });
 }
 
 function shutdownOf(parts: {

@@ -1,8 +1,8 @@
+import type { TableWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { DesiredListener } from '../rules/rules.js';
 import { isInKernel, type ServiceTableInput, serviceTable } from './service-table.js';
-import type { TableWatch } from './table-watch.js';
 import { TableWriter } from './table-writer.js';
 import { staleFlows } from './udp-flows.js';
 

@@ -1,4 +1,5 @@
 import { isIP, type Node, parseCidr } from '@kubelab/api';
+import type { TableWatch } from '@kubelab/component';
 import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -7,7 +8,6 @@ import { placeOf } from '../rules/places.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
 import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';
-import type { TableWatch } from './table-watch.js';
 import { TableWriter } from './table-writer.js';
 
 /** Endpoints that a message names. */

@@ -1,7 +1,7 @@
+import type { TableWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import type { NftTable } from './table.js';
 import { filterChange } from './table-change.js';
-import type { TableWatch } from './table-watch.js';
 
 const commandTimeoutMs = 20_000;
 

@@ -1,9 +1,9 @@
 import type { EndpointSlice, Node } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
+import type { TableWatch } from '@kubelab/component';
 import { PolicyFeed, packetFilterCondition } from '@kubelab/network-policy';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { TableWatch } from '../nftables/table-watch.js';
 import { type NodeAddresses, nodeHosts } from '../node-hosts.js';
 import { PacketFilter } from './packet-filter.js';
 import { isPermitted, type Permits } from './permits.js';

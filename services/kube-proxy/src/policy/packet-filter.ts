@@ -1,5 +1,6 @@
 import type { Node, Pod } from '@kubelab/api';
 import type { Informer } from '@kubelab/client';
+import type { TableWatch } from '@kubelab/component';
 import {
   filterTableName,
   type PolicyFeed,
@@ -9,7 +10,6 @@ import {
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { NftTable } from '../nftables/table.js';
-import type { TableWatch } from '../nftables/table-watch.js';
 import { TableWriter } from '../nftables/table-writer.js';
 import { filterTable } from './filter-table.js';
 

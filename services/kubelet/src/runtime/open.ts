@@ -11,6 +11,7 @@ import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
 import type { OciRuntimeName } from './namespace/oci-runtimes.js';
 import { packetFilterProblem } from './namespace/packet-filter.js';
+import type { PodNetwork } from './namespace/pod-network.js';
 import { nodeNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
 import { hasIdsForPods } from './namespace/user-namespace.js';
@@ -66,6 +67,8 @@ export interface OpenRuntime {
   /** The value of nodeInfo.containerRuntimeVersion. */
   readonly version: string;
   readonly conditions: readonly RuntimeCondition[];
+  /** Absent if pods use the network of the machine. */
+  readonly podNetwork?: PodNetwork;
 }
 
 /** containerd's name for its default runtime. Manifests for other clusters get the default here, too. */
@@ -75,10 +78,16 @@ const usualHandler = 'runc';
  * Opens the runtime and restores the containers that an earlier kubelet of this data directory left running.
  */
 export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime> {
-  const { runtime: name } = options;
+  const { runtime: name, dataDirectory, podCidr, serviceCidr } = options;
+  const podNetwork = { name: nodeNames(dataDirectory).bridge, podCidr, serviceCidr };
   if (options.runtimeSocket !== undefined) {
     const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
-    return { ...remote, handlers: remote.handlers.map((one) => handlerOf(one)), conditions: [] };
+    return {
+      ...remote,
+      handlers: remote.handlers.map((handler) => handlerOf(handler)),
+      conditions: [],
+      podNetwork,
+    };
   }
   const version = `${name}://0.1.0`;
   if (name === 'process') {
@@ -99,7 +108,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   ];
   const userNamespaces = hasIdsForPods(userIdCount());
   const containers = ['', name, usualHandler].map((handler) => handlerOf(handler, userNamespaces));
-  return { runtime, handlers: [...containers, handlerOf('process')], version, conditions };
+  return { runtime, handlers: [...containers, handlerOf('process')], version, conditions, podNetwork };
 }
 
 /** The kubelet asks no runtime for recursively read-only mounts. */

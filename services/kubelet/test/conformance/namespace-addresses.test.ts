@@ -1,4 +1,6 @@
+import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
+import { MasqueradeKeeper } from '../../src/node/masquerade.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
@@ -13,7 +15,7 @@ const everything = `ip -o addr show scope global; ip route show table all; nft l
 const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined)
   t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
-else
+else {
   t.test('the end of an old cluster changes nothing for a new one with the same addresses', async (t) => {
     t.teardown(endHosts);
     const machine = await startMachine('machine');
@@ -32,3 +34,24 @@ else
     await removePodNetwork(machine.world, network);
     t.notMatch(await list(), /kl-|10\.94|10\.95|fd00/);
   });
+
+  t.test('the rule for other networks comes back after nft flush ruleset', async (t) => {
+    t.teardown(endHosts);
+    const machine = await startMachine('machine');
+    const { log } = silentTelemetry(world, 'kubelet', 'test');
+    const keeper = new MasqueradeKeeper({ world: machine.world, log, network: networkOf(1, '10.95.0.0/16') });
+    const untilWritten = async () => {
+      for (;;) {
+        const rules = await runScript(machine.world, 'nft list ruleset');
+        if (rules.includes('masquerade')) return rules;
+        await world.timers.sleep(20);
+      }
+    };
+    keeper.start();
+    const before = await untilWritten();
+    await runScript(machine.world, 'nft flush ruleset');
+    t.equal(await untilWritten(), before);
+    await keeper.stop();
+    t.equal(await runScript(machine.world, 'nft list ruleset'), before, 'it stays for the pods');
+  });
+}

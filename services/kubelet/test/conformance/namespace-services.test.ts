@@ -1,5 +1,6 @@
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
-import { filterChange, filterTable, NodeServices, TableWatch } from '@kubelab/kube-proxy';
+import { TableWatch } from '@kubelab/component';
+import { filterChange, filterTable, NodeServices } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import t, { type Test } from 'tap';

@@ -77,8 +77,8 @@ export async function setUpPodNetwork(world: World, network: PodNetwork): Promis
 }
 
 /**
- * Lets pods reach other networks with the machine's address. Only for clusters on one machine: with `--network
- * interface`, pods keep their addresses. Returns the nftables table of the rule, if it has one. Idempotent.
+ * Lets pods reach other networks with the machine's address. Only for clusters on one machine: with
+ * `--network interface`, pods keep their addresses. Returns the rule's nftables table, if any. Idempotent.
  */
 export async function masquerade(
   world: World,

@@ -1,10 +1,10 @@
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
-import { TableWatch } from '../src/nftables/table-watch.js';
+import { TableWatch } from '../src/table-watch.js';
 
 t.test('a table that is written while the tables are listed counts as present', async (t) => {
-  const real = createRealWorld({ host: 'kube-proxy-test' });
+  const real = createRealWorld({ host: 'component-test' });
   const lost: string[] = [];
   const follow = (table: string) => watch.follow(table, () => lost.push(table));
   const world: World = {

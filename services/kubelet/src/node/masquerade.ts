@@ -1,0 +1,50 @@
+import { TableWatch } from '@kubelab/component';
+import type { Logger } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+import { masquerade, type PodNetwork } from '../runtime/namespace/pod-network.js';
+
+const retryMs = 10_000;
+
+export interface MasqueradeKeeperOptions {
+  readonly world: World;
+  readonly log: Logger;
+  readonly network: PodNetwork;
+}
+
+/**
+ * Writes the rule with which pods reach other networks again when somebody has removed it, as `nft flush
+ * ruleset` and the restart of a firewall do.
+ */
+export class MasqueradeKeeper {
+  readonly #options: MasqueradeKeeperOptions;
+  readonly #watch: TableWatch;
+  #writing: Promise<void> = Promise.resolve();
+  #retry: Timer | undefined;
+
+  constructor(options: MasqueradeKeeperOptions) {
+    this.#options = options;
+    this.#watch = new TableWatch(options);
+  }
+
+  start(): void {
+    this.#writing = this.#write();
+  }
+
+  /** Leaves the rule in place for the pods. Resolves when nothing writes it any more. */
+  async stop(): Promise<void> {
+    this.#watch.stop();
+    await this.#writing;
+    this.#retry?.cancel();
+  }
+
+  async #write(): Promise<void> {
+    const { world, log, network } = this.#options;
+    try {
+      const table = await masquerade(world, network);
+      if (table !== undefined) this.#watch.follow(table, () => this.start());
+    } catch (error) {
+      log.warn({ error }, 'the rule with which pods reach other networks could not be written');
+      this.#retry = world.timers.setTimeout(() => this.start(), retryMs);
+    }
+  }
+}

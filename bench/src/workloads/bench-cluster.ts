@@ -29,11 +29,14 @@ export class BenchCluster {
     this.#root = root;
   }
 
-  up(nodes: number, hollowNodes: number, runtimeName: 'process' | 'namespace' = 'process'): void {
+  up(nodes: number, hollowNodes: number, runtime: readonly string[] = ['--runtime', 'process']): void {
     const sizes = ['--nodes', String(nodes), '--hollow-nodes', String(hollowNodes)];
-    const runtime = ['--runtime', runtimeName];
     const lifetime = ['--until-exit-of', String(process.pid)];
     this.#kubelab('up', '--detach', '--port', String(port), ...sizes, ...runtime, ...lifetime);
+  }
+
+  loadImage(layout: string): void {
+    this.#kubelab('image', 'load', layout);
   }
 
   components(): ComponentFigures[] {

@@ -1,9 +1,9 @@
 import { type Deployment, deploymentKind } from '@kubelab/api';
 import { machine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
-import { podStarts } from './pod-starts.js';
 import { type PodTimes, podTimes } from './pod-times.js';
 import { type ProcessFigures, processFigures } from './process-figures.js';
+import { benchStarts } from './runtimes.js';
 
 const settleMs = 10_000;
 /**
@@ -13,8 +13,6 @@ const settleMs = 10_000;
 const idleAfterMs = 60_000;
 const idleForMs = 60_000;
 const loadedPods = 50;
-/** Pods that benchStarts creates at once. */
-const startedPods = 50;
 const sleep = (delayMs: number) => new Promise<void>((done) => setTimeout(done, delayMs));
 
 interface WorkloadsOptions {
@@ -40,7 +38,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
     },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
   const about = machine(options.root);
-  const lines: string[] = await benchStarts(options);
+  const lines = await benchStarts(options);
   for (const { name, nodes, hollowNodes, pods } of rows) {
     const cluster = new BenchCluster(options.root);
     let times: PodTimes | undefined;
@@ -62,42 +60,6 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
   }
   process.stdout.write(`${lines.join('\n')}\n`);
   if (!options.json) process.stdout.write(`${about.machine}, commit ${about.commit}\n`);
-}
-
-/** Measures starts of pods with each runtime, on one node. */
-async function benchStarts({ root, only, json }: WorkloadsOptions): Promise<string[]> {
-  const lines: string[] = [];
-  for (const runtime of ['process', 'namespace'] as const) {
-    const name = `starts, runtime ${runtime}`;
-    if (only !== undefined && !name.includes(only)) continue;
-    const cluster = new BenchCluster(root);
-    try {
-      try {
-        cluster.up(1, 0, runtime);
-      } catch (error) {
-        if (runtime === 'process') throw error;
-        // Not every machine allows namespaces, and `up` tells why.
-        const why = error instanceof Error ? error.message.trim() : String(error);
-        lines.push(json ? JSON.stringify({ name, notMeasured: why }) : `${name}: not measured: ${why}`);
-        continue;
-      }
-      const starts = await podStarts(cluster, await cluster.connect(), startedPods);
-      const { oneReadyMs, oneStartedMs, manyPods, manyReadyMs, bytesPerPod, cpuSecondsPerPod, execMs } =
-        starts;
-      const exec =
-        execMs === undefined ? 'exec not measured without kubectl' : `exec ${execMs.toFixed(0)} ms`;
-      const text = [
-        `${name}: one pod ready after ${oneStartedMs.toFixed(0)} ms, with a probe ${oneReadyMs.toFixed(0)} ms`,
-        `${manyPods} at once after ${(manyReadyMs / 1000).toFixed(1)} s`,
-        `${(bytesPerPod / 2 ** 20).toFixed(1)} MiB and ${cpuSecondsPerPod.toFixed(2)} s of CPU time per pod`,
-        exec,
-      ];
-      lines.push(json ? JSON.stringify({ name, ...machine(root), ...starts }) : text.join('; '));
-    } finally {
-      await cluster.remove();
-    }
-  }
-  return lines;
 }
 
 type Figures = ReadonlyMap<

@@ -15,7 +15,15 @@ const goneWaitMs = 100;
 /** After a pod is Ready, its server may still load, and controllers write their statuses. */
 const settleMs = 500;
 
-interface PodStarts {
+/** A cluster of one node that has the image. */
+export interface StartedNode {
+  readonly cluster: BenchCluster;
+  readonly image: string;
+  /** The folder of the node's containerd. The command lines of that daemon and of its shims name it. */
+  readonly containerdFolder?: string;
+}
+
+export interface PodStarts {
   /** From creating a Deployment of one pod until its server has answered a probe, and it is Ready. */
   readonly oneReadyMs: number;
   /** The same without a probe, like a Deployment of `kubectl create deployment`. */
@@ -24,32 +32,34 @@ interface PodStarts {
   readonly manyReadyMs: number;
   /** Of the pod's processes, with shared pages divided among their users. */
   readonly bytesPerPod: number;
-  /** Processor time of the kubelet and of everything that it started, while many pods became ready. */
+  /** Processor time of the kubelet, containerd and all that they started, while many pods became ready. */
   readonly cpuSecondsPerPod: number;
   /** `kubectl exec POD -- true` without the time of `kubectl get pod`. Undefined without kubectl. */
   readonly execMs: number | undefined;
 }
 
 /** Measures pods of one node whose image is present: one after the other, then many at once. */
-export async function podStarts(cluster: BenchCluster, client: Client, manyPods: number): Promise<PodStarts> {
-  const one = async (name: string, probed: boolean) =>
-    (await podTimes(client, { name, pods: 1, probed })).allReadyMs;
-  await one('first', true); // Starts the node's log writer, and reads programs from the disk.
+export async function podStarts(node: StartedNode, manyPods: number): Promise<PodStarts> {
+  const { cluster, image } = node;
+  const client = await cluster.connect();
+  const single = async (name: string, probed: boolean) =>
+    (await podTimes(client, { name, pods: 1, probed, image })).allReadyMs;
+  await single('first', true); // Starts the node's log writer, and reads programs from the disk.
   const times: number[] = [];
   const withoutProbe: number[] = [];
   for (let index = 0; index < singlePods; index += 1) {
-    withoutProbe.push(await one(`plain-${index}`, false));
+    withoutProbe.push(await single(`plain-${index}`, false));
     await sleep(settleMs);
-    times.push(await one(`one-${index}`, true));
+    times.push(await single(`one-${index}`, true));
     await sleep(settleMs);
   }
   const execMs = await measureExec(cluster, client);
   await removeAll(client);
-  const before = podMemory(cluster);
-  const secondsBefore = kubeletSeconds(cluster);
-  const many = await podTimes(client, { name: 'many', pods: manyPods, probed: true });
-  const cpuSecondsPerPod = (kubeletSeconds(cluster) - secondsBefore) / manyPods;
-  const bytesPerPod = (podMemory(cluster) - before) / manyPods;
+  const before = podMemory(node);
+  const secondsBefore = nodeSeconds(node);
+  const many = await podTimes(client, { name: 'many', pods: manyPods, probed: true, image });
+  const cpuSecondsPerPod = (nodeSeconds(node) - secondsBefore) / manyPods;
+  const bytesPerPod = (podMemory(node) - before) / manyPods;
   const ofMany = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
   return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...ofMany, execMs };
 }
@@ -76,32 +86,37 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
   return exec.length === 0 ? undefined : Math.max(0, median(exec) - median(get));
 }
 
-/** The kubelets of the cluster, and the processes that they and their children have started. */
-function kubeletTree(cluster: BenchCluster) {
-  const kubelets = new Set(
-    cluster.components().flatMap(({ kind, pid }) => (kind === 'kubelet' ? [pid] : [])),
-  );
+/** The kubelet and containerd, and the processes that they and their children have started. */
+function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
+  const kubelets = cluster.components().flatMap(({ kind, pid }) => (kind === 'kubelet' ? [pid] : []));
   const all = processes();
-  const isOfPod = (pid: number): boolean => {
-    const parent = all.get(pid)?.parent ?? 0;
-    return kubelets.has(parent) || (parent > 1 && isOfPod(parent));
-  };
   const every = [...all.values()];
+  // A shim leaves its parent, so only its command line tells where it belongs.
+  const ofContainerd = every.filter(
+    ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
+  );
+  const daemons = new Set([
+    ...kubelets,
+    ...ofContainerd.filter(({ parent }) => parent === process.pid).map(({ pid }) => pid),
+  ]);
+  const roots = new Set([...daemons, ...ofContainerd.map(({ pid }) => pid)]);
+  const isOfNode = (pid: number): boolean =>
+    roots.has(pid) || (pid > 1 && isOfNode(all.get(pid)?.parent ?? 0));
   return {
-    kubelets: every.filter(({ pid }) => kubelets.has(pid)),
-    started: every.filter(({ pid }) => isOfPod(pid)),
+    daemons: every.filter(({ pid }) => daemons.has(pid)),
+    started: every.filter(({ pid }) => isOfNode(pid) && !daemons.has(pid)),
   };
 }
 
-function kubeletSeconds(cluster: BenchCluster): number {
-  const { kubelets, started } = kubeletTree(cluster);
-  return [...kubelets, ...started].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
+function nodeSeconds(node: StartedNode): number {
+  const { daemons, started } = nodeProcesses(node);
+  return [...daemons, ...started].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
 }
 
-/** The memory of everything that kubelets have started. */
-function podMemory(cluster: BenchCluster): number {
+/** The memory of everything that the kubelet and containerd have started. */
+function podMemory(node: StartedNode): number {
   let bytes = 0;
-  for (const { pid } of kubeletTree(cluster).started) {
+  for (const { pid } of nodeProcesses(node).started) {
     try {
       bytes += processFigures(pid).proportionalBytes;
     } catch {

@@ -18,6 +18,8 @@ interface Wanted {
   readonly pods: number;
   /** Whether the pods have a readiness probe. Those of `kubectl create deployment` have none. */
   readonly probed: boolean;
+  /** An image of the server of kubelab/echo. */
+  readonly image?: string;
 }
 
 /** Creates a Deployment and watches its pods until all are Ready. */
@@ -58,7 +60,7 @@ export async function podTimes(client: Client, wanted: Wanted): Promise<PodTimes
   return { pods: readyMs.size, allReadyMs: Math.round(lastMs - startedMs), p50Ms: at(0.5), p99Ms: at(0.99) };
 }
 
-function deployment({ name, pods, probed }: Wanted): Deployment {
+function deployment({ name, pods, probed, image = 'kubelab/echo' }: Wanted): Deployment {
   const labels = { [label]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {
@@ -72,7 +74,7 @@ function deployment({ name, pods, probed }: Wanted): Deployment {
         metadata: { name: '', labels },
         spec: {
           terminationGracePeriodSeconds: 1,
-          containers: [{ name: 'main', image: 'kubelab/echo', ...(probed ? { readinessProbe: probe } : {}) }],
+          containers: [{ name: 'main', image, ...(probed ? { readinessProbe: probe } : {}) }],
         },
       },
     },

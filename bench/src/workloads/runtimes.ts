@@ -1,0 +1,119 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { missingForContainerd, startContainerd } from '@kubelab/kubelet/test/containerd';
+import { writeOciLayout } from '@kubelab/kubelet/test/oci-layout';
+import { machine } from '../machine.js';
+import { BenchCluster } from './bench-cluster.js';
+import { type PodStarts, podStarts, type StartedNode } from './pod-starts.js';
+
+const runtimes = ['process', 'crun', 'runc', 'built-in', 'containerd'] as const;
+type Runtime = (typeof runtimes)[number];
+
+const manyPods = 50;
+const repository = 'docker.io/bench/echo';
+/** With the tag `latest`, each pod would ask the registry. */
+const image = `${repository}:1`;
+const containerdPodCidr = '10.94.0.0/24';
+
+interface StartsOptions {
+  readonly root: string;
+  readonly only?: string | undefined;
+  readonly json: boolean;
+}
+
+type Outcome = { readonly runtime: Runtime } & (PodStarts | { readonly notMeasured: string });
+
+/** Measures starts of pods with each runtime, on one node. Returns the lines of the report. */
+export async function benchStarts({ root, only = '', json }: StartsOptions): Promise<string[]> {
+  const nameOf = (runtime: Runtime) => `starts, ${runtime}`;
+  const outcomes: Outcome[] = [];
+  for (const runtime of runtimes)
+    if (nameOf(runtime).includes(only)) outcomes.push(await measure(root, runtime));
+  if (!json) return report(outcomes);
+  return outcomes.map(({ runtime, ...rest }) =>
+    JSON.stringify({ name: nameOf(runtime), ...machine(root), ...rest }),
+  );
+}
+
+async function measure(root: string, runtime: Runtime): Promise<Outcome> {
+  const cluster = new BenchCluster(root);
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
+  const daemons: { stop(): Promise<void> }[] = [];
+  const start = async (): Promise<StartedNode> => {
+    if (runtime === 'process') {
+      cluster.up(1, 0);
+      return { cluster, image: 'kubelab/echo' };
+    }
+    if (runtime !== 'containerd') {
+      cluster.up(1, 0, ['--runtime', 'namespace', '--oci-runtime', runtime]);
+      cluster.loadImage(writeEchoImage(root, folder));
+      return { cluster, image };
+    }
+    const missing = missingForContainerd();
+    if (missing.length > 0) throw new Error(`it needs ${missing.join(', ')}`);
+    const containerd = await startContainerd(folder, containerdPodCidr);
+    daemons.push(containerd);
+    importImage(containerd.socket, writeEchoImage(root, folder));
+    cluster.up(1, 0, ['--container-runtime-endpoint', `unix://${containerd.socket}`]);
+    return { cluster, image, containerdFolder: folder };
+  };
+  try {
+    const node = await start().catch((error: unknown) => {
+      if (runtime === 'process') throw error;
+      // Not every machine has each runtime, or allows namespaces. The error says what is missing.
+      return error instanceof Error ? error.message.trim() : String(error);
+    });
+    if (typeof node === 'string') return { runtime, notMeasured: node };
+    return { runtime, ...(await podStarts(node, manyPods)) };
+  } finally {
+    await cluster.remove().finally(() => Promise.all(daemons.map((daemon) => daemon.stop())));
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Writes an OCI image with the server of kubelab/echo and this machine's Node.js. Returns its layout. */
+function writeEchoImage(root: string, folder: string): string {
+  const layout = join(folder, 'echo');
+  const files = { 'server.mjs': readFileSync(join(root, 'images/kubelab/echo/server.mjs'), 'utf8') };
+  writeOciLayout(layout, {
+    tag: image,
+    config: { Env: ['PATH=/bin'], Entrypoint: [process.execPath, '/server.mjs'] },
+    layers: [{ programs: [process.execPath, '/bin/true'], files }],
+  });
+  return layout;
+}
+
+function importImage(socket: string, layout: string): void {
+  execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
+  const ctr = ['--address', socket, '--namespace', 'k8s.io'];
+  execFileSync('ctr', [...ctr, 'images', 'import', '--base-name', repository, `${layout}.tar`]);
+}
+
+const rows: Readonly<Record<string, (starts: PodStarts) => string>> = {
+  'one pod, to Ready': ({ oneStartedMs }) => `${oneStartedMs.toFixed(0)} ms`,
+  'the same with a probe': ({ oneReadyMs }) => `${oneReadyMs.toFixed(0)} ms`,
+  [`${manyPods} pods at once`]: ({ manyReadyMs }) => `${(manyReadyMs / 1000).toFixed(1)} s`,
+  'CPU time per pod': ({ cpuSecondsPerPod }) => `${cpuSecondsPerPod.toFixed(2)} s`,
+  'memory per pod': ({ bytesPerPod }) => `${(bytesPerPod / 2 ** 20).toFixed(1)} MiB`,
+  exec: ({ execMs }) => (execMs === undefined ? 'not run' : `${execMs.toFixed(0)} ms`),
+};
+
+/** Returns a table with a column for each runtime, and the reasons for those that are missing. */
+function report(outcomes: readonly Outcome[]): string[] {
+  const measured = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
+  const line = (title: string, cells: readonly string[]) =>
+    title.padEnd(22) + cells.map((cell) => cell.padStart(12)).join('');
+  const table = [
+    line(
+      'starts',
+      measured.map(({ runtime }) => runtime),
+    ),
+    ...Object.entries(rows).map(([title, cell]) => line(title, measured.map(cell))),
+  ];
+  const reasons = outcomes.flatMap((outcome) =>
+    'notMeasured' in outcome ? [`${outcome.runtime} is not measured: ${outcome.notMeasured}`] : [],
+  );
+  return [...(measured.length > 0 ? table : []), ...reasons];
+}

@@ -466,6 +466,7 @@ function nodeComponents(
           ? []
           : ['--container-runtime-endpoint', options.containerRuntimeEndpoint]),
         ...['--data-dir', `${options.dataDirectory}/node-${node}`, '--image-dir', 'images'],
+        ...['--local-volume-dir', `${options.dataDirectory}/volumes`],
         // A manifest in this directory becomes a static pod of the node
         // (services/kubelet/src/pod/static-pods.ts).
         ...['--pod-manifest-path', `${options.dataDirectory}/node-${node}/manifests`],

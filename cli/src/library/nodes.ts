@@ -58,6 +58,7 @@ export async function startNode(
     ...componentOf('kubelet', nodeName, credentials.named(`system:node:${nodeName}`, [groups.nodes])),
     ...common,
     ...{ podCidr: subnet.podCidr(index), dataDirectory, imageDirectory, containerRestartBackoffMs },
+    localVolumeDirectory: `${options.directory}/volumes`,
     clusterDns: {
       ...{ servers: [subnet.dnsService], domain: clusterDomain },
       endpoints: [`${options.dns.dnsAddress.host}:${options.dns.dnsAddress.port}`],

@@ -26,7 +26,13 @@ export * from './json.js';
 export { type JsonPath, parseJsonPath } from './json-path.js';
 export * from './kinds.js';
 export { parseLabelSelector } from './label-selector.js';
-export { isLocallyProvisioned, localProvisioner, provisionedByAnnotation } from './local-volumes.js';
+export {
+  inOwnFolderAnnotation,
+  isLocallyProvisioned,
+  localProvisioner,
+  localVolumeFolder,
+  provisionedByAnnotation,
+} from './local-volumes.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './names.js';
 export * from './node-selection.js';
 export { omitEmpty } from './omit-empty.js';

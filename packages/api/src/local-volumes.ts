@@ -7,3 +7,23 @@ export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by';
 export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata.annotations?.[provisionedByAnnotation] === localProvisioner;
 }
+
+/** Marks a volume in the provisioner's own folder, as opposed to one in the `path` of its StorageClass. */
+export const inOwnFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
+
+/**
+ * Returns the folder of a volume of the local provisioner. A volume's path cannot change, but `root`, the
+ * provisioner's own folder, moves with the cluster's data directory, and its volumes follow it.
+ */
+export async function localVolumeFolder(
+  { metadata, spec }: PersistentVolume,
+  root: string | undefined,
+  disk: { exists(path: string): Promise<boolean> },
+): Promise<string> {
+  const recorded = spec?.hostPath?.path ?? '';
+  const own = `${root}/${metadata.name}`;
+  if (root === undefined || own === recorded) return recorded;
+  if (await disk.exists(own)) return own;
+  const isOwn = metadata.annotations?.[inOwnFolderAnnotation] === 'true';
+  return isOwn && !(await disk.exists(recorded)) ? own : recorded;
+}

@@ -111,7 +111,10 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
   t.match(made, {
     metadata: {
       name: `pvc-${metadata.uid}`,
-      annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' },
+      annotations: {
+        'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local',
+        'kubelab.dev/in-local-volume-dir': 'true',
+      },
     },
     spec: {
       persistentVolumeReclaimPolicy: 'Delete',

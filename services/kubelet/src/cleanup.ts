@@ -1,5 +1,5 @@
 import { DiskError, type ProcessReference, type World } from '@kubelab/world';
-import { removeMemoryVolumes } from './pod/empty-dir.js';
+import { removeMemoryVolumes } from './pod/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
 import { endLogWriter } from './runtime/log-writer.js';
@@ -44,10 +44,10 @@ export async function stopAllPods(
       if (shim === undefined) continue;
       if (await processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
     }
-    await removeMemoryVolumes(world, uid);
     if (!sandbox.hostNetwork) await removePodAddress(world, device, sandbox.ip);
   }
   await allGone(world, killed);
+  for (const uid of await namesIn(world, pods)) await removeMemoryVolumes(world, uid);
   await endLogWriter(world, options.dataDirectory);
   return left;
 }

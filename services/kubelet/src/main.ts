@@ -96,6 +96,11 @@ void runComponent({
       default: '/etc/resolv.conf',
     },
     'data-dir': { kind: 'path', description: 'folder for pods, their logs and volumes' },
+    'local-volume-dir': {
+      kind: 'path',
+      description: "the controller-manager's folder of that name; volumes follow it when it is moved",
+      default: '',
+    },
     'image-dir': { kind: 'path', description: 'folder with images', default: 'images' },
     'image-store': {
       kind: 'path',
@@ -188,6 +193,7 @@ void runComponent({
       },
       resolvConf: flags['resolv-conf'],
       dataDirectory: resolve(flags['data-dir']),
+      localVolumeDirectory: flags['local-volume-dir'] === '' ? undefined : resolve(flags['local-volume-dir']),
       imageDirectory: resolve(flags['image-dir']),
       imageStore: flags['image-store'] === '' ? undefined : resolve(flags['image-store']),
       registries: {

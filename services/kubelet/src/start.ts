@@ -65,6 +65,8 @@ export interface KubeletConfig extends ComponentConfig {
   readonly runtimeSocket?: string | undefined;
   /** An absolute path. */
   readonly dataDirectory: string;
+  /** The folder of the local provisioner's volumes. An absolute path. Default: each volume's own path. */
+  readonly localVolumeDirectory?: string | undefined;
   /** An absolute path. */
   readonly imageDirectory: string;
   /** Only for the namespace runtime: the folder of images from registries. An absolute path. */
@@ -127,6 +129,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     backoff,
     allocatable,
     manifestDirectory: config.podManifestPath,
+    localVolumeDirectory: config.localVolumeDirectory,
     rejects: () => shutdown.begun,
     metrics,
     dnsOf: async (pod) => podDns(pod, clusterDns, await readResolvConf(world, resolvConf)),

@@ -1,5 +1,8 @@
+import type { ProcessReference } from '@kubelab/world';
 import t from 'tap';
 import { stopAllPods } from '../src/cleanup.js';
+import type { PodSandbox } from '../src/runtime/cri.js';
+import { Inventory } from '../src/runtime/inventory.js';
 import { readRecord, writeRecord } from '../src/runtime/process/files.js';
 import {
   eventually,
@@ -75,3 +78,52 @@ t.test(
     await eventually('it waits', () => api.reasons().includes('BackOff'));
   },
 );
+
+t.test('after its node ended, a pod runs its init containers again, also in a moved folder', async (t) => {
+  const [first, second] = [freshDirectory(), freshDirectory()];
+  const api = new PodApi();
+  let kubelet = await startKubelet(first, api);
+  t.teardown(() => kubelet.destroy());
+  const name = `moved-${world.random.id(6)}`;
+  const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+  const initContainers = [{ name: 'fill', image: 'busybox', command: ['touch', 'filled'], ...mounted }];
+  const volumes = [{ name: 'data', emptyDir: { medium: 'Memory' } }];
+  api.putPod(shellPod(name, 'exec sleep 600', { initContainers, volumes }, mounted));
+  const status = () => api.pod(name)?.status;
+  const filesAt = async (restartCount: number) => {
+    const main = () => status()?.containerStatuses?.[0];
+    await eventually('it runs', () => main()?.restartCount === restartCount && main()?.state?.running);
+    return (await kubelet.runtime.ExecSync(`uid-${name}_main_${restartCount}`, ['ls'], 5_000)).output;
+  };
+  t.equal(await filesAt(0), 'filled\n');
+  await kubelet.stop();
+  kubelet = await startKubelet(first, api);
+  await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
+  t.equal(await filesAt(1), 'filled\n');
+  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'not for a new kubelet or container');
+  await kubelet.stop();
+  await stopAllPods(world, { dataDirectory: `${first}/node` });
+  t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the memory is released');
+  await world.disk.rename(first, second);
+  kubelet = await startKubelet(second, api);
+  t.equal(await filesAt(2), 'filled\n');
+  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
+  t.notOk(await world.disk.exists(first), 'nothing is written to the old place');
+});
+
+t.test('a sandbox with a new pause process has the next attempt', async (t) => {
+  const dataDirectory = freshDirectory();
+  t.teardown(() => world.disk.remove(dataDirectory));
+  await world.disk.makeDirectory(dataDirectory);
+  const options = { world, dataDirectory, podCidr: '10.0.0.0/24' };
+  const inventory = new Inventory<PodSandbox & { pause?: ProcessReference }>(
+    options,
+    async (_id, file) => file,
+  );
+  const names = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
+  const sandbox = { ...names, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
+  const first = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
+  const same = await inventory.saveSandbox(first);
+  const next = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
+  t.same([first.attempt, same.attempt, next.attempt], [1, 1, 2]);
+});

@@ -5,6 +5,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld, type World } from '@kubelab/world';
 import { Backoff } from '../src/pod/backoff.js';
 import { podDns } from '../src/pod/dns.js';
+import { removeMemoryVolumes } from '../src/pod/empty-dir.adapter.js';
 import { PodSyncLoop } from '../src/pod/sync-loop.js';
 import type { ContainerRuntime } from '../src/runtime/cri.js';
 import { endLogWriter } from '../src/runtime/log-writer.js';
@@ -84,7 +85,10 @@ export async function startKubeletOn<R extends ContainerRuntime>(
   };
   const destroy = async () => {
     await stop();
-    for (const { id } of await runtime.ListPodSandbox()) await runtime.RemovePodSandbox(id);
+    for (const { id, uid } of await runtime.ListPodSandbox()) {
+      await runtime.RemovePodSandbox(id);
+      await removeMemoryVolumes(world, uid);
+    }
     await endLogWriter(world, `${directory}/node`);
     await world.disk.remove(directory);
   };

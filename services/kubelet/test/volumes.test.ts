@@ -292,6 +292,29 @@ t.test('claims of the local provisioner are open to pods and closed to the machi
   t.same([await mode('shared'), await mode('shared/pvc-3')], [0o755, 0o755], 'a folder with other files');
 });
 
+t.test('claims of the local provisioner follow a moved or copied data folder', async (t) => {
+  const { directory, sources, sandbox } = await setUp(t);
+  const pod = shellPod('web', '', {
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }],
+  });
+  const folderOf = async (name: string, more: object = {}) => {
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local', ...more };
+    const spec = { hostPath: { path: `${directory}/old/${name}` } };
+    sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
+    sources.volumes.set(name, { metadata: { name, annotations }, spec });
+    const found = await setUpVolumes(world, pod, sandbox, sources, {
+      localVolumeDirectory: `${directory}/new`,
+    });
+    return found.get('data')?.slice(directory.length);
+  };
+  for (const path of ['new/pvc-moved', 'new/pvc-copied', 'old/pvc-copied'])
+    await mkdir(`${directory}/${path}`, { recursive: true });
+  t.equal(await folderOf('pvc-moved'), '/new/pvc-moved');
+  t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
+  t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
+  t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
+});
+
 t.test('modes of volumes do not depend on the umask', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const before = process.umask(0o077);

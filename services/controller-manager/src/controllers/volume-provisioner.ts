@@ -1,7 +1,9 @@
 import {
   ApiError,
+  inOwnFolderAnnotation,
   isLocallyProvisioned,
   localProvisioner,
+  localVolumeFolder,
   type Node,
   nodeKind,
   type PersistentVolume,
@@ -56,12 +58,14 @@ export async function provision(
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;
-  const root = storageClass.parameters?.path ?? context.options.localVolumeDir;
+  const { path } = storageClass.parameters ?? {};
+  const root = path ?? context.options.localVolumeDir;
+  const place: Record<string, string> = path === undefined ? { [inOwnFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
   const volume: PersistentVolume = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner } },
+    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner, ...place } },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.storage ?? '0' },
       accessModes: [...(claim.spec?.accessModes ?? [])],
@@ -108,7 +112,7 @@ export async function removeData(
   const { name } = volume.metadata;
   if (!isLocallyProvisioned(volume))
     return 'error getting deleter volume plugin for volume: no volume plugin matched';
-  const path = volume.spec?.hostPath?.path ?? '';
+  const path = await localVolumeFolder(volume, context.options.localVolumeDir, context.world.disk);
   if (!/^pvc-[0-9a-f-]{36}$/.test(name) || !path.endsWith(`/${name}`))
     return `the folder ${path} is not one of ${localProvisioner}`;
   await context.world.disk.remove(path);

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { readUse } from '../machine/machine.adapter.js';
-import { emptyDirOf } from '../pod/empty-dir.js';
+import { emptyDirOf } from '../pod/empty-dir.adapter.js';
 import type { PodSyncLoop } from '../pod/sync-loop.js';
 import type { LocalRuntime } from '../runtime/by-handler.js';
 import type { ContainerRuntime } from '../runtime/cri.js';

@@ -12,6 +12,7 @@ import {
   type Mount,
   type PodSandbox,
   RuntimeError,
+  sandboxAttemptAnnotation,
   terminationPathAnnotation,
 } from '../runtime/cri.js';
 import type { Backoff } from './backoff.js';
@@ -20,6 +21,7 @@ import { postStartMsMax, runHook } from './hooks.js';
 import { ensureImage, unmetRetryMs } from './image-puller.js';
 import { linuxContainer, linuxResources } from './linux-config.js';
 import type { ContainerMemory, PodMemory } from './memory.js';
+import { withMachineLogs } from './node-logs.adapter.js';
 import type { PodAction } from './plan.js';
 import { podSpan } from './pod-spans.js';
 import type { StatusReporter } from './report.js';
@@ -212,13 +214,26 @@ export class ContainerManager {
       mounts: await this.#mounts(target, envs, attempt),
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
+        [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
         ...(heldMs === undefined ? {} : { [backoffAnnotation]: String(heldMs) }),
       },
       stdin: container.stdin === true,
       stdinOnce: container.stdinOnce === true,
       tty: container.tty === true,
-      linux: linuxContainer(pod, container),
+      linux: linuxContainer(pod, container, await this.#pidTarget(target)),
     };
+  }
+
+  /** Returns the id of the container whose processes an ephemeral container asks to see. */
+  async #pidTarget({ pod, container, sandbox }: Target): Promise<string | undefined> {
+    const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
+    const { targetContainerName: wanted = '' } = ephemeral ?? {};
+    if (wanted === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
+    const runs = await this.#parts.runtime.ListContainers(sandbox.id);
+    const run = runs.find(({ name, state }) => name === wanted && state === 'CONTAINER_RUNNING');
+    if (run === undefined)
+      throw new ConfigError(`unable to find target container ${wanted}: it is not running`);
+    return run.id;
   }
 
   /** Returns the mounts of the volumes and of the run's termination log. */
@@ -230,7 +245,7 @@ export class ContainerManager {
     const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs);
     const hostPath = terminationLogOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
-    const made = await makeSubPaths(container, mounts, volumes);
+    const made = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
     await makeTerminationLog(hostPath);
     return [...made, { containerPath: container.terminationMessagePath ?? terminationPathDefault, hostPath }];
   }

@@ -1,9 +1,10 @@
 import { type Container, type Pod, quantityValue } from '@kubelab/api';
-import type {
-  DnsConfig,
-  LinuxContainerConfig,
-  LinuxContainerResources,
-  LinuxPodSandboxConfig,
+import {
+  type DnsConfig,
+  type LinuxContainerConfig,
+  type LinuxContainerResources,
+  type LinuxPodSandboxConfig,
+  RuntimeError,
 } from '../runtime/cri.js';
 
 /** The kernel's default period for CPU quotas, which Kubernetes uses too. */
@@ -12,22 +13,24 @@ const cpuQuotaMinMicros = 1_000;
 const cpuSharesMin = 2;
 const cpuSharesMax = 262_144;
 
-/** Translates the pod's namespace settings into CRI terms. `dnsConfig` is that of podDns(). Pure. */
+/** The kernel's limit. */
+const hostnameLengthMax = 64;
+
+/**
+ * Translates the pod's namespace settings into CRI terms. `dnsConfig` is that of podDns(). Throws
+ * RuntimeError if the host name is too long. Pure.
+ */
 export function linuxSandbox(
-  { metadata, spec }: Pod,
+  pod: Pod,
   { dnsConfig, domain = 'cluster.local' }: { readonly dnsConfig?: DnsConfig; readonly domain?: string } = {},
 ): LinuxPodSandboxConfig {
+  const { spec } = pod;
   const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
   const isPrivileged = [...containers, ...initContainers, ...ephemeralContainers].some(
     ({ securityContext }) => securityContext?.privileged === true,
   );
   return {
-    // A host name has at most 63 characters, but a pod's name may have 253.
-    hostname: (spec?.hostname ?? metadata.name).slice(0, 63).replace(/[-.]+$/, ''),
-    domain:
-      (spec?.subdomain ?? '') === ''
-        ? undefined
-        : `${spec?.subdomain}.${metadata.namespace ?? 'default'}.svc.${domain}`,
+    ...hostNamesOf(pod, domain),
     dnsConfig,
     hostAliases: (spec?.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     namespaceOptions: {
@@ -42,11 +45,35 @@ export function linuxSandbox(
   };
 }
 
+function hostNamesOf(
+  { metadata, spec }: Pod,
+  clusterDomain: string,
+): Pick<LinuxPodSandboxConfig, 'hostname' | 'domain'> {
+  const { hostnameOverride = '', subdomain = '', setHostnameAsFQDN } = spec ?? {};
+  // A label of a host name has at most 63 characters, but a pod's name may have 253.
+  const label = (spec?.hostname || metadata.name).slice(0, 63).replace(/[-.]+$/, '');
+  const isQualified = subdomain !== '' && hostnameOverride === '';
+  const domain = isQualified
+    ? `${subdomain}.${metadata.namespace ?? 'default'}.svc.${clusterDomain}`
+    : undefined;
+  const hostname =
+    hostnameOverride || (isQualified && setHostnameAsFQDN === true ? `${label}.${domain}` : label);
+  if (hostname.length > hostnameLengthMax)
+    throw new RuntimeError(
+      `failed to construct FQDN from pod hostname and cluster domain, FQDN ${hostname} is too long (${hostnameLengthMax} characters is the max, ${hostname.length} characters requested)`,
+    );
+  return { hostname, domain };
+}
+
 /**
  * Translates a container's security and resource settings into CRI terms. The container's settings
  * override those of the pod. Pure.
  */
-export function linuxContainer({ spec }: Pod, container: Container): LinuxContainerConfig {
+export function linuxContainer(
+  { spec }: Pod,
+  container: Container,
+  pidTarget?: string,
+): LinuxContainerConfig {
   const { securityContext: own, volumeDevices } = container;
   const of = spec?.securityContext ?? {};
   const seccomp = own?.seccompProfile ?? of.seccompProfile;
@@ -70,6 +97,7 @@ export function linuxContainer({ spec }: Pod, container: Container): LinuxContai
       noNewPrivs: own?.allowPrivilegeEscalation === false,
       ...(seccomp?.type === 'RuntimeDefault' ? { seccompDefault: true } : {}),
       ...(seccomp?.type === 'Localhost' ? { seccompLocalhost: seccomp.localhostProfile ?? '' } : {}),
+      ...(pidTarget === undefined ? {} : { pidTarget }),
       addCapabilities: own?.capabilities?.add ?? [],
       dropCapabilities: own?.capabilities?.drop ?? [],
       unsupported,

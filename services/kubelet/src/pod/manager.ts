@@ -7,7 +7,7 @@ import { Admission, type AdmissionParts } from './admission.js';
 import type { Backoff } from './backoff.js';
 import { ContainerManager, failureRetryMs, type PreparedPod } from './containers.js';
 import type { PodDns } from './dns.js';
-import { removeMemoryVolumes } from './empty-dir.js';
+import { hasMemoryVolumes, removeMemoryVolumes } from './empty-dir.adapter.js';
 import { ConfigError, type EnvSources } from './env.js';
 import { unmetRetryMs } from './image-puller.js';
 import { linuxSandbox } from './linux-config.js';
@@ -45,6 +45,8 @@ export interface PodManagerOptions extends Pick<AdmissionParts, 'allocatable' | 
   readonly backoff: Backoff;
   readonly nodeIp: string;
   readonly nodeIpv6?: string | undefined;
+  /** The folder of the local provisioner's volumes. */
+  readonly localVolumeDirectory?: string | undefined;
   /** Returns how the pod resolves names. Undefined on nodes without processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }
@@ -179,8 +181,13 @@ export class PodManager {
   }
 
   async #takeDown(sandbox: PodSandbox): Promise<void> {
-    await this.#starts.run(() => this.#options.runtime.RemovePodSandbox(sandbox.id));
-    if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
+    const { world, runtime } = this.#options;
+    // The sandbox goes last: if the kubelet is killed in between, the next one finds the mounts by it.
+    if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
+      await this.#starts.run(() => runtime.StopPodSandbox(sandbox.id));
+      await removeMemoryVolumes(world, sandbox.uid);
+    }
+    await this.#starts.run(() => runtime.RemovePodSandbox(sandbox.id));
     this.#forget(sandbox.uid);
   }
 
@@ -251,21 +258,21 @@ export class PodManager {
     const { pod, memory, sandbox } = prepared;
     const runs = await listRuns(this.#options.runtime, sandbox);
     let waitMs = Number.POSITIVE_INFINITY;
-    for (const action of planPod(pod, viewsOf(pod, memory, runs)))
+    for (const action of planPod(pod, viewsOf(pod, memory, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
       else waitMs = Math.min(waitMs, await this.#containers.perform(prepared, action));
     return waitMs;
   }
 
   async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
-    const { world } = this.#options;
+    const { world, localVolumeDirectory } = this.#options;
     const { labels, annotations } = pod.metadata;
     const metadataText = JSON.stringify([labels, annotations]);
     const known = memory.mounted;
     if (known?.metadataText === metadataText && world.clock.monotonicMs() < known.dueMs) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
-    const directories = await setUpVolumes(world, pod, sandbox, sources, { isInUse });
+    const directories = await setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory });
     const syncMs = hasLiveVolumes(pod) ? volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));
     memory.mounted = { directories, dueMs, metadataText };

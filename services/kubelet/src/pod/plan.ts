@@ -1,5 +1,5 @@
 import type { Container, Pod } from '@kubelab/api';
-import type { ContainerStatus } from '../runtime/cri.js';
+import { type ContainerStatus, sandboxAttemptAnnotation } from '../runtime/cri.js';
 import { restarts } from './spec.js';
 import { type ContainerView, isSidecar, unfinishedInitContainer } from './status.js';
 
@@ -30,30 +30,51 @@ export type PodAction =
 /**
  * Returns the next actions for the containers of a pod, in the order in which containers may start. `views`
  * is the state of all containers at one moment. When it changes, the pod gets a new plan.
+ * `sandboxAttempt` is that of the pod's current sandbox.
  */
-export function planPod(pod: Pod, views: ReadonlyMap<string, ContainerView>): PodAction[] {
+export function planPod(
+  pod: Pod,
+  views: ReadonlyMap<string, ContainerView>,
+  sandboxAttempt = 0,
+): PodAction[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
   const plan = (all: readonly Container[]) => all.flatMap((one) => planContainer(pod, one, runsOf(one)));
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeral = plan(ephemeralContainers);
-  const next = unfinishedInitContainer(pod, views);
+  const isComplete = containers.every((one) => hasEnded(pod, one, runsOf(one)[0]));
+  // A new sandbox runs all init containers again, unless no other container starts in it.
+  const isOver = isComplete || pod.spec?.restartPolicy === 'Never';
+  const current = isOver ? views : withoutEarlierSandboxes(views, sandboxAttempt);
+  const next = unfinishedInitContainer(pod, current);
   if (next !== undefined) {
     const earlier = initContainers.slice(0, initContainers.indexOf(next));
-    return [...ephemeral, ...plan([...earlier.filter(isSidecar), next])];
+    const [run] = runsOf(next);
+    const own: PodAction[] =
+      run !== undefined && !current.has(next.name)
+        ? [...removalsOf(next, runsOf(next)), { do: 'start', container: next, attempt: run.attempt + 1 }]
+        : plan([next]);
+    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...own];
   }
-  const isComplete = containers.every((one) => hasEnded(pod, one, runsOf(one)[0]));
   // A completed pod ends its sidecars before it reports its completion.
   if (isComplete) return [...ephemeral, ...plan(containers), { do: 'complete' }];
   return [...ephemeral, ...plan([...initContainers.filter(isSidecar), ...containers])];
 }
 
-function planContainer(
-  pod: Pod,
-  container: Container,
-  [run, ...older]: readonly ContainerStatus[],
-): PodAction[] {
-  const removals = older.slice(runsKept - 1).map((old) => ({ do: 'remove', container, run: old }) as const);
+/** Leaves out the containers whose latest run ended in an earlier sandbox. */
+function withoutEarlierSandboxes(
+  views: ReadonlyMap<string, ContainerView>,
+  sandboxAttempt: number,
+): ReadonlyMap<string, ContainerView> {
+  const isEarlier = (run: ContainerStatus | undefined) =>
+    run?.state === 'CONTAINER_EXITED' &&
+    Number(run.annotations?.[sandboxAttemptAnnotation] ?? 0) < sandboxAttempt;
+  return new Map([...views].filter(([, { runs }]) => !isEarlier(runs[0])));
+}
+
+function planContainer(pod: Pod, container: Container, runs: readonly ContainerStatus[]): PodAction[] {
+  const [run] = runs;
+  const removals = removalsOf(container, runs);
   if (run === undefined) return [{ do: 'start', container, attempt: 0 }];
   if (run.state === 'CONTAINER_RUNNING') return [...removals, { do: 'check', container, run }];
   // A kubelet that ended between the two steps created the container without starting it.
@@ -62,6 +83,9 @@ function planContainer(
   if (hasEnded(pod, container, run)) return [...removals, { do: 'finish', container }];
   return [...removals, { do: 'start', container, attempt: run.attempt + 1, after: run }];
 }
+
+const removalsOf = (container: Container, runs: readonly ContainerStatus[]): PodAction[] =>
+  runs.slice(runsKept).map((run) => ({ do: 'remove', container, run }));
 
 /** Whether the container has ended and is not restarted. */
 function hasEnded(pod: Pod, container: Container, run: ContainerStatus | undefined): boolean {

@@ -16,6 +16,7 @@ import type { Backoff } from './backoff.js';
 import type { PodDns } from './dns.js';
 import type { Allocatable } from './env.js';
 import { PodManager } from './manager.js';
+import { NodeLogs } from './node-logs.adapter.js';
 import { StaticPods } from './static-pods.js';
 
 /**
@@ -48,6 +49,7 @@ export interface PodSyncLoopOptions {
   readonly rejects?: () => boolean;
   readonly metrics?: KubeletMetrics;
   /** See PodManagerOptions. */
+  readonly localVolumeDirectory?: string | undefined;
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }
 
@@ -62,6 +64,7 @@ export class PodSyncLoop {
   readonly #services: Informer<Service>;
   readonly #queue: WorkQueue;
   readonly #static: StaticPods;
+  readonly #nodeLogs = new NodeLogs();
   #states = new Map<string, string>();
   #relisting = false;
   #listed = false;
@@ -150,9 +153,8 @@ export class PodSyncLoop {
     const { runtime, log, world, metrics } = this.#options;
     const startedMs = world.clock.monotonicMs();
     try {
-      const pods = new Map(
-        (await runtime.ListPodSandbox()).map((one) => [one.id, `${one.namespace}/${one.name}`]),
-      );
+      const sandboxes = await runtime.ListPodSandbox();
+      const pods = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
       const containers = await runtime.ListContainers();
       const next = new Map<string, string>();
       for (const { id, state, podSandboxId } of containers) {
@@ -164,6 +166,7 @@ export class PodSyncLoop {
       this.#states = next;
       this.#listed = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
+      await this.#nodeLogs.update(this.pods(), sandboxes, containers);
     } catch (error) {
       log.error({ error }, 'the check of the containers failed; it is retried');
     } finally {

@@ -1,6 +1,7 @@
 import {
   isLocallyProvisioned,
   kinds,
+  localVolumeFolder,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
@@ -9,11 +10,12 @@ import {
   type VolumeMount,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
-import type { PodSandbox } from '../runtime/cri.js';
+import { type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writePayload } from './atomic-writer.adapter.js';
-import { emptyDirOf } from './empty-dir.js';
+import { emptyDirOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
 import { ConfigError, type EnvSources } from './env.js';
 import { checkHostPath, makeProvisionedFolder } from './host-path.adapter.js';
+import { nodePathOf } from './node-logs.adapter.js';
 import { isWrittenByKubelet } from './spec.js';
 import { volumeFiles } from './volume-files.js';
 import {
@@ -48,6 +50,7 @@ export function hasLiveVolumes(pod: Pod): boolean {
 export interface VolumeOptions {
   /** Whether containers of any pod may already use this folder. Default: no. */
   readonly isInUse?: (path: string) => Promise<boolean>;
+  readonly localVolumeDirectory?: string | undefined;
 }
 
 interface VolumeContext extends VolumeOptions {
@@ -79,7 +82,8 @@ export async function setUpVolumes(
         await setUpVolume(volume, { world, pod, sandbox, sources, fail, ...options }),
       );
     } catch (error) {
-      throw error instanceof Error && codeOf(error) !== undefined ? fail(error.message) : error;
+      const isOfSystem = error instanceof RuntimeError || codeOf(error) !== undefined;
+      throw error instanceof Error && isOfSystem ? fail(error.message) : error;
     }
   }
   return directories;
@@ -89,22 +93,31 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   const { world, pod, sandbox, fail } = context;
   const directory = `${sandbox.directory}/volumes/${volume.name}`;
   const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
-  if (hostPath !== undefined) return onHost(hostPath.path, hostPath.type ?? '', fail);
+  if (hostPath !== undefined)
+    return onHost(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', fail);
   if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return claimed(volume, context);
+  if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
   const owner = effectiveOwner(volumeOwnerOf(pod));
-  if (emptyDir !== undefined) {
-    const empty = await emptyDirOf(world, volume, sandbox);
-    if (empty === undefined) throw fail(`medium "${emptyDir.medium}" is not supported`);
-    // All users of the pod may write to the emptyDir, so its parent directory is closed to other users.
-    await world.disk.makeDirectory(empty.slice(0, empty.lastIndexOf('/')), { private: true });
-    await makeEmptyDir(empty, owner);
-    return empty;
-  }
   const files = await volumeFiles(volume, context);
   if (files === undefined) throw fail('this kind of volume is not supported');
   await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
   await makeNestedMountPoints(world, pod, volume.name, directory);
   return directory;
+}
+
+async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<string> {
+  const { world, pod, sandbox, sources, fail, isInUse } = context;
+  const { medium } = volume.emptyDir ?? {};
+  const owner = effectiveOwner(volumeOwnerOf(pod));
+  const path = await emptyDirOf(world, volume, sandbox);
+  if (path === undefined) throw fail(`medium "${medium}" is not supported`);
+  // All users of the pod may write to the emptyDir, so its parent directory is closed to other users.
+  await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
+  await makeEmptyDir(path, owner);
+  if (medium !== 'Memory' || (await isInUse?.(path))) return path;
+  const isNew = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
+  if (isNew && owner.gid !== undefined) await applyGroup(path, owner.gid, 'Always');
+  return path;
 }
 
 /**
@@ -162,8 +175,11 @@ async function claimed({ name, persistentVolumeClaim }: Volume, context: VolumeC
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
   if (volume !== undefined && hostPath !== undefined) {
-    if (isLocallyProvisioned(volume)) await makeProvisionedFolder(hostPath.path, owner);
-    return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
+    if (!isLocallyProvisioned(volume))
+      return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
+    const folder = await localVolumeFolder(volume, context.localVolumeDirectory, context.world.disk);
+    await makeProvisionedFolder(folder, owner);
+    return onHost(folder, 'Directory', fail);
   }
   if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
   const path = await onHost(local.path, 'Directory', fail);

@@ -93,6 +93,7 @@ export interface PodSandboxConfig {
 
 /** CRI's LinuxPodSandboxConfig, DNSConfig and NamespaceOption. */
 export interface LinuxPodSandboxConfig {
+  /** The kernel's host name. With `setHostnameAsFQDN` it ends with the domain. */
   readonly hostname: string;
   /** Set if the pod has a subdomain, for example `web.default.svc.cluster.local`. */
   readonly domain?: string | undefined;
@@ -124,9 +125,13 @@ export interface PodSandbox extends PodSandboxConfig {
   readonly additionalIps?: readonly string[];
   readonly directory: string;
   readonly createdAtMs: number;
+  /** Grows each time the sandbox is made again, as after a restart of its node. Absent: 0. */
+  readonly attempt?: number;
 }
 
 export const terminationPathAnnotation = 'io.kubernetes.container.terminationMessagePath';
+/** The attempt of the sandbox in which the container was created. */
+export const sandboxAttemptAnnotation = 'kubelab.dev/sandbox-attempt';
 /** The restart back-off at the time when the container was started. */
 export const backoffAnnotation = 'kubelab.dev/restart-backoff-ms';
 
@@ -168,7 +173,7 @@ export interface LinuxContainerConfig {
     readonly apparmorLocalhost?: string;
     /** True for procMount: Unmasked: no path of /proc and /sys is hidden or read-only. */
     readonly unmaskedProc?: boolean;
-    /** The id of a running container of the pod whose pid namespace this one joins (`targetContainerName`). */
+    /** The id of a running container whose pid namespace this one joins (`targetContainerName`). */
     readonly pidTarget?: string;
     readonly addCapabilities: readonly string[];
     readonly dropCapabilities: readonly string[];

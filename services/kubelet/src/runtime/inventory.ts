@@ -1,4 +1,4 @@
-import type { World } from '@kubelab/world';
+import type { ProcessReference, World } from '@kubelab/world';
 import {
   type ContainerFile,
   containerDirectory,
@@ -7,7 +7,7 @@ import {
   statusOf,
 } from './container-file.js';
 import { type ContainerConfig, type ContainerStatus, type PodSandbox, RuntimeError } from './cri.js';
-import type { LogWriterProcess } from './log-writer.js';
+import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
 import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
 import { hasOwnUsers, readSandbox, writeSandbox } from './sandbox-record.js';
@@ -18,6 +18,11 @@ export interface SharedNode {
   readonly logs: LogWriterProcess;
   /** Whether a sandbox of the data directory belongs to this runtime. */
   readonly owns: (sandbox: PodSandbox) => boolean;
+}
+
+interface KnownSandbox extends PodSandbox {
+  /** The process that holds the pod's namespaces, in runtimes that have one. */
+  readonly pause?: ProcessReference | undefined;
 }
 
 export interface InventoryOptions {
@@ -34,7 +39,7 @@ export interface InventoryOptions {
  * disk (`pods/UID/sandbox.json`, `pods/UID/containers/NAME_ATTEMPT/container.json`), so that
  * a restarted kubelet finds them.
  */
-export class Inventory<Sandbox extends PodSandbox> {
+export class Inventory<Sandbox extends KnownSandbox> {
   readonly #options: InventoryOptions;
   readonly #observe: (id: string, file: ContainerFile) => Promise<ContainerFile>;
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -63,7 +68,8 @@ export class Inventory<Sandbox extends PodSandbox> {
     readonly sandbox?: (sandbox: Sandbox) => Promise<void>;
     readonly container: (file: ContainerFile, directory: string) => Promise<void>;
   }): Promise<void> {
-    const { world, shared } = this.#options;
+    const { world, shared, dataDirectory } = this.#options;
+    const hasNodeEnded = !(await isLogWriterAlive(world, dataDirectory));
     for (const uid of await world.disk.list(this.pods)) {
       const sandbox = await readSandbox<Sandbox>(world, `${this.pods}/${uid}`);
       if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
@@ -79,7 +85,16 @@ export class Inventory<Sandbox extends PodSandbox> {
           await writeRecord(world, `${folder}/${name}/${interruptedFile}`, {});
         await found.container(file, `${folder}/${name}`);
       }
+      if (hasNodeEnded && !(await this.#hasProcesses(sandbox)))
+        await this.saveSandbox({ ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });
     }
+  }
+
+  async #hasProcesses({ id, pause }: Sandbox): Promise<boolean> {
+    const shims = this.running().map(([, file]) => (file.podSandboxId === id ? file.process : undefined));
+    for (const process of [pause, ...shims])
+      if (process !== undefined && (await this.#options.world.processes.isAlive(process))) return true;
+    return false;
   }
 
   /**
@@ -126,7 +141,11 @@ export class Inventory<Sandbox extends PodSandbox> {
     this.#sandboxes.set(sandbox.id, sandbox);
   }
 
-  async saveSandbox(sandbox: Sandbox): Promise<Sandbox> {
+  /** Returns the sandbox as it is stored: with a new pause process it has the next attempt. */
+  async saveSandbox(changed: Sandbox): Promise<Sandbox> {
+    const before = this.#sandboxes.get(changed.id);
+    const isNew = changed.pause !== undefined && changed.pause.startToken !== before?.pause?.startToken;
+    const sandbox = isNew ? { ...changed, attempt: (before?.attempt ?? 0) + 1 } : changed;
     this.hold(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;

@@ -79,6 +79,12 @@ export class LogWriterProcess {
   }
 }
 
+/** The log writer starts with a node's first container, and lives until the node or the machine ends. */
+export async function isLogWriterAlive(world: World, dataDirectory: string): Promise<boolean> {
+  const writer = await readRecord<ProcessReference>(world, recordOf(dataDirectory));
+  return writer !== undefined && world.processes.isAlive(writer);
+}
+
 /** Ends the log writer after the node's pods have ended for good. Idempotent. */
 export async function endLogWriter(world: World, dataDirectory: string): Promise<void> {
   const writer = await readRecord<ProcessReference>(world, recordOf(dataDirectory));

@@ -15,8 +15,11 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   directory: string,
 ): Promise<Sandbox | undefined> {
   // If there are both, version 0.4.0 ran the pod in the meantime, perhaps with another address.
-  const found = await readRecord<Sandbox>(world, `${directory}/${usual}`);
-  return found ?? readRecord<Sandbox>(world, `${directory}/${ownUsers}`);
+  const found =
+    (await readRecord<Sandbox>(world, `${directory}/${usual}`)) ??
+    (await readRecord<Sandbox>(world, `${directory}/${ownUsers}`));
+  // The data directory may have been moved or copied since the record was written.
+  return found && { ...found, directory };
 }
 
 export async function writeSandbox(world: World, sandbox: PodSandbox): Promise<void> {

@@ -7,6 +7,7 @@ import { Node, type RuntimeUnderTest } from './harness.js';
 import { isolation } from './isolation.js';
 import { life } from './life.js';
 import { limits } from './limits.js';
+import { nodeServices } from './node-services.js';
 import { owners } from './owners.js';
 import { processes } from './processes.js';
 
@@ -15,6 +16,7 @@ export const behaviours: readonly Behaviour[] = [
   ...files,
   ...processes,
   ...owners,
+  ...nodeServices,
   ...isolation,
   ...confinement,
   ...limits,

@@ -23,10 +23,7 @@ export async function podFiles(
           '::1\tlocalhost ip6-localhost ip6-loopback',
           'fe00::0\tip6-localnet',
           'fe00::1\tip6-allnodes',
-          ...[ip, ...additionalIps].map(
-            (own) =>
-              `${own}\t${linux?.domain === undefined ? '' : `${hostname}.${linux.domain}\t`}${hostname}`,
-          ),
+          ...[ip, ...additionalIps].map((own) => [own, ...namesOf(hostname, linux?.domain)].join('\t')),
         ]),
     ...(aliases.length === 0 ? [] : ['', '# Entries added by HostAliases.', ...aliases]),
   ];
@@ -36,4 +33,11 @@ export async function podFiles(
     'etc-hostname': hostNetwork ? await host('/etc/hostname') : `${hostname}\n`,
     'resolv.conf': dnsConfig === undefined ? await host('/etc/resolv.conf') : resolvConfText(dnsConfig),
   };
+}
+
+/** Returns the full name first, because resolvers take it for the canonical one. */
+function namesOf(hostname: string, domain: string | undefined): string[] {
+  if (domain === undefined) return [hostname];
+  const label = hostname.endsWith(`.${domain}`) ? hostname.slice(0, -domain.length - 1) : hostname;
+  return [`${label}.${domain}`, label];
 }

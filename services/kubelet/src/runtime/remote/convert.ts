@@ -90,6 +90,8 @@ export function toContainerConfig(
     readonly logPath: string;
     readonly mounts: readonly Mount[];
     readonly imageUser: ImageUser;
+    /** The runtime's own id of the container's `pidTarget`. */
+    readonly targetId?: string | undefined;
   },
 ): RemoteContainerConfig {
   const { name, attempt, image, command, args, workingDir = '', envs, stdin, stdinOnce, tty } = config;
@@ -116,7 +118,7 @@ export function toContainerConfig(
 function toLinux(
   { resources, securityContext: wanted }: LinuxContainerConfig,
   sandbox: PodSandboxConfig,
-  { imageUser, node }: { readonly imageUser: ImageUser; readonly node: string },
+  { imageUser, node, targetId }: Parameters<typeof toContainerConfig>[2],
 ) {
   const { privileged, runAsUser, runAsGroup } = wanted;
   return {
@@ -124,7 +126,10 @@ function toLinux(
     securityContext: {
       privileged,
       capabilities: { addCapabilities: wanted.addCapabilities, dropCapabilities: wanted.dropCapabilities },
-      namespaceOptions: namespaces(sandbox),
+      namespaceOptions: {
+        ...namespaces(sandbox),
+        ...(targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)),
+      },
       ...(runAsUser === undefined ? imageUser : { runAsUser: { value: runAsUser } }),
       runAsGroup: runAsGroup === undefined ? undefined : { value: runAsGroup },
       readonlyRootfs: wanted.readonlyRootfs,

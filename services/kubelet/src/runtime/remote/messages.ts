@@ -35,6 +35,7 @@ const namespaceOption = message({
   network: choice(1, namespaceModes),
   pid: choice(2, namespaceModes),
   ipc: choice(3, namespaceModes),
+  targetId: text(4),
 });
 const securityProfile = message({
   profileType: choice(1, ['RuntimeDefault', 'Unconfined', 'Localhost']),

@@ -1,10 +1,11 @@
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
+import { removeWithMounts } from '../mounts.adapter.js';
 import { type PodNetwork, removePodNetwork, setUpPodNetwork } from '../namespace/pod-network.js';
 import { nodeNames } from '../namespace/records.js';
 import { readRecord, writeRecord } from '../process/files.js';
 import { RemoteRuntime, type RemoteRuntimeOptions } from './runtime.js';
-import { removeSubPaths, subPathsFolder } from './sub-path.adapter.js';
+import { subPathsFolder } from './sub-path.adapter.js';
 
 /** The record of what has to be removed with the node. */
 const nodeFileName = 'remote.json';
@@ -57,7 +58,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
   const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
   if (node === undefined) return undefined;
   // Somebody may delete the data directory next, but not the volumes that are mounted in it.
-  await removeSubPaths(world, `${dataDirectory}/${subPathsFolder}`);
+  await removeWithMounts(world, `${dataDirectory}/${subPathsFolder}`);
   const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
   try {
     const problem = await unreachable(runtime);

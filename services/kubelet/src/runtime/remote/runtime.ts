@@ -15,13 +15,13 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
+import { removeWithMounts } from '../mounts.adapter.js';
 import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { grpcCode, RemoteChannel, RemoteError } from './channel.adapter.js';
 import {
   configAnnotation,
-  type ImageUser,
   inputsAnnotation,
   inputsOf,
   labels,
@@ -30,6 +30,7 @@ import {
   toResources,
   toSandboxConfig,
 } from './convert.js';
+import { imageUserOf } from './image-user.js';
 import { createLog, logLink, rotateLog } from './logs.js';
 import {
   type Call,
@@ -41,7 +42,7 @@ import {
   toPairs,
 } from './messages.js';
 import { openCommand, openPort } from './streams.adapter.js';
-import { bindSubPath, removeSubPaths, subPathsFolder } from './sub-path.adapter.js';
+import { bindSubPath, subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
 
 /** The time limits of Kubernetes' own client. */
@@ -52,7 +53,6 @@ const pullTimeoutMs = 3_600_000;
 interface KnownPod {
   readonly sandbox: PodSandbox;
   readonly remoteId: string;
-  readonly attempt: number;
   readonly isReady: boolean;
 }
 
@@ -115,11 +115,12 @@ export class RemoteRuntime implements ContainerRuntime {
       throw new RuntimeError('hostUsers: false is not supported with --container-runtime-endpoint');
     const { world, dataDirectory } = this.#options;
     const directory = `${dataDirectory}/pods/${config.uid}`;
+    if (known === undefined && (await world.disk.exists(directory))) await this.#removeMoved(config.uid);
     await world.disk.makeDirectory(`${directory}/containers`);
     // The sandbox before this one has ended, for example with the machine. Its containers stay, because
     // the next runs count from them.
     if (known !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: known.remoteId });
-    const own = { node: dataDirectory, logDirectory: directory, attempt: (known?.attempt ?? -1) + 1 };
+    const own = { node: dataDirectory, logDirectory: directory, attempt: (known?.sandbox.attempt ?? -1) + 1 };
     const request = { config: toSandboxConfig(config, own), runtimeHandler: config.runtimeHandler ?? '' };
     await this.#call(calls.runPodSandbox, request, sandboxTimeoutMs);
     await this.ListPodSandbox();
@@ -129,6 +130,18 @@ export class RemoteRuntime implements ContainerRuntime {
     for (const [name, text] of Object.entries(await podFiles(world, created.sandbox)))
       await writeScratch(world, `${directory}/${name}`, text, 0o644);
     return created.sandbox;
+  }
+
+  /**
+   * After the data directory was moved, the runtime knows the pod's stopped sandboxes under another node's
+   * label. They reserve the names of the new ones.
+   */
+  async #removeMoved(uid: string): Promise<void> {
+    const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };
+    for (const { id, state } of (await this.#call(calls.listPodSandbox, { filter })).items)
+      if (state !== 'SANDBOX_READY')
+        await this.#call(calls.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
+    await this.#options.world.disk.remove(`${this.#options.dataDirectory}/pods/${uid}/containers`);
   }
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
@@ -145,7 +158,7 @@ export class RemoteRuntime implements ContainerRuntime {
       await this.#call(calls.stopPodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
       await this.#call(calls.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
     }
-    await removeSubPaths(this.#options.world, this.#subPaths(podSandboxId));
+    await removeWithMounts(this.#options.world, this.#subPaths(podSandboxId));
     await disk.remove(`${this.#options.dataDirectory}/pods/${podSandboxId}`);
     this.#pods.delete(podSandboxId);
   }
@@ -175,26 +188,30 @@ export class RemoteRuntime implements ContainerRuntime {
       ip: config.hostNetwork || ip === '' ? this.#options.nodeIp : ip,
       directory: `${this.#options.dataDirectory}/pods/${uid}`,
       createdAtMs: toMs(createdAt),
+      attempt: metadata?.attempt ?? 0,
     };
-    return { sandbox, remoteId: id, attempt: metadata?.attempt ?? 0, isReady };
+    return { sandbox, remoteId: id, isReady };
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world, dataDirectory: node } = this.#options;
-    const { sandbox, remoteId, attempt } = this.#pod(podSandboxId);
+    const { sandbox, remoteId } = this.#pod(podSandboxId);
     const unsupported = config.linux?.securityContext.unsupported ?? [];
     if (unsupported.length > 0)
       throw new RuntimeError(`not supported: ${unsupported.join(', ')}`, createError);
-    const imageUser = await this.#imageUser(config);
+    const image = async () => (await this.#call(calls.imageStatus, { image: { image: config.image } })).image;
+    const imageUser = await imageUserOf(config, image);
+    const { pidTarget } = config.linux?.securityContext ?? {};
+    const targetId = pidTarget === undefined ? undefined : this.#id(pidTarget);
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#directory(id);
     await createLog(world, directory);
     const mounts = await this.#mounts(sandbox, config, this.#subPaths(id));
     const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
-    const own = { node, logDirectory: sandbox.directory, attempt };
+    const own = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(calls.createContainer, {
       podSandboxId: remoteId,
-      config: toContainerConfig(sandbox, config, { node, logPath, mounts, imageUser }),
+      config: toContainerConfig(sandbox, config, { node, logPath, mounts, imageUser, targetId }),
       sandboxConfig: toSandboxConfig(sandbox, own),
     }).catch((error) => {
       throw error instanceof RuntimeError ? new RuntimeError(error.message, createError) : error;
@@ -211,7 +228,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const own = Object.entries(files)
       .filter(([containerPath]) => !taken.has(containerPath))
       .map(([containerPath, name]) => ({ containerPath, hostPath: `${pod}/${name}` }));
-    await removeSubPaths(world, subPaths); // Left over if the runtime refused to create the container before.
+    await removeWithMounts(world, subPaths); // Left over if the runtime refused to create the container before.
     const mounts = await Promise.all(
       config.mounts.map(async (mount, index): Promise<Mount> => {
         if (mount.subPath === undefined) return mount;
@@ -222,28 +239,6 @@ export class RemoteRuntime implements ContainerRuntime {
       }),
     );
     return [...own, ...mounts];
-  }
-
-  /**
-   * Returns the image's user if the pod only sets a group, which runtimes refuse without a user. Checks
-   * runAsNonRoot, which they do not know.
-   */
-  async #imageUser({ image: name, linux }: ContainerConfig): Promise<ImageUser> {
-    const { runAsNonRoot = false, runAsUser, runAsGroup } = linux?.securityContext ?? {};
-    const fail = (why: string) => {
-      throw new RuntimeError(`container has runAsNonRoot and ${why}`, {
-        reason: 'CreateContainerConfigError',
-      });
-    };
-    if (runAsNonRoot && runAsUser === 0) fail('runAsUser is 0');
-    if (runAsUser !== undefined || (!runAsNonRoot && runAsGroup === undefined)) return {};
-    const { image } = await this.#call(calls.imageStatus, { image: { image: name } });
-    const { username = '', uid: { value: uid } = { value: 0 } } = image ?? {};
-    if (runAsNonRoot && username !== '')
-      fail(`image has non-numeric user (${username}), cannot verify user is non-root`);
-    if (runAsNonRoot && uid === 0) fail('image will run as root');
-    if (runAsGroup === undefined) return {};
-    return username === '' ? { runAsUser: { value: uid } } : { runAsUsername: username };
   }
 
   async StartContainer(containerId: string): Promise<void> {
@@ -264,7 +259,7 @@ export class RemoteRuntime implements ContainerRuntime {
       await this.#call(calls.removeContainer, { containerId: id });
     }
     const { world } = this.#options;
-    await removeSubPaths(world, this.#subPaths(containerId));
+    await removeWithMounts(world, this.#subPaths(containerId));
     await world.disk.remove(this.#directory(containerId));
   }
 

@@ -1,0 +1,61 @@
+import { lstat, readFile, realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { World } from '@kubelab/world';
+import { RuntimeError } from './cri.js';
+import { systemPath } from './namespace/shell.js';
+
+const toolTimeoutMs = 60_000;
+
+/** Runs `mount` or `umount` in the kubelet's mount namespace. Rejects with RuntimeError. */
+export async function runMountTool(
+  { processes }: World,
+  command: 'mount' | 'umount',
+  args: readonly string[],
+): Promise<void> {
+  const { exitCode, stderr } = await processes.run({
+    command,
+    args,
+    env: { PATH: systemPath, LC_ALL: 'C' },
+    workingDirectory: '/',
+    timeoutMs: toolTimeoutMs,
+    outputBytesMax: 4096,
+  });
+  if (exitCode === 0) return;
+  throw new RuntimeError(new TextDecoder().decode(stderr).trim() || `${command} failed`);
+}
+
+/**
+ * Removes a folder with mounts, but not the files behind these, which may belong to volumes. Rejects with
+ * RuntimeError if a mount remains. Idempotent.
+ */
+export async function removeWithMounts(world: World, directory: string): Promise<void> {
+  if ((await lstat(directory).catch(unlessAbsent)) === undefined) return;
+  // A link in place of the folder is removed, not followed.
+  const root = join(await realpath(dirname(directory)), basename(directory));
+  // The last one is on top, if there are several at one place.
+  const lastMount = async () => (await mountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
+  for (let last = await lastMount(); last !== undefined; last = await lastMount()) {
+    try {
+      await runMountTool(world, 'umount', ['-l', last]);
+    } catch (error) {
+      // `down` and a kubelet that is just ending may both unmount it.
+      if ((await mountPoints()).includes(last)) throw error;
+    }
+  }
+  await world.disk.remove(directory);
+}
+
+/** The fifth field is the mount point, with blanks and the like as octal numbers (proc_pid_mountinfo(5)). */
+async function mountPoints(): Promise<string[]> {
+  return (await readFile('/proc/self/mountinfo', 'utf8'))
+    .split('\n')
+    .map((line) =>
+      (line.split(' ')[4] ?? '').replace(/\\([0-7]{3})/g, (_, octal) =>
+        String.fromCharCode(Number.parseInt(octal, 8)),
+      ),
+    );
+}
+
+function unlessAbsent(error: unknown): undefined {
+  if (Reflect.get(Object(error), 'code') !== 'ENOENT') throw error;
+}

@@ -1,0 +1,31 @@
+import { type ContainerConfig, RuntimeError } from '../cri.js';
+import type { ImageUser } from './convert.js';
+
+interface RemoteImage {
+  readonly username?: string;
+  readonly uid?: { readonly value: number } | undefined;
+}
+
+/**
+ * Returns the image's user if the pod only sets a group, which runtimes refuse without a user. Checks
+ * runAsNonRoot, which they do not know. Only asks for the image if it has to.
+ */
+export async function imageUserOf(
+  { linux }: ContainerConfig,
+  image: () => Promise<RemoteImage | undefined>,
+): Promise<ImageUser> {
+  const { runAsNonRoot = false, runAsUser, runAsGroup } = linux?.securityContext ?? {};
+  const fail = (why: string) => {
+    throw new RuntimeError(`container has runAsNonRoot and ${why}`, {
+      reason: 'CreateContainerConfigError',
+    });
+  };
+  if (runAsNonRoot && runAsUser === 0) fail('runAsUser is 0');
+  if (runAsUser !== undefined || (!runAsNonRoot && runAsGroup === undefined)) return {};
+  const { username = '', uid: { value: uid } = { value: 0 } } = (await image()) ?? {};
+  if (runAsNonRoot && username !== '')
+    fail(`image has non-numeric user (${username}), cannot verify user is non-root`);
+  if (runAsNonRoot && uid === 0) fail('image will run as root');
+  if (runAsGroup === undefined) return {};
+  return username === '' ? { runAsUser: { value: uid } } : { runAsUsername: username };
+}

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import type { Behaviour } from './behaviour.js';
+import { script, TestPod, world } from './harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+
+/** Tests of what the node provides to a pod: memory volumes, names, logs, other containers' processes. */
+export const nodeServices: readonly Behaviour[] = [
+  {
+    name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
+    not: { process: 'only if the kubelet may mount; otherwise a pod beyond sizeLimit is evicted' },
+    run: async (node) => {
+      const look = (name: string, emptyDir: object, limits: Record<string, string>) =>
+        create(node, name, {
+          ...never,
+          securityContext: { runAsUser: 1000, fsGroup: 2000 },
+          volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
+          containers: [
+            script('touch /data/x; stat -c %g /data/x; echo $(($(stat -f -c "%b * %S" /data) >> 20))', {
+              volumeMounts: [{ name: 'data', mountPath: '/data' }],
+              resources: { limits },
+            }),
+          ],
+        }).output();
+      const found = await Promise.all([
+        look('sized-volume', { sizeLimit: '100Mi' }, {}),
+        look('sized-pod', {}, { memory: '64Mi' }),
+      ]);
+      assert.deepEqual(found, ['2000\n100\n', '2000\n64\n']);
+      await node.dropPods();
+      const isMounted = async () => (await readFile('/proc/self/mountinfo', 'utf8')).includes('uid-sized-');
+      await eventually(async () => !(await isMounted()));
+    },
+  },
+  {
+    name: 'setHostnameAsFQDN and hostnameOverride set the host name',
+    not: { process: 'the variable HOSTNAME has the name' },
+    run: async (node) => {
+      const look = (name: string, spec: object) =>
+        create(node, name, {
+          ...never,
+          subdomain: 'db',
+          containers: [script('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
+          ...spec,
+        });
+      const full = look('fqdn', { setHostnameAsFQDN: true });
+      const other = look('overridden', { hostnameOverride: 'a.example' });
+      const long = look('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
+      const name = 'fqdn.db.default.svc.cluster.local';
+      assert.equal(await full.output(), `${name}\n${name}\tfqdn\n`);
+      assert.equal(await other.output(), 'a.example\na.example\n');
+      await long.until('refused', () => long.events().some((text) => /SandBox .* is too long/.test(text)));
+    },
+  },
+  {
+    name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
+    not: { process: 'only in words that begin with the mount’s path' },
+    run: async (node) => {
+      const talker = create(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
+      const files = [
+        '/host/pods/default_talker_uid-talker/main/0.log',
+        '/var/log/pods/default_talker_*/main/0.log',
+        '/containers/talker_default_main-*.log',
+      ];
+      const paths = {
+        '/host': '/var/log/',
+        '/var/log/pods': '/var/log/pods',
+        '/containers': '/var/log/containers',
+      };
+      const mounts = Object.entries(paths).map(([mountPath, path], at) => ({
+        name: `v${at}`,
+        mountPath,
+        path,
+      }));
+      const collector = create(node, 'collector', {
+        volumes: mounts.map(({ name, path }) => ({ name, hostPath: { path, type: 'Directory' } })),
+        containers: [
+          script('exec sleep 300', {
+            volumeMounts: mounts.map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
+          }),
+        ],
+      });
+      await collector.ready();
+      const read = () => collector.exec('sh', '-c', `cat ${files.join(' ')}`);
+      await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await read()));
+      const shown = (await collector.exec('ls', '-A', '/host')).split('\n');
+      for (const entry of await readdir('/var/log', { withFileTypes: true }))
+        if (entry.isDirectory()) assert.ok(shown.includes(entry.name), `the machine’s ${entry.name}`);
+      await talker.delete(0);
+      await eventually(
+        async () => !(await collector.exec('ls', '/containers', '/host/pods')).includes('talker'),
+      );
+    },
+  },
+  {
+    name: 'an ephemeral container sees the processes of its targetContainerName',
+    run: async (node) => {
+      const pod = create(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
+      await pod.says('up');
+      const debug = script('ps -eo args; echo end', { name: 'debug', image: 'busybox' });
+      const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
+      node.api.changePod(pod.name, (old) => ({
+        ...old,
+        spec: { containers: [], ...old.spec, ephemeralContainers },
+      }));
+      assert.match(await pod.says(/^end$/m, 'debug'), /^sleep 7654$/m);
+    },
+  },
+];
+
+async function eventually(holds: () => Promise<boolean>): Promise<void> {
+  const untilMs = world.clock.monotonicMs() + 30_000;
+  while (!(await holds())) {
+    assert.ok(world.clock.monotonicMs() < untilMs, `never: ${holds}`);
+    await world.timers.sleep(100);
+  }
+}

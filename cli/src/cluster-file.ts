@@ -8,6 +8,7 @@ import {
 } from '@kubelab/world';
 import { ipFamilyChoices } from './ip-families.js';
 import { UsageError } from './output.js';
+import { placements } from './placement.js';
 import { type ClusterOptions, ociRuntimeNames, proxyModes, runtimeNames } from './topology.js';
 
 const format = 1;
@@ -45,6 +46,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   const runtime = runtimeNames.find((name) => name === parsed.runtime) ?? 'process';
   const proxyMode = proxyModes.find((name) => name === parsed.proxyMode);
   const ociRuntime = ociRuntimeNames.find((name) => name === parsed.ociRuntime);
+  const placement = placements.find((name) => name === parsed.placement);
   const { containerRuntimeEndpoint: endpoint } = parsed;
   const remote = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
   const ipFamilies = ipFamilyChoices.find((name) => name === parsed.ipFamilies) ?? 'ipv4';
@@ -56,6 +58,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...containers,
     ...(proxyMode === undefined ? {} : { proxyMode }),
     ...(ociRuntime === undefined ? {} : { ociRuntime }),
+    ...(placement === undefined ? {} : { placement }),
   };
 }
 

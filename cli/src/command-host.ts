@@ -18,6 +18,8 @@ export interface CommandHost {
   readonly dataDirectory: string;
   readonly cliEntry: string;
   readonly pid: number;
+  /** As Node.js names it: `linux`, `darwin`, `win32`. */
+  readonly platform: string;
   /** The id of the user who runs this process. Undefined on Windows. */
   readonly uid: number | undefined;
   /** Resolves a path that is relative to the user's directory. */

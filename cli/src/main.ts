@@ -93,6 +93,7 @@ const host: CommandHost = {
   dataDirectory,
   cliEntry: process.argv[1] ?? entry,
   pid: process.pid,
+  platform: process.platform,
   uid: process.getuid?.(),
   resolvePath: (path) => resolve(workingDirectory, path),
   env: process.env,

@@ -20,7 +20,7 @@ import { examples, outputOption, pointToHelp, withPlainHelp } from './help.js';
 import { duration, wholeNumber } from './option-values.js';
 import { UsageError } from './output.js';
 import type { ControlAction } from './supervisor/contract.js';
-import { proxyModes, runtimeNames } from './topology.js';
+import { type OciRuntimeName, ociRuntimeNames, proxyModes, runtimeNames } from './topology.js';
 
 /**
  * Creates the command line. Commands are in the order in which users need them. run() returns the exit code.
@@ -74,6 +74,16 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       const { status } = await import('./commands/control.js');
       await withCode(status(host, data(), output));
     });
+  program
+    .command('doctor')
+    .description(
+      'show what this machine allows, and what to install or set for the rest; exits with 1 without containers',
+    )
+    .addOption(outputOption('text'))
+    .action(async ({ output }: { output: 'text' | 'json' }) => {
+      const { doctor } = await import('./commands/doctor.js');
+      await withCode(doctor(host, data(), output));
+    });
   addControl(program, host, data);
   addClients(program, host, data, withCode);
   addImages(program, host, data);
@@ -91,13 +101,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   addVerdict(program, host, data, withCode);
   addChaos(program, host, data, withCode);
   addSetUpContainers(program, host, data);
-  program
-    .command('inside', { hidden: true })
-    .description("run a cluster in this user's namespaces")
-    .action(async () => {
-      const { runInside } = await import('./rootless/inside.js');
-      await runInside(host, data());
-    });
+  addCommandsInNamespaces(program, host, data);
   pointToHelp(program, program.name());
   return {
     run: async (args: readonly string[]): Promise<number> => {
@@ -178,6 +182,25 @@ function addClients(
     .action(async (options: DashboardOptions) => {
       const { dashboard } = await import('./commands/dashboard.js');
       await dashboard(host, data(), options);
+    });
+}
+
+/** Adds the commands that `up` starts in new namespaces. */
+function addCommandsInNamespaces(program: Command, host: CommandHost, data: () => string): void {
+  program
+    .command('inside', { hidden: true })
+    .description("run a cluster in this user's namespaces")
+    .action(async () => {
+      const { runInside } = await import('./rootless/inside.js');
+      await runInside(host, data());
+    });
+  program
+    .command('prove', { hidden: true })
+    .description('start a container, and run a command in it')
+    .argument('<oci-runtime>', ociRuntimeNames.join(', '), choice(ociRuntimeNames))
+    .action(async (ociRuntime: OciRuntimeName) => {
+      const { proveInside } = await import('./machine/proof.adapter.js');
+      await proveInside(host, data(), ociRuntime);
     });
 }
 

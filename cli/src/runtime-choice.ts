@@ -2,7 +2,12 @@ import { UsageError } from './output.js';
 import type { ClusterOptions, RuntimeName } from './topology.js';
 
 type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
-type Chosen = Choice & { readonly runtime: RuntimeName };
+type Chosen = Choice & Pick<ClusterOptions, 'placement'> & { readonly runtime: RuntimeName };
+
+/** How this machine runs containers, or the requirements that it does not meet. */
+export type Containers =
+  | Pick<ClusterOptions, 'placement' | 'ociRuntime'>
+  | { readonly missing: readonly string[] };
 
 /**
  * Begins a line that says what this machine lacks. `up --detach` repeats these
@@ -11,15 +16,14 @@ type Chosen = Choice & { readonly runtime: RuntimeName };
 export const note = 'note: ';
 
 /**
- * Returns the runtime for `kubelab up`. New clusters have containers if this machine meets all requirements,
- * and processes elsewhere. Rejects with UsageError if the user asked for something that is not possible.
+ * Returns the runtime for `kubelab up`. New clusters have containers if they work on this machine, and
+ * processes elsewhere. Rejects with UsageError if the user asked for something that is not possible.
  */
 export async function runtimeFor(
   asked: Choice,
   cluster: { readonly before: Choice | undefined; readonly nodes: number },
   machine: {
-    /** Returns the requirements of containers that this machine does not meet. */
-    missing(): Promise<readonly string[]>;
+    containers(chosen: Choice): Promise<Containers>;
     tell(line: string): void;
   },
 ): Promise<Chosen> {
@@ -27,9 +31,9 @@ export async function runtimeFor(
   if (chosen.runtime === 'process') return { runtime: 'process' };
   // Hollow nodes run no pods.
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
-  const missing = await machine.missing();
-  if (missing.length === 0) return { ...chosen, runtime: 'namespace' };
-  const needs = missing.join('; ');
+  const containers = await machine.containers(chosen);
+  if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
+  const needs = containers.missing.join('; ');
   if (chosen.runtime !== undefined)
     throw new UsageError(
       `--runtime namespace needs ${needs}. --runtime process works without it (docs/runtimes.md)`,

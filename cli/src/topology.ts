@@ -9,6 +9,7 @@ import {
 } from './component-spec.js';
 import { containerComponents } from './container-topology.js';
 import { type IpFamilies, ipv6Addresses } from './ip-families.js';
+import type { Placement } from './placement.js';
 
 export * from './component-spec.js';
 
@@ -34,6 +35,8 @@ export interface ClusterOptions {
   readonly containerRuntimeEndpoint?: string | undefined;
   /** The program that runs containers in this start. Default: the kubelets choose. */
   readonly ociRuntime?: OciRuntimeName | undefined;
+  /** Where a cluster with containers runs. It stays the same in later starts. Read it with placementOf(). */
+  readonly placement?: Placement | undefined;
   /** Default: `ipv4`. Both families need the runtime `namespace`. */
   readonly ipFamilies?: IpFamilies;
   /** How connections to Services get to their pods (services/kube-proxy/README.md). Default: `userspace`. */
@@ -66,6 +69,7 @@ export type OciRuntimeName = (typeof ociRuntimeNames)[number];
 export const proxyModes = ['userspace', 'nftables'] as const;
 export type ProxyMode = (typeof proxyModes)[number];
 
+export const defaultNodes = 2;
 export const nodesMax = 20;
 export const hollowNodesMax = 10_000;
 /**

@@ -78,6 +78,7 @@ async function interrupted(
     const host: CommandHost = {
       ...{ node: '', root: '/', cliEntry: '', pid: 1, uid: 0, env: {}, childEnv: {} },
       ...{ version: '', dataDirectory: '', example: () => '' },
+      platform: 'linux',
       readStdin: async () => new Uint8Array(0),
       readLine: async () => undefined,
       runForeground: async () => 0,

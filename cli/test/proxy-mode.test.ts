@@ -1,7 +1,7 @@
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { readCluster, writeCluster } from '../src/cluster-file.js';
-import { preflight } from '../src/supervisor/preflight.js';
+import { requireFittingRuntime } from '../src/supervisor/preflight.js';
 import { type ClusterOptions, components, defaultPort } from '../src/topology.js';
 
 const world = createRealWorld({ host: 'proxy-mode-test' });
@@ -26,7 +26,7 @@ t.test('kube-proxy gets the mode, and the next start remembers it', async (t) =>
 
 t.test('nftables is refused for pods with loopback addresses', async (t) => {
   const options: ClusterOptions = { ...cluster, runtime: 'process', dataDirectory: t.testdir() };
-  await t.rejects(preflight(world, options), {
+  await t.rejects(requireFittingRuntime(world, options), {
     message: /^--proxy-mode nftables needs --runtime namespace: /,
   });
 });

@@ -10,7 +10,7 @@ import t from 'tap';
 import { keyOf } from '../src/rootless/contract.js';
 import { serveEgress, targetOf } from '../src/rootless/egress.adapter.js';
 import { serveOutside } from '../src/rootless/gateway.adapter.js';
-import { freeRange, mappingsOf } from '../src/rootless/id-ranges.js';
+import { freeRange, mappingsOf, sameIds } from '../src/rootless/id-ranges.js';
 import { join as joinSockets } from '../src/rootless/join.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
 
@@ -32,6 +32,14 @@ t.test('inside, the user is root and has the ids of their range', async (t) => {
   ]);
   t.same(mappingsOf('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
   t.same(mappingsOf('undefined:1:1', { name: undefined, id: 1 }), [{ inside: 0, outside: 1, count: 1 }]);
+});
+
+t.test('in its user namespace root keeps its ids, except the last of a complete map', async (t) => {
+  t.same(sameIds('         0          0 4294967295\n'), [{ inside: 0, outside: 0, count: 4_294_967_294 }]);
+  t.same(sameIds('   0   1000   1\n   1 100000 65536\n'), [
+    { inside: 0, outside: 0, count: 1 },
+    { inside: 1, outside: 1, count: 65_536 },
+  ]);
 });
 
 t.test('the range that a user should get belongs to nobody else', async (t) => {

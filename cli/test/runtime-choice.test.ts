@@ -33,6 +33,7 @@ t.test('flags and the cluster determine the runtime, or leave it to the machine'
 
 t.test('new clusters have containers where the machine allows them', async (t) => {
   const lines: string[] = [];
+  const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
     asked: Parameters<typeof runtimeFor>[0],
     cluster: Partial<Parameters<typeof runtimeFor>[1]>,
@@ -41,9 +42,12 @@ t.test('new clusters have containers where the machine allows them', async (t) =
     runtimeFor(
       asked,
       { before: undefined, nodes: 2, ...cluster },
-      { missing: async () => missing, tell: (line) => lines.push(line) },
+      {
+        containers: async () => (missing.length === 0 ? found : { missing }),
+        tell: (line) => lines.push(line),
+      },
     );
-  t.same(await choose({}, {}), { runtime: 'namespace' });
+  t.same(await choose({}, {}), { runtime: 'namespace', ...found });
   t.same(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
   t.same(await choose({}, { before: {} }), { runtime: 'process' }, 'clusters of earlier releases stay');
   t.same(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');

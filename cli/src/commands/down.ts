@@ -1,13 +1,13 @@
 import { stopAllPods } from '@kubelab/kubelet';
-import { DiskError } from '@kubelab/world';
 import { clusterPaths, DamagedClusterFile, readCluster } from '../cluster-file.js';
 import { lockCluster } from '../cluster-lock.js';
 import { loadOperatorTls } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { unmergeKubeconfig } from '../kubeconfig/merged.js';
 import { UsageError } from '../output.js';
-import { removeInside } from '../rootless/enter.adapter.js';
-import { isRootless } from '../rootless/outside.js';
+import { placementOf } from '../placement.js';
+import { removeLeftGroup } from '../rootless/control-groups.adapter.js';
+import { removeWithAllOwners } from '../rootless/remove.js';
 import { connectSupervisor } from '../supervisor/control.js';
 import type { ClusterOptions } from '../topology.js';
 
@@ -40,33 +40,20 @@ export async function down(
     holder: "'kubelab down'",
     advice: 'It does not answer: end that process, then try again',
   });
-  // Then nothing is left: the kernel ends all processes together with the namespaces.
-  const rootless = cluster !== 'damaged' && isRootless(host, cluster);
+  const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
-    // Needed when the supervisor was killed: its components then end by themselves, but pods do not.
-    if (!rootless) await endLeftPods(host, dataDirectory);
+    // Needed when the supervisor was killed: its components then end by themselves, but pods do not,
+    // unless the kernel has ended them together with the cluster's own namespaces.
+    if ((placement ?? 'machine') === 'machine') await endLeftPods(host, dataDirectory);
+    else await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
     await unmergeKubeconfig(host, dataDirectory);
     const kept = options.wipe ? '' : '; its state is kept';
     terminal.print(ended ? `the cluster is down${kept}` : 'no cluster was running');
     if (!options.wipe) return;
-    await removeData(host, dataDirectory);
+    await removeWithAllOwners(host, dataDirectory, placement);
     terminal.print(`${dataDirectory} is removed`);
   } finally {
     await lock.release();
-  }
-}
-
-/**
- * Containers of an ordinary user's cluster may have written files with other ids,
- * which only the inside can delete.
- */
-async function removeData({ world, uid }: CommandHost, dataDirectory: string): Promise<void> {
-  try {
-    await world.disk.remove(dataDirectory);
-  } catch (error) {
-    if (!(error instanceof DiskError) || uid === 0) throw error;
-    await removeInside(dataDirectory);
-    await world.disk.remove(dataDirectory);
   }
 }
 

@@ -1,6 +1,7 @@
 import { clusterPaths } from '../cluster-file.js';
 import { requireCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
+import { findOnPath } from '../find-on-path.js';
 import { builtInKubectl } from '../kubectl/built-in.js';
 
 /**
@@ -24,11 +25,4 @@ export async function kubectl(
     });
   }
   return builtInKubectl(host, { cluster, tls }, args);
-}
-
-async function findOnPath(host: CommandHost, name: string): Promise<string | undefined> {
-  for (const folder of (host.env.PATH ?? '').split(':')) {
-    if (folder !== '' && (await host.world.disk.exists(`${folder}/${name}`))) return `${folder}/${name}`;
-  }
-  return undefined;
 }

@@ -1,43 +1,14 @@
 import { type Command, Option } from 'commander';
-import { readCluster } from '../cluster-file.js';
 import type { CommandHost } from '../command-host.js';
-import { clusterNameOf } from '../data-directory.js';
-import { chooseIpFamilies } from '../family-choice.js';
 import { examples } from '../help.js';
-import { type IpFamilies, ipFamilyChoices } from '../ip-families.js';
+import { ipFamilyChoices } from '../ip-families.js';
 import { wholeNumber } from '../option-values.js';
-import { runtimeFor } from '../runtime-choice.js';
-import {
-  type ClusterOptions,
-  defaultPort,
-  type OciRuntimeName,
-  ociRuntimeNames,
-  type ProxyMode,
-  proxyModes,
-  type RuntimeName,
-  runtimeNames,
-} from '../topology.js';
+import { placements } from '../placement.js';
+import { defaultNodes, ociRuntimeNames, proxyModes, runtimeNames } from '../topology.js';
+import type { UpFlags } from './up-options.js';
 
-const defaultNodes = 2;
 const defaultsNote =
   '\nThe defaults are those of a new cluster. Its later starts keep the settings of the last one.';
-
-interface UpOptions {
-  readonly prepared?: boolean;
-  readonly nodes?: number;
-  readonly hollowNodes?: number;
-  readonly runtime?: RuntimeName;
-  readonly ociRuntime?: OciRuntimeName;
-  readonly ipFamilies?: IpFamilies;
-  readonly containerRuntimeEndpoint?: string;
-  readonly proxyMode?: ProxyMode;
-  readonly port?: number;
-  readonly schedulerConfig?: string;
-  readonly dnsUpstream?: string;
-  readonly untilExitOf?: number;
-  readonly mergeKubeconfig: boolean;
-  readonly detach: boolean;
-}
 
 /** Adds `kubelab up`. */
 export function addUp(
@@ -97,6 +68,7 @@ export function addUp(
     .option('--until-exit-of <pid>', 'stop the cluster when this process ends', wholeNumber)
     .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
     .addOption(new Option('--prepared').hideHelp())
+    .addOption(new Option('--placement <placement>').choices(placements).hideHelp())
     .addHelpText('after', defaultsNote)
     .addHelpText(
       'after',
@@ -106,51 +78,15 @@ export function addUp(
         'kubelab up --nodes 3 --port 7443 --data /tmp/lab --detach',
       ),
     )
-    .action(async (options: UpOptions) => {
-      const [cluster, { up, upDetached }] = await Promise.all([
-        clusterOf(host, data(), options),
+    .action(async (options: UpFlags) => {
+      const [{ clusterOf }, { up, upDetached }] = await Promise.all([
+        import('./up-options.js'),
         import('./up.js'),
       ]);
+      const cluster = await clusterOf(host, data(), options);
       if (options.detach) return upDetached(host, cluster, options);
       const supervisor = await up(host, cluster, options);
       await supervisor.done;
       return exit(0);
     });
-}
-
-/** Returns the options of this start: from the flags, the last start, and what this machine allows. */
-async function clusterOf(
-  host: CommandHost,
-  dataDirectory: string,
-  options: UpOptions,
-): Promise<ClusterOptions> {
-  const before = await readCluster(host.world, dataDirectory);
-  const nodes = options.nodes ?? before?.nodes ?? defaultNodes;
-  const runtime = await runtimeFor(options, { before, nodes }, machineOf(host, options));
-  return {
-    port: options.port ?? before?.port ?? (await firstPort(host, dataDirectory)),
-    nodes,
-    hollowNodes: options.hollowNodes ?? before?.hollowNodes ?? 0,
-    schedulerConfig:
-      options.schedulerConfig === undefined
-        ? before?.schedulerConfig
-        : host.resolvePath(options.schedulerConfig),
-    dnsUpstream: options.dnsUpstream ?? before?.dnsUpstream,
-    proxyMode: options.proxyMode ?? before?.proxyMode,
-    ociRuntime: options.ociRuntime,
-    dataDirectory,
-    ...chooseIpFamilies(options, before),
-    ...runtime,
-  };
-}
-
-const machineOf = ({ world, terminal }: CommandHost, { prepared }: UpOptions) => ({
-  missing: async () => (prepared ? [] : (await import('@kubelab/kubelet')).missingForNamespaces(world)),
-  tell: (line: string) => terminal.progress(line),
-});
-
-async function firstPort(host: CommandHost, dataDirectory: string): Promise<number> {
-  if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
-  const { portForNewCluster } = await import('./clusters.js');
-  return portForNewCluster(host);
 }

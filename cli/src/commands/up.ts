@@ -6,11 +6,12 @@ import type { CommandHost } from '../command-host.js';
 import { clusterFlag } from '../data-directory.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../kubeconfig/merged.js';
 import { shellQuote, styled, type Terminal, UsageError } from '../output.js';
-import { isRootless, startInside } from '../rootless/outside.js';
+import { placementOf } from '../placement.js';
+import { startInside } from '../rootless/outside.js';
 import { note } from '../runtime-choice.js';
 import type { ClusterStatus } from '../supervisor/contract.js';
 import { connectSupervisor } from '../supervisor/control.js';
-import { claimAddresses, preflight, requireFreePorts, requireOwnPodRange } from '../supervisor/preflight.js';
+import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../supervisor/preflight.js';
 import { allocatorSettings, supervisorFlags } from '../supervisor/process-settings.js';
 import { type RunningCluster, startSupervisor } from '../supervisor/supervisor.js';
 import { type ClusterOptions, ports } from '../topology.js';
@@ -45,9 +46,10 @@ export async function up(
   await writeCluster(world, cluster);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
-  const running = isRootless(host, cluster)
-    ? await startInside(host, cluster, tls)
-    : await startHere(host, cluster, tls);
+  const running =
+    placementOf(host, cluster) !== 'machine'
+      ? await startInside(host, cluster, tls)
+      : await startHere(host, cluster, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
     await running.shutdown();
@@ -84,7 +86,7 @@ function startHere(host: CommandHost, cluster: ClusterOptions, tls: TlsMaterial)
   });
 }
 
-/** Checks that the cluster can start, and holds its folder and addresses until release() is called. */
+/** Checks that the cluster's ports are free, and holds its folder and addresses until release() is called. */
 async function prepare(
   host: CommandHost,
   cluster: ClusterOptions,
@@ -92,7 +94,6 @@ async function prepare(
 ): Promise<{ readonly tls: TlsMaterial; release(): Promise<void> }> {
   const { world, terminal } = host;
   const { dataDirectory, port } = cluster;
-  if (!prepared) await preflight(world, cluster);
   const lock = await lockCluster(host, dataDirectory, {
     holder: `the cluster at port ${port}`,
     advice: "'kubelab status' shows that cluster, 'kubelab down' ends it. For a second one, use --name NAME",
@@ -101,7 +102,7 @@ async function prepare(
   const tls = known ?? (await preparePki(world, cluster));
   await requireFreePorts(cluster);
   const addresses = await claimAddresses(world, cluster, tls);
-  if (addresses === undefined && cluster.runtime === 'namespace' && !isRootless(host, cluster))
+  if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
     await requireOwnPodRange(world, cluster);
   if (addresses === undefined)
     terminal.progress(
@@ -154,6 +155,7 @@ export async function upDetached(
       ...(dnsUpstream === undefined ? [] : ['--dns-upstream', dnsUpstream]),
       ...(proxyMode === undefined ? [] : ['--proxy-mode', proxyMode]),
       ...(cluster.ociRuntime === undefined ? [] : ['--oci-runtime', cluster.ociRuntime]),
+      ...(cluster.placement === undefined ? [] : ['--placement', cluster.placement]),
       ...(untilExitOf === undefined ? [] : ['--until-exit-of', String(untilExitOf)]),
     ],
     env: { ...allocatorSettings, ...host.childEnv },
@@ -271,7 +273,7 @@ async function greet(
 function welcome(
   { terminal, example, dataDirectory }: CommandHost,
   cluster: ClusterOptions,
-  told: {
+  details: {
     readonly access: string;
     readonly link: string;
     readonly tookMs: number;
@@ -295,15 +297,15 @@ function welcome(
   const width = Math.max(...attempts.map(([command]) => command.length));
   return [
     '',
-    `kubelab is ready at ${bold(`https://${host}:${port}`)} after ${(told.tookMs / 1000).toFixed(1)} s`,
+    `kubelab is ready at ${bold(`https://${host}:${port}`)} after ${(details.tookMs / 1000).toFixed(1)} s`,
     '',
-    `  ${bold(told.access)}`,
-    `  ${told.link}`,
+    `  ${bold(details.access)}`,
+    `  ${details.link}`,
     '',
     'Try:',
     ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),
     '',
-    told.detached
+    details.detached
       ? `The cluster runs in the background: '${kubelab} status' shows it, '${kubelab} down' ends it.`
       : 'Ctrl-C ends the cluster and keeps its state.',
   ];

@@ -1,13 +1,18 @@
 import type { Address } from '@kubelab/world';
 
 /*
- * An ordinary user's cluster with the namespace runtime has two sides. The whole cluster (supervisor,
- * components, pods) runs inside a user, mount, network and pid namespace. `kubelab up` itself stays outside.
- * It owns the listening sockets of this machine and opens connections to other machines. If either side ends,
- * for whatever reason, the kernel ends everything inside.
+ * An ordinary user's cluster with the namespace runtime has two sides, and so has that of root on a machine
+ * whose network cannot have pods (placement.ts). The whole cluster (supervisor, components, pods) runs inside
+ * namespaces of its own. `kubelab up` itself stays outside. It owns the listening sockets of this machine and
+ * opens connections to other machines. If either side ends, for whatever reason, the kernel ends everything
+ * inside.
  *
  * Both sides exchange these messages over Node's channel. A listening socket travels with `port`.
  */
+
+export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** For Ubuntu, where a program needs an AppArmor profile to make user namespaces (docs/runtimes.md). */
+export const ownUnshare = '/usr/local/lib/kubelab/unshare';
 
 /** An address at which the cluster listens inside, and which is reachable at the same address outside. */
 export interface PublishedAddress extends Address {

@@ -8,6 +8,7 @@ import { nodeNames } from '@kubelab/kubelet';
  * - A systemd that keeps running for this user after they log out starts the cluster in a scope of its own.
  *   Without lingering, it would end the cluster with the user's last session.
  * - Elsewhere root may have given the group of this process, or the one above it, to the user.
+ * - Root takes the topmost group, as the kubelets of its other clusters do.
  *
  * There the cluster gets a group `kubelab-HASH`. Its components are in `components`, because a group of
  * version 2 with processes cannot have limited groups below it. The kubelets' groups are beside it.
@@ -33,19 +34,29 @@ async function groupOf(pid: number | 'self'): Promise<string | undefined> {
   return group === undefined || group.includes('/..') ? undefined : group.replace(/\/$/, '');
 }
 
+interface GroupOwner {
+  readonly dataDirectory: string;
+  readonly isRoot: boolean;
+}
+
+/** Returns the groups below which that of a cluster may be made, for a process in the group `own`. */
+function parentsFor(own: string, isRoot: boolean): Set<string> {
+  return new Set(isRoot ? [''] : [own, own.slice(0, Math.max(0, own.lastIndexOf('/')))]);
+}
+
 /**
  * Moves the process that becomes the cluster to a new group in which this user may set limits. Returns a
  * function that removes the group after the cluster has ended, or undefined if the system allows none.
  */
 export async function giveGroup(
   pid: number,
-  dataDirectory: string,
+  { dataDirectory, isRoot }: GroupOwner,
 ): Promise<(() => Promise<void>) | undefined> {
   const own = await groupOf(pid);
   if (own === undefined) return undefined;
   const name = nodeNames(dataDirectory).cgroup;
-  const above = own.slice(0, Math.max(0, own.lastIndexOf('/')));
-  for (const group of new Set([own, above])) {
+  for (const group of parentsFor(own, isRoot)) {
+    if (!(await isGroup(group))) continue;
     const made = `${group}/${name}`;
     const remove = async () => {
       for (const folder of await foldersOf(made)) await removeGroup(folder);
@@ -65,11 +76,24 @@ export async function giveGroup(
   return undefined;
 }
 
+/** Removes the group that a killed cluster has left, if it was started from the group of this process. */
+export async function removeLeftGroup({ dataDirectory, isRoot }: GroupOwner): Promise<void> {
+  for (const group of parentsFor((await groupOf('self')) ?? '', isRoot))
+    for (const folder of await foldersOf(`${group}/${nodeNames(dataDirectory).cgroup}`))
+      await removeGroup(folder);
+}
+
 /** Inside: returns the group for those of pods, or undefined if the cluster got none. */
 export async function groupOfPods(): Promise<string | undefined> {
   const own = await groupOf('self');
   const end = `/${componentsGroup}`;
   return own?.endsWith(end) === true ? own.slice(0, -end.length) : undefined;
+}
+
+/** Reports whether the group exists. The file system of control groups may not be mounted. */
+async function isGroup(group: string): Promise<boolean> {
+  const found = await Promise.all((await foldersOf(group)).map((folder) => exists(`${folder}/cgroup.procs`)));
+  return !found.includes(false);
 }
 
 async function move(pid: number, group: string): Promise<void> {
@@ -78,8 +102,8 @@ async function move(pid: number, group: string): Promise<void> {
 
 async function enableMemory(folder: string): Promise<void> {
   const controllers = (await readFile(`${folder}/cgroup.controllers`, 'utf8')).trim().split(' ');
-  const enabled = ['memory', ...['cpu', 'pids'].filter((one) => controllers.includes(one))];
-  await writeFile(`${folder}/cgroup.subtree_control`, enabled.map((one) => `+${one}`).join(' '));
+  const enabled = ['memory', ...['cpu', 'pids'].filter((name) => controllers.includes(name))];
+  await writeFile(`${folder}/cgroup.subtree_control`, enabled.map((name) => `+${name}`).join(' '));
 }
 
 /** Groups with processes stay. */
@@ -89,8 +113,10 @@ async function removeGroup(folder: string): Promise<void> {
   await rmdir(folder).catch(() => undefined);
 }
 
-function isUnified(): Promise<boolean> {
-  return access(`${mountPoint}/cgroup.controllers`).then(
+const isUnified = () => exists(`${mountPoint}/cgroup.controllers`);
+
+function exists(path: string): Promise<boolean> {
+  return access(path).then(
     () => true,
     () => false,
   );

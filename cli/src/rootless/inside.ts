@@ -13,8 +13,8 @@ import { ownPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
 
 /**
- * Runs the cluster of an ordinary user inside its namespaces (contract.ts). `kubelab up` starts this
- * process and tells it when to end.
+ * Runs a cluster inside its own namespaces (contract.ts). `kubelab up` starts this process and tells it
+ * when to end.
  */
 export async function runInside(host: CommandHost, dataDirectory: string): Promise<void> {
   const channel = channelToParent();

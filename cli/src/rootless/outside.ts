@@ -2,32 +2,20 @@ import type { TlsMaterial } from '@kubelab/world';
 import { clusterPaths } from '../cluster-file.js';
 import type { CommandHost } from '../command-host.js';
 import { UsageError } from '../output.js';
+import { placementOf } from '../placement.js';
 import { note } from '../runtime-choice.js';
 import { connectSupervisor } from '../supervisor/control.js';
-import { allocatorSettings, supervisorFlags } from '../supervisor/process-settings.js';
 import type { RunningCluster } from '../supervisor/supervisor.js';
 import { type ClusterOptions, components, networkOf, ports } from '../topology.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
-import { giveGroup } from './control-groups.adapter.js';
 import { serveEgress } from './egress.adapter.js';
-import { availableIds, enter, thisUser } from './enter.adapter.js';
+import { availableIds } from './ids.adapter.js';
 import { serveInside } from './outside.adapter.js';
-import { scopeFor } from './scope.adapter.js';
+import { lastLine, startInNamespaces } from './start-in-namespaces.js';
 import { openWayOut } from './way-out.adapter.js';
 
 /** The inside ends within this time, or it is killed. The supervisor gives its components 4 s. */
 const endMs = 15_000;
-
-/**
- * Reports whether this user's cluster has to run inside namespaces of its own (contract.ts). The pods of
- * containerd could not be reached from there.
- */
-export function isRootless(
-  { uid }: Pick<CommandHost, 'uid'>,
-  { runtime, containerRuntimeEndpoint }: ClusterOptions,
-): boolean {
-  return runtime === 'namespace' && uid !== 0 && containerRuntimeEndpoint === undefined;
-}
 
 /** Starts the cluster inside namespaces that belong to this user. Rejects with UsageError. */
 export async function startInside(
@@ -39,29 +27,24 @@ export async function startInside(
   const { dataDirectory } = cluster;
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
-  const ids = await availableIds();
-  if (ids.single !== undefined)
+  const placement = placementOf(host, cluster);
+  const single = placement === 'user-namespace' ? (await availableIds()).single : undefined;
+  if (single !== undefined)
     terminal.progress(
-      `${note}images that need several users cannot run. For them: ${ids.single}, and start the cluster again`,
+      `${note}images that need several users cannot run. For them: ${single}, and start the cluster again`,
     );
   const egressSocket = egressSocketOf(dataDirectory);
   const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket);
   const network = networkOf(cluster);
-  const { launcher, until } = await scopeFor(thisUser());
-  let removeGroup: Awaited<ReturnType<typeof giveGroup>>;
-  const child = await enter({
-    ...{ ids, launcher },
-    prepare: async (pid) => {
-      removeGroup = await giveGroup(pid, dataDirectory);
-    },
-    command: [host.node, ...supervisorFlags, host.cliEntry, '--data', dataDirectory, 'inside'],
-    env: { ...allocatorSettings, ...host.childEnv },
-    workingDirectory: host.root,
+  const { child, unlimitedUntil, removeGroup } = await startInNamespaces(host, {
+    placement,
+    dataDirectory,
+    command: ['inside'],
     outputPath,
-    ownRanges: [network.podRange, network.serviceCidr],
+    ranges: [network.podRange, network.serviceCidr],
   });
-  if (removeGroup === undefined)
-    terminal.progress(`${note}CPU limits of containers have no effect until ${until}`);
+  if (unlimitedUntil !== undefined)
+    terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);
   const inside = serveInside(child, addressesOf(cluster));
   const wayOut = inside.started.then(() => openWayOut(inside.pid));
   void wayOut.then((reason) => {
@@ -70,7 +53,7 @@ export async function startInside(
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
   const done = inside.ended.then(async (inOrder) => {
-    await Promise.all([client.close(), egress?.close(), removeGroup?.()]);
+    await Promise.all([client.close(), egress?.close(), removeGroup()]);
     if (!inOrder && !isStopping)
       throw new UsageError(`the cluster ended: ${await lastLine(host, outputPath)}`);
   });
@@ -105,9 +88,4 @@ function addressesOf(cluster: ClusterOptions): PublishedAddress[] {
 function noWayOut(reason: string): string {
   const why = reason === '' ? 'install slirp4netns (or pasta), then start the cluster again' : reason;
   return `${note}pods reach each other and Services, but no other network: ${why}`;
-}
-
-async function lastLine({ world }: CommandHost, path: string): Promise<string> {
-  const text = new TextDecoder().decode(await world.disk.readFile(path));
-  return text.trim().split('\n').at(-1) || 'it printed no error';
 }

@@ -14,6 +14,7 @@ export interface Scope {
 
 /** See control-groups.adapter.ts. */
 export async function scopeFor({ name, id }: User): Promise<Scope> {
+  if (id === 0) return { launcher: [], until: '/sys/fs/cgroup is mounted and writable' };
   const isSystemd =
     (await exists('/run/systemd/system')) && (await exists('/sys/fs/cgroup/cgroup.controllers'));
   if (!isSystemd)
@@ -36,8 +37,8 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
       until: `systemd leaves the controller memory to your user (docs/runtimes.md#limits-without-root)`,
     };
   } catch (error) {
-    const said = String(Reflect.get(Object(error), 'stderr') ?? '').trim();
-    return { launcher: [], until: `'systemd-run --user --scope true' works: ${said.split('\n').at(-1)}` };
+    const stderr = String(Reflect.get(Object(error), 'stderr') ?? '').trim();
+    return { launcher: [], until: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}` };
   }
 }
 

@@ -1,8 +1,8 @@
-import { missingForIpv6, nodeNames } from '@kubelab/kubelet';
+import { missingFor, nodeNames } from '@kubelab/kubelet';
 import { DiskError, NetworkError, type TlsMaterial, type World } from '@kubelab/world';
 import { clusterPaths } from '../cluster-file.js';
 import { UsageError } from '../output.js';
-import { systemPath } from '../rootless/enter.adapter.js';
+import { systemPath } from '../rootless/contract.js';
 import {
   type ClusterOptions,
   components,
@@ -19,10 +19,10 @@ import { isPortInUse } from './port.adapter.js';
 const spaceBytesMin = 64 * 2 ** 20;
 
 /**
- * Checks for problems that would prevent the cluster from starting. Throws a one-line
- * error before anything is started.
+ * Checks the options that do not depend on the runtime, and the data directory. Throws a one-line error
+ * before anything is started.
  */
-export async function preflight(world: World, cluster: ClusterOptions): Promise<void> {
+export async function requireUsableOptions(world: World, cluster: ClusterOptions): Promise<void> {
   const { port, nodes, hollowNodes } = cluster;
   if (!Number.isInteger(port) || port < 1 || port + portSpan > 65_535) {
     throw new UsageError(`--port must be a whole number from 1 to ${65_535 - portSpan}, not ${port}`, 2);
@@ -39,8 +39,12 @@ export async function preflight(world: World, cluster: ClusterOptions): Promise<
   const { schedulerConfig } = cluster;
   if (schedulerConfig !== undefined && !(await world.disk.exists(schedulerConfig)))
     throw new UsageError(`--scheduler-config: there is no file ${schedulerConfig}`, 2);
-  if (cluster.ipFamilies === 'ipv4,ipv6') await requireIpv6(world, cluster);
   await requireWritable(world, cluster.dataDirectory);
+}
+
+/** Checks the options that need something of the runtime. Throws a one-line error. */
+export async function requireFittingRuntime(world: World, cluster: ClusterOptions): Promise<void> {
+  if (cluster.ipFamilies === 'ipv4,ipv6') await requireIpv6(world, cluster);
   if (cluster.proxyMode === 'nftables') await requireKernelServices(world, cluster);
 }
 
@@ -70,7 +74,7 @@ async function requireIpv6(world: World, cluster: ClusterOptions): Promise<void>
       `${flag} needs --runtime namespace: processes share this machine's loopback interface, which has only one IPv6 address`,
       2,
     );
-  const missing = await missingForIpv6(world);
+  const missing = await missingFor(world, [cluster.placement === 'machine' ? 'machine-ipv6' : 'ipv6']);
   if (missing.length > 0) throw new UsageError(`${flag} needs ${missing.join('; ')}`);
 }
 

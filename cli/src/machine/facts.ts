@@ -1,0 +1,133 @@
+import { dirname } from 'node:path';
+import { findOciRuntimes, findProgram, missingFor, type NodeAbilities } from '@kubelab/kubelet';
+import { DiskError, NetworkError } from '@kubelab/world';
+import { readCluster } from '../cluster-file.js';
+import type { CommandHost } from '../command-host.js';
+import { findOnPath } from '../find-on-path.js';
+import { availableIds, thisUser } from '../rootless/ids.adapter.js';
+import { scopeFor } from '../rootless/scope.adapter.js';
+import { openWayOut } from '../rootless/way-out.adapter.js';
+import { isPortInUse } from '../supervisor/port.adapter.js';
+import type { OciRuntimeName } from '../topology.js';
+import { findContainers, proofFolderOf } from './containers.js';
+import { prove } from './proof.adapter.js';
+import type { Attempt, Failure, Found, Missing } from './search.js';
+import { hasNodeAddresses, onWindows, withoutNodeAddresses } from './system.js';
+
+/** What `kubelab doctor` finds out. */
+export type Facts =
+  | { readonly unsupported: string }
+  | {
+      readonly containers: ContainerFacts | Missing;
+      /** The existing cluster was made with the process runtime. */
+      readonly clusterHasProcesses: boolean;
+      readonly lowPorts: boolean;
+      readonly kubectl: string | undefined;
+    };
+
+export interface ContainerFacts extends Found, NodeAbilities {
+  /** The runtimes that start a container. `failures` has all others that are installed. */
+  readonly working: readonly OciRuntimeName[];
+  /** The steps after which containers have more than one user id. */
+  readonly singleId: string | undefined;
+  /** The condition for a control group, as the end of a sentence. */
+  readonly limitsUntil: string;
+  /** Why the cluster's own network cannot be connected to others; '' if no program for that is installed. */
+  readonly noWayOut: string | undefined;
+  /** Whether nft or iptables is installed, one of which gives packets of pods the address of the machine. */
+  readonly translatesAddresses: boolean;
+  readonly missingForIpv6: readonly string[];
+}
+
+/** Runs the checks of `kubelab up` for the data directory. It uses no kept results, and keeps none. */
+export async function examine(host: CommandHost, dataDirectory: string): Promise<Facts> {
+  if (host.platform === 'win32') return { unsupported: onWindows };
+  if (!(await hasNodeAddresses())) return { unsupported: withoutNodeAddresses };
+  const cluster = await readCluster(host.world, dataDirectory);
+  const before =
+    cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
+  const isTemporary = cluster === undefined;
+  const folder = isTemporary
+    ? `${await nearestFolder(host, dataDirectory)}/.kubelab-doctor.${host.pid}`
+    : proofFolderOf(dataDirectory);
+  try {
+    await host.world.disk.makeDirectory(folder, { private: true });
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    return {
+      unsupported: `the data directory ${dataDirectory} cannot be written (${error.message}); choose another with --data DIR`,
+    };
+  }
+  try {
+    return {
+      containers: await examineContainers(host, folder, before),
+      clusterHasProcesses: cluster?.runtime === 'process' && cluster.containers !== true,
+      lowPorts: await mayListenAt(80),
+      kubectl: await findOnPath(host, 'kubectl'),
+    };
+  } finally {
+    if (isTemporary) await host.world.disk.remove(folder);
+  }
+}
+
+async function examineContainers(
+  host: CommandHost,
+  folder: string,
+  before: Awaited<ReturnType<typeof readCluster>>,
+): Promise<ContainerFacts | Missing> {
+  const { world } = host;
+  let abilities: NodeAbilities | undefined;
+  let noWayOut: string | undefined;
+  const lookAtNetwork = async (pid: number) => {
+    noWayOut = await openWayOut(pid);
+  };
+  const attempt = async (what: Attempt) => {
+    const needsWayOut = abilities === undefined && what.placement !== 'machine';
+    const proof = await prove(host, folder, what, needsWayOut ? lookAtNetwork : undefined);
+    if ('failure' in proof) return proof.failure;
+    abilities ??= proof.abilities;
+    return undefined;
+  };
+  const found = await findContainers(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
+  if ('missing' in found) return found;
+  if (abilities === undefined) throw new Error('containers were found without a proof');
+  const { placement } = found;
+  const working = [found.ociRuntime];
+  const failures: Failure[] = [...found.failures];
+  const untried = (await findOciRuntimes(world)).slice(failures.length + 1);
+  for (const { name: ociRuntime } of untried) {
+    const reason = await attempt({ placement, ociRuntime });
+    if (reason === undefined) working.push(ociRuntime);
+    else failures.push({ ociRuntime, reason });
+  }
+  const translators = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
+  return {
+    ...found,
+    ...abilities,
+    working,
+    failures,
+    singleId: placement === 'user-namespace' ? (await availableIds()).single : undefined,
+    limitsUntil: (await scopeFor(thisUser())).until,
+    noWayOut,
+    translatesAddresses: translators.some((path) => path !== undefined),
+    missingForIpv6: await missingFor(world, ['ipv6']),
+  };
+}
+
+/** Returns the folder, or the nearest one above it that exists. A new cluster would be on its disk. */
+async function nearestFolder(host: CommandHost, folder: string): Promise<string> {
+  return folder === dirname(folder) || (await host.world.disk.exists(folder))
+    ? folder
+    : nearestFolder(host, dirname(folder));
+}
+
+async function mayListenAt(port: number): Promise<boolean> {
+  try {
+    // Linux checks the permission before it looks whether the port is in use.
+    await isPortInUse({ host: '127.0.0.1', port });
+    return true;
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error;
+    return false;
+  }
+}

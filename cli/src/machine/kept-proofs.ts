@@ -1,0 +1,38 @@
+import {
+  DamagedDocumentError,
+  type Disk,
+  decodeDocument,
+  encodeDocument,
+  NewerFormatError,
+} from '@kubelab/world';
+import { isRecord } from '../cluster-file.js';
+
+const format = 1;
+
+/** The failure of each attempt, such as `machine crun`. '' stands for a success. */
+export type Outcomes = Map<string, string>;
+
+/** Returns the outcomes that were kept for this fingerprint. Without them, the proofs run again. */
+export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<Outcomes> {
+  if (!(await disk.exists(path))) return new Map();
+  try {
+    const kept = decodeDocument(path, await disk.readFile(path), format);
+    if (kept.fingerprint !== fingerprint || !isRecord(kept.outcomes)) return new Map();
+    return new Map(Object.entries(kept.outcomes).map(([attempt, failure]) => [attempt, String(failure)]));
+  } catch (error) {
+    if (error instanceof DamagedDocumentError || error instanceof NewerFormatError) return new Map();
+    throw error;
+  }
+}
+
+export function keepOutcomes(
+  disk: Disk,
+  path: string,
+  fingerprint: string,
+  outcomes: Outcomes,
+): Promise<void> {
+  return disk.writeFileAtomic(
+    path,
+    encodeDocument(format, { fingerprint, outcomes: Object.fromEntries(outcomes) }, 2),
+  );
+}

@@ -1,0 +1,112 @@
+import type { ChildProcess } from 'node:child_process';
+import { type NodeAbilities, proveContainers } from '@kubelab/kubelet';
+import type { CommandHost } from '../command-host.js';
+import { UsageError } from '../output.js';
+import { groupOfPods } from '../rootless/control-groups.adapter.js';
+import { removeWithAllOwners } from '../rootless/remove.js';
+import { lastLine, startInNamespaces } from '../rootless/start-in-namespaces.js';
+import type { OciRuntimeName } from '../topology.js';
+import type { Attempt } from './search.js';
+
+/** A proof takes less than a second. The limit leaves room for a machine that is very busy. */
+const timeoutMs = 45_000;
+const reasonCharactersMax = 400;
+/** How long to wait for the lock. Another command may try all runtimes in two placements. */
+const lockWaitMs = 60_000;
+
+/** The result of a proof: the reason in one line if it failed. */
+export type Proof = { readonly failure: string } | { readonly abilities: NodeAbilities };
+
+/**
+ * Starts a container and runs a command in it, with the rights that a cluster of this placement has. That
+ * happens in new namespaces, also for the placement `machine`, so processes, mounts and interfaces end with
+ * it. `folder` is on the disk of the cluster; only its lock stays there. After a success, `look` is called
+ * with a process of the network namespace.
+ */
+export async function prove(
+  host: CommandHost,
+  folder: string,
+  attempt: Attempt,
+  look?: (pid: number) => Promise<void>,
+): Promise<Proof> {
+  const { disk } = host.world;
+  const scratch = `${folder}/node`;
+  await disk.makeDirectory(folder, { private: true });
+  const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
+  try {
+    // An earlier proof may have been killed.
+    await removeWithAllOwners(host, scratch, attempt.placement);
+    await disk.makeDirectory(scratch);
+    try {
+      return await proveIn(host, scratch, attempt, look);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      return { failure: error.message };
+    } finally {
+      await removeWithAllOwners(host, scratch, attempt.placement);
+    }
+  } finally {
+    await lock.release();
+  }
+}
+
+async function proveIn(
+  host: CommandHost,
+  dataDirectory: string,
+  { placement, ociRuntime }: Attempt,
+  look: ((pid: number) => Promise<void>) | undefined,
+): Promise<Proof> {
+  const outputPath = `${dataDirectory}/output`;
+  const options = { placement, dataDirectory, outputPath, command: ['prove', ociRuntime], ranges: [] };
+  const { child, removeGroup } = await startInNamespaces(host, options);
+  const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
+  try {
+    const proof = await Promise.race([answerOf(child), exited]);
+    if (proof === undefined) return { failure: await lastLine(host, outputPath) };
+    if ('abilities' in proof) await look?.(child.pid ?? 0);
+    return proof;
+  } finally {
+    // If the command ends by itself, the child waits until the kernel has ended all other processes inside.
+    if (child.connected) child.disconnect();
+    const late = setTimeout(() => child.kill('SIGKILL'), 2_000);
+    await exited;
+    clearTimeout(late);
+    await removeGroup();
+  }
+}
+
+function answerOf(child: ChildProcess): Promise<Proof> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve({ failure: `no result within ${timeoutMs / 1000} s` }), timeoutMs);
+    child.once('exit', () => clearTimeout(timer));
+    child.once('message', (message) => resolve(message as Proof));
+  });
+}
+
+/** The inside of prove(). It sends the result, and ends when the channel closes. */
+export async function proveInside(
+  host: CommandHost,
+  dataDirectory: string,
+  ociRuntime: OciRuntimeName,
+): Promise<void> {
+  if (process.send === undefined)
+    throw new UsageError("'kubelab up' and 'kubelab doctor' start this command", 2);
+  // A closed channel means that the time is over, too.
+  process.once('disconnect', () => process.exit(0));
+  process.umask(0o022); // As in the kubelet.
+  const proof: Proof = await proveContainers(host.world, {
+    log: host.wireContext('proof').telemetry.log,
+    dataDirectory,
+    imageDirectory: `${host.root}/images`,
+    ociRuntime,
+    cgroupRoot: await groupOfPods(),
+  }).then(
+    (abilities) => ({ abilities }),
+    (error: unknown) => ({ failure: firstLine(error instanceof Error ? error.message : String(error)) }),
+  );
+  process.send(proof);
+  await new Promise<never>(() => undefined);
+}
+
+/** Later lines are mostly consequences of the first. */
+const firstLine = (text: string) => text.trim().replace(/\n.*/s, '').slice(0, reasonCharactersMax);

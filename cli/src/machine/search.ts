@@ -1,0 +1,85 @@
+import type { Placement } from '../placement.js';
+import type { OciRuntimeName } from '../topology.js';
+
+export interface Attempt {
+  readonly placement: Placement;
+  readonly ociRuntime: OciRuntimeName;
+}
+
+export interface Failure {
+  readonly ociRuntime: OciRuntimeName;
+  readonly reason: string;
+}
+
+/** The questions that the search asks a machine. Lists have unmet requirements, each with its solution. */
+export interface MachineChecks {
+  /** The runtimes to try, in the order of preference. */
+  readonly ociRuntimes: readonly OciRuntimeName[];
+  /** Ends the message if all of them fail. */
+  readonly advice: string;
+  missingForNetwork(): Promise<readonly string[]>;
+  /** Only asked after a failure, to explain it. */
+  missingRights(placement: Placement): Promise<readonly string[]>;
+  /** Starts a container. Returns why that failed, or undefined. */
+  prove(attempt: Attempt): Promise<string | undefined>;
+}
+
+export interface Found extends Attempt {
+  /** The preferred runtimes that failed. */
+  readonly failures: readonly Failure[];
+  /** What a new cluster of root lacks to run in this machine's own network. */
+  readonly missingForMachine: readonly string[];
+}
+
+export interface Missing {
+  readonly missing: readonly string[];
+}
+
+/**
+ * Returns the first placement and runtime with which a container starts. `fixed` is the placement of an
+ * ordinary user's cluster, or of an existing one. For a new cluster, root tries all.
+ */
+export async function searchContainers(
+  machine: MachineChecks,
+  fixed: Placement | undefined,
+): Promise<Found | Missing> {
+  const network = (fixed ?? 'machine') === 'machine' ? await machine.missingForNetwork() : [];
+  if (fixed !== undefined)
+    return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixed, []);
+  const direct = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
+  if (!('missing' in direct)) return direct;
+  const asUser = await searchRuntimes(machine, 'user-namespace', direct.missing);
+  if (!('missing' in asUser)) return asUser;
+  const [first = '', ...others] = asUser.missing.filter((line) => !direct.missing.includes(line));
+  return { missing: first === '' ? direct.missing : [...direct.missing, `or else ${first}`, ...others] };
+}
+
+async function searchRuntimes(
+  machine: MachineChecks,
+  placement: Placement,
+  missingForMachine: readonly string[],
+): Promise<Found | Missing> {
+  const failures: Failure[] = [];
+  for (const ociRuntime of machine.ociRuntimes) {
+    const reason = await machine.prove({ placement, ociRuntime });
+    if (reason === undefined) return { placement, ociRuntime, failures, missingForMachine };
+    // Without the rights, no other runtime would work.
+    const missing = failures.length === 0 ? await machine.missingRights(placement) : [];
+    if (missing.length > 0) return { missing };
+    failures.push({ ociRuntime, reason });
+  }
+  return { missing: [`a test container to start, but ${failuresText(failures)}; ${machine.advice}`] };
+}
+
+/** For example `crun and runc failed (no space left); built-in failed (exit code 1)`. */
+export function failuresText(failures: readonly Failure[]): string {
+  const list = new Intl.ListFormat('en-GB');
+  return [...new Set(failures.map(({ reason }) => reason))]
+    .map((reason) => {
+      const names = failures
+        .filter((failure) => failure.reason === reason)
+        .map(({ ociRuntime }) => ociRuntime);
+      return `${list.format(names)} failed (${reason})`;
+    })
+    .join('; ');
+}

@@ -1,0 +1,25 @@
+/**
+ * Where the components and pods of a cluster run:
+ * - `machine`: in the namespaces of `kubelab up`. Containers then need root, and use this machine's network.
+ * - `namespaces`: in a mount, network and pid namespace of their own (rootless/contract.ts). For root on a
+ *   machine whose network cannot have pods.
+ * - `user-namespace`: the same inside a user namespace, which gives the rights that the user lacks.
+ */
+export const placements = ['machine', 'namespaces', 'user-namespace'] as const;
+export type Placement = (typeof placements)[number];
+
+/**
+ * Returns the placement of a cluster that was started before. The pods of containerd could not be reached
+ * from other namespaces. Folders of version 0.5 name no placement: there it follows from the user.
+ */
+export function placementOf(
+  { uid }: { readonly uid: number | undefined },
+  cluster: {
+    readonly runtime?: string;
+    readonly containerRuntimeEndpoint?: string | undefined;
+    readonly placement?: Placement | undefined;
+  },
+): Placement {
+  if (cluster.runtime !== 'namespace' || cluster.containerRuntimeEndpoint !== undefined) return 'machine';
+  return uid === 0 ? (cluster.placement ?? 'machine') : 'user-namespace';
+}

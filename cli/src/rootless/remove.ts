@@ -1,0 +1,22 @@
+import { DiskError } from '@kubelab/world';
+import type { CommandHost } from '../command-host.js';
+import type { Placement } from '../placement.js';
+import { removeInside } from './enter.adapter.js';
+
+/**
+ * Deletes a folder that containers have written to. In a user namespace they may have used other ids, whose
+ * files only the inside can delete. `placement` is undefined if it is not known.
+ */
+export async function removeWithAllOwners(
+  { world, uid }: CommandHost,
+  directory: string,
+  placement: Placement | undefined,
+): Promise<void> {
+  try {
+    await world.disk.remove(directory);
+  } catch (error) {
+    if (!(error instanceof DiskError) || (uid === 0 && placement !== 'user-namespace')) throw error;
+    await removeInside(directory);
+    await world.disk.remove(directory);
+  }
+}

@@ -1,0 +1,123 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import type { ContainerFacts } from '../src/machine/facts.js';
+import { findingsOf } from '../src/machine/findings.js';
+import { fingerprint } from '../src/machine/fingerprint.adapter.js';
+import { keepOutcomes, readOutcomes } from '../src/machine/kept-proofs.js';
+import { type MachineChecks, searchContainers } from '../src/machine/search.js';
+import { type Placement, placementOf } from '../src/placement.js';
+
+interface Faults {
+  readonly network?: string;
+  /** The placements for which the rights are missing. */
+  readonly rights?: Partial<Record<Placement, string>>;
+  readonly runtimes?: Readonly<Record<string, string>>;
+}
+
+/** Returns the result of the search on a machine with these faults, and the attempts that it made. */
+async function search({ network, rights = {}, runtimes = {} }: Faults, fixed?: Placement) {
+  const attempts: string[] = [];
+  const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
+  const machine: MachineChecks = {
+    ociRuntimes: ['crun', 'runc', 'built-in'],
+    advice: 'try this',
+    missingForNetwork: () => listOf(network),
+    missingRights: (placement) => listOf(rights[placement]),
+    prove: async ({ placement, ociRuntime }) => {
+      attempts.push(`${placement} ${ociRuntime}`);
+      return rights[placement] === undefined ? runtimes[ociRuntime] : 'not permitted';
+    },
+  };
+  return { ...(await searchContainers(machine, fixed)), attempts };
+}
+
+t.test('the first runtime that starts a container is chosen', async (t) => {
+  t.match(await search({}), { placement: 'machine', ociRuntime: 'crun', attempts: { length: 1 } });
+  t.match(await search({ runtimes: { crun: 'hybrid' } }, 'user-namespace'), {
+    ociRuntime: 'runc',
+    failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
+  });
+  const runtimes = { crun: 'no space', runc: 'no space', 'built-in': 'exit code 1' };
+  const missing = [
+    'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
+  ];
+  t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
+  t.same(Reflect.get(await search({ runtimes }), 'missing'), missing, 'root is not told the same twice');
+});
+
+t.test('root gets containers wherever an ordinary user would', async (t) => {
+  t.match(await search({ network: 'forwarding' }), {
+    placement: 'namespaces',
+    missingForMachine: ['forwarding'],
+  });
+  t.match(await search({ rights: { machine: 'SYS_ADMIN' } }), {
+    placement: 'user-namespace',
+    missingForMachine: ['SYS_ADMIN'],
+    attempts: ['machine crun', 'user-namespace crun'],
+  });
+  t.match(await search({ rights: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
+    missing: ['SYS_ADMIN', 'or else user namespaces'],
+  });
+});
+
+t.test('an existing cluster keeps its placement', async (t) => {
+  t.same(await search({ network: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
+  t.same((await search({}, 'namespaces')).attempts, ['namespaces crun']);
+  const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
+  t.equal(placementOf(root, { runtime }), 'machine', 'folders of earlier releases');
+  t.equal(placementOf(user, { runtime }), 'user-namespace');
+  t.equal(placementOf(root, { runtime, placement: 'user-namespace' }), 'user-namespace');
+  t.equal(placementOf(user, { runtime: 'process' }), 'machine');
+  t.equal(placementOf(user, { runtime, containerRuntimeEndpoint: 'unix:///run/a.sock' }), 'machine');
+});
+
+t.test('proofs are kept until a program or a script changes', async (t) => {
+  const root = t.testdir({ node: 'a', cli: { assets: {} }, services: { kubelet: { assets: {} } } });
+  const { disk } = createRealWorld({ host: 'machine-test' });
+  const path = `${root}/outcomes.json`;
+  const now = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);
+  const outcomes = new Map([['machine crun', '']]);
+  mkdirSync(`${root}/dist`);
+  for (const file of ['node', 'dist/kubelet.mjs', 'cli/assets/init.sh']) {
+    await keepOutcomes(disk, path, now(), outcomes);
+    t.same(await readOutcomes(disk, path, now()), outcomes);
+    writeFileSync(`${root}/${file}`, 'changed');
+    t.equal((await readOutcomes(disk, path, now())).size, 0, file);
+  }
+  writeFileSync(path, '{');
+  t.equal((await readOutcomes(disk, path, now())).size, 0, 'a damaged file');
+});
+
+t.test('doctor has advice for all that does not work', async (t) => {
+  const condition = (type: string) => ({ type, status: 'False', reason: '', message: '' }) as const;
+  const containers: ContainerFacts = {
+    placement: 'user-namespace',
+    ociRuntime: 'built-in',
+    working: ['built-in'],
+    failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
+    missingForMachine: ['forwarding'],
+    conditions: [condition('ResourceLimits'), condition('NetworkPolicies')],
+    userNamespaces: false,
+    terminalProblem: 'exit code 127',
+    singleId: 'install newuidmap',
+    limitsUntil: 'you have a group',
+    noWayOut: '',
+    translatesAddresses: false,
+    missingForIpv6: ['IPv6'],
+  };
+  const [first, ...others] = findingsOf({
+    containers,
+    clusterHasProcesses: true,
+    lowPorts: false,
+    kubectl: undefined,
+  });
+  t.match(first, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
+  t.same(
+    others.filter(({ ok, advice }) => ok || advice.length === 0),
+    [],
+  );
+  const adviceFor = (name: string) => others.find(({ subject }) => subject === name)?.advice;
+  t.match(adviceFor('OCI runtimes'), ['crun failed (hybrid)', /^install crun or runc/]);
+  t.match(adviceFor('other networks'), [/^install slirp4netns or pasta/, /^install nftables/]);
+});

@@ -1,0 +1,129 @@
+import type { Container, Pod } from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { stopAllPods } from './cleanup.js';
+import { readMachine } from './machine/machine.adapter.js';
+import { linuxContainer, linuxSandbox } from './pod/linux-config.js';
+import { type ContainerRuntime, RuntimeError } from './runtime/cri.js';
+import type { OciRuntimeName } from './runtime/namespace/oci-runtimes.js';
+import { openRuntime, type RuntimeCondition } from './runtime/open.js';
+
+const execTimeoutMs = 10_000;
+const word = 'proof';
+/** An image of the catalogue, which needs no registry. */
+const image = 'kubelab/echo';
+const container: Container = { name: word, image, resources: { limits: { cpu: '1', memory: '128Mi' } } };
+const pod: Pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: word },
+  spec: { containers: [container] },
+};
+
+export interface ProofOptions {
+  readonly log: Logger;
+  /** Absolute, like imageDirectory. The caller removes it. */
+  readonly dataDirectory: string;
+  readonly imageDirectory: string;
+  readonly ociRuntime: OciRuntimeName;
+  readonly cgroupRoot: string | undefined;
+}
+
+/** What a node on this machine can do, besides running containers. */
+export interface NodeAbilities {
+  /** The conditions that the Node would have. */
+  readonly conditions: readonly RuntimeCondition[];
+  /** Whether pods can have `hostUsers: false`. */
+  readonly userNamespaces: boolean;
+  /** Why a command cannot have a terminal. Absent if it can. */
+  readonly terminalProblem?: string;
+}
+
+/**
+ * Starts a container as a kubelet does, runs a command in it, and ends it. Rejects with RuntimeError if a
+ * step fails. It adds interfaces and routes, so the caller needs a network namespace of its own.
+ */
+export async function proveContainers(world: World, options: ProofOptions): Promise<NodeAbilities> {
+  const { dataDirectory } = options;
+  try {
+    const { runtime, conditions, handlers } = await openRuntime({
+      ...options,
+      world,
+      machine: readMachine(),
+      runtime: 'namespace',
+      network: 'loopback',
+      nodeIp: '10.64.1.1',
+      podCidr: '10.64.1.0/24',
+      serviceCidr: '10.96.0.0/16',
+    });
+    const id = await startContainer(runtime);
+    const [terminalProblem] = await Promise.all([tryTerminal(runtime, id), requireExec(runtime, id)]);
+    await runtime.RemovePodSandbox(word);
+    return {
+      conditions,
+      userNamespaces: handlers.some(({ features }) => features?.userNamespaces === true),
+      ...(terminalProblem === undefined ? {} : { terminalProblem }),
+    };
+  } finally {
+    await stopAllPods(world, { dataDirectory });
+  }
+}
+
+async function startContainer(runtime: ContainerRuntime): Promise<string> {
+  const sandbox = await runtime.RunPodSandbox({
+    name: word,
+    namespace: 'default',
+    uid: word,
+    hostNetwork: false,
+    annotations: {},
+    linux: linuxSandbox(pod),
+  });
+  const id = await runtime.CreateContainer(sandbox.id, {
+    name: word,
+    attempt: 0,
+    image,
+    command: ['sleep', '600'],
+    args: [],
+    workingDir: undefined,
+    envs: {},
+    mounts: [],
+    annotations: {},
+    linux: linuxContainer(pod, container),
+    stdin: false,
+    stdinOnce: false,
+    tty: false,
+  });
+  await runtime.StartContainer(id);
+  return id;
+}
+
+async function requireExec(runtime: ContainerRuntime, id: string): Promise<void> {
+  const { exitCode, output, timedOut } = await runtime.ExecSync(id, ['echo', word], execTimeoutMs);
+  if (timedOut)
+    throw new RuntimeError(`a command in a container did not end within ${execTimeoutMs / 1000} s`);
+  if (exitCode !== 0 || !output.includes(word))
+    throw new RuntimeError(
+      `a command in a container ended with ${exitCode}: ${output.trim() || 'no output'}`,
+    );
+}
+
+/** Returns why a command at a terminal fails. Containers are useful without terminals. */
+async function tryTerminal(runtime: ContainerRuntime, id: string): Promise<string | undefined> {
+  try {
+    const streams = await runtime.Exec(id, ['test', '-t', '0'], { tty: true });
+    const outputs = await Promise.all([textOf(streams.stdout), textOf(streams.stderr)]);
+    const exitCode = await streams.exited;
+    streams.close();
+    return exitCode === 0 ? undefined : outputs.join('').trim() || `exit code ${exitCode}`;
+  } catch (error) {
+    if (!(error instanceof RuntimeError)) throw error;
+    return error.message;
+  }
+}
+
+async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  for await (const chunk of stream) text += decoder.decode(chunk, { stream: true });
+  return text;
+}

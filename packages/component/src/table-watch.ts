@@ -10,8 +10,11 @@ const restartMs = 10_000;
 const commandTimeoutMs = 20_000;
 const outputBytesMax = 2 ** 20;
 const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
-/** Ends with this process, whose lifeline is the standard input, or when `nft` ends. */
-const monitor = `{ nft monitor destroy tables >&3; kill -9 0; } &
+/**
+ * Ends with this process, whose lifeline is the standard input, or when `nft` ends. It also reports new
+ * tables, because nft 1.1 rejects the filter `destroy`.
+ */
+const monitor = `{ nft monitor tables >&3; kill -9 0; } &
 read -r _
 kill -9 0`;
 

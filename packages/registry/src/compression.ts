@@ -1,42 +1,30 @@
 import { pipeline } from 'node:stream/promises';
 import * as zlib from 'node:zlib';
 import { Decompress } from 'fzstd';
+import { ByteReader } from './byte-reader.js';
+import { TarError } from './tar.js';
+import { isZstd, zstdFrames } from './zstd-frames.js';
 
 const pieceBytes = 128 * 1024;
+const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
 /**
  * Returns the content of a stream that may be compressed with gzip or zstd. Looks at the first bytes, because
- * some tools declare the wrong media type.
+ * some tools declare the wrong media type. If the stream is damaged, rejects with TarError, or with an error
+ * of zlib, whose code begins with `Z`.
  */
 export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  const source = chunks[Symbol.asyncIterator]();
-  const first: Buffer[] = [];
-  let bytes = 0;
-  while (bytes < 4) {
-    const next = await source.next();
-    if (next.done === true) break;
-    first.push(buffer(next.value));
-    bytes += next.value.length;
-  }
-  const start = Buffer.concat(first);
-  async function* whole() {
-    if (start.length > 0) yield start;
-    for (let next = await source.next(); next.done !== true; next = await source.next())
-      yield buffer(next.value);
-  }
+  const source = new ByteReader(chunks);
   try {
+    const start = await source.peek(4);
     if (start.subarray(0, 2).equals(gzipMagic))
-      yield* through(whole(), zlib.createGunzip({ chunkSize: pieceBytes }));
-    else if (start.subarray(0, 4).equals(zstdMagic)) yield* unzstd(whole());
-    else yield* whole();
+      yield* through(source.pieces(), zlib.createGunzip({ chunkSize: pieceBytes }));
+    else if (isZstd(start)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
+    else yield* source.pieces();
   } finally {
-    await source.return?.();
+    await source.close();
   }
 }
-
-const gzipMagic = Buffer.from([0x1f, 0x8b]);
-const zstdMagic = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
-const buffer = (chunk: Uint8Array) => Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
 
 async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): AsyncGenerator<Buffer> {
   const done = pipeline(chunks, stream);
@@ -45,24 +33,26 @@ async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): Asy
   await done;
 }
 
-/** Node.js has zstd from 22.15 on. */
-function unzstd(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+/** Node.js has zstd from 22.15 on. Its decoder ends after one frame. */
+function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const native: unknown = Reflect.get(zlib, 'createZstdDecompress');
-  if (typeof native === 'function') return through(chunks, native({ chunkSize: pieceBytes }));
-  return unzstdSlowly(chunks);
+  if (typeof native === 'function') return through(frame, native({ chunkSize: pieceBytes }));
+  return unzstdSlowly(frame);
 }
 
-async function* unzstdSlowly(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let ready: Buffer[] = [];
-  const decompress = new Decompress((chunk) => void ready.push(buffer(chunk)));
-  for await (const chunk of chunks) {
-    // Small pieces, because each one may unpack to many times its size.
-    for (let at = 0; at < chunk.length; at += pieceBytes) {
-      decompress.push(chunk.subarray(at, at + pieceBytes));
-      yield* ready;
-      ready = [];
+async function* unzstdSlowly(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const ready: Buffer[] = [];
+  const decoder = new Decompress(({ buffer, byteOffset, length }) => {
+    ready.push(Buffer.from(buffer, byteOffset, length));
+  });
+  const decode = (block: Uint8Array, isEnd: boolean) => {
+    try {
+      decoder.push(block, isEnd);
+    } catch (error) {
+      throw new TarError(`zstd: ${error instanceof Error ? error.message : error}`, { cause: error });
     }
-  }
-  decompress.push(new Uint8Array(), true);
-  yield* ready;
+    return ready.splice(0);
+  };
+  for await (const block of frame) yield* decode(block, false);
+  yield* decode(new Uint8Array(), true);
 }

@@ -13,7 +13,7 @@ import { isIndex, requirePlatform } from './platform.js';
 import { blobsOf } from './pull.js';
 import { formatReference, isDigest, parseReference } from './reference.js';
 import type { ImageStore } from './store.js';
-import { readTar, type TarEntry, TarError } from './tar.js';
+import { readTar, TarError } from './tar.js';
 
 export interface LoadOptions {
   readonly world: World;
@@ -66,7 +66,7 @@ export async function loadImages(options: LoadOptions): Promise<StoredImage[]> {
       return found;
     } catch (error) {
       const isUnreadable = error instanceof TarError || error instanceof SyntaxError;
-      if (!isUnreadable && !String(Reflect.get(Object(error), 'code')).startsWith('Z_')) throw error;
+      if (!isUnreadable && !String(Reflect.get(Object(error), 'code')).startsWith('Z')) throw error;
       throw new RegistryError(
         'invalid',
         `${path} is no image, or a damaged one: ${error instanceof Error ? error.message : String(error)}`,
@@ -204,8 +204,8 @@ async function archive(store: ImageStore, path: string): Promise<Source> {
       continue;
     }
     next = await entries.next();
-    if (entry.type === 'symlink')
-      links.set(entry.path, posix.join(posix.dirname(entry.path), targetOf(entry)));
+    // `docker save` of older versions writes a layer that several images have once, and links to it.
+    if (entry.type === 'symlink') links.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
     if (entry.type !== 'file') continue;
     const { sizeBytes } = entry;
     async function* content() {
@@ -229,10 +229,4 @@ async function archive(store: ImageStore, path: string): Promise<Source> {
     },
     blob: async (name) => find(name),
   };
-}
-
-/** `docker save` of older versions writes a layer that several images have once, and links to it. */
-function targetOf({ header }: TarEntry): string {
-  const field = header.subarray(-512).subarray(157, 257);
-  return field.toString('latin1', 0, field.indexOf(0) < 0 ? 100 : field.indexOf(0));
 }

@@ -1,3 +1,5 @@
+import { ByteReader } from './byte-reader.js';
+
 /** `device` is a character or block device. `link` is a hard link to the path `target`. */
 export type TarEntryType = 'file' | 'link' | 'symlink' | 'directory' | 'fifo' | 'device';
 
@@ -8,18 +10,22 @@ export interface TarEntry {
    */
   readonly path: string;
   readonly type: TarEntryType;
+  /** For a hard link a path like `path`, for a symbolic link its text, and otherwise ''. */
+  readonly target: string;
   /** The size of the data that follows, without padding. */
   readonly sizeBytes: number;
   /** The unchanged header from the archive, including the extension headers before it. */
   readonly header: Buffer;
 }
 
-/** The archive is not supported, or contains a path that leads out of it. */
+/** The archive is damaged or not supported, or contains a path that leads out of it. */
 export class TarError extends Error {}
 
 const blockBytes = 512;
-/** Limit of one extension header, which holds long names or extended attributes. */
+/** Limit of one extension header, which holds long names or extended attributes, and of all global ones. */
 const extensionBytesMax = 1024 * 1024;
+/** Limit of the bytes after an archive's end. Programs fill the last record there, usually to 10 KiB. */
+const trailerBytesMax = 16 * 1024 * 1024;
 /** PATH_MAX of Linux. */
 const pathBytesMax = 4096;
 
@@ -38,35 +44,44 @@ const typesByFlag: Readonly<Record<string, TarEntryType>> = {
  * a name, sparse files and other extensions.
  */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry | Buffer> {
-  const source = new Blocks(chunks);
+  const source = new ByteReader(chunks);
   try {
     yield* entriesOf(source);
     // Read the rest too, because the layer's digest covers it.
-    await source.drain();
+    if ((await source.discard(trailerBytesMax + 1)) > trailerBytesMax)
+      throw new TarError(`more than ${trailerBytesMax} bytes follow the end of the archive`);
   } finally {
     await source.close();
   }
 }
 
-async function* entriesOf(source: Blocks): AsyncGenerator<TarEntry | Buffer> {
+async function* entriesOf(source: ByteReader): AsyncGenerator<TarEntry | Buffer> {
   let extensions = new Extensions();
+  let globalBytes = 0;
   for (;;) {
     const header = await source.take(blockBytes);
-    if (header === undefined || header.every((byte) => byte === 0)) return; // Two empty blocks mark the end.
+    if (header.every((byte) => byte === 0)) return; // Two empty blocks mark the end, but may be missing.
+    if (header.length < blockBytes) throw new TarError('the archive ends in the middle of an entry');
     checkSum(header);
     const flag = String.fromCharCode(header[156] ?? 0);
     const sizeBytes = numberAt(header, 124, 12);
     if ('xgLK'.includes(flag)) {
       if (sizeBytes > extensionBytesMax) throw new TarError(`an extension header of ${sizeBytes} bytes`);
+      if (flag === 'g') globalBytes += blockBytes + sizeBytes;
+      if (globalBytes > extensionBytesMax) throw new TarError(`global headers of ${globalBytes} bytes`);
       const data = await source.take(padded(sizeBytes));
-      if (data === undefined) throw new TarError('the archive ends within a header');
+      if (data.length < padded(sizeBytes)) throw new TarError('the archive ends within a header');
       extensions.add(flag, header, data, sizeBytes);
       continue;
     }
     const entry = entryOf(header, flag, sizeBytes, extensions);
     extensions = new Extensions();
     yield entry;
-    yield* source.pieces(padded(entry.sizeBytes));
+    const missingBytes = yield* source.pieces(padded(entry.sizeBytes));
+    if (missingBytes > padded(entry.sizeBytes) - entry.sizeBytes)
+      throw new TarError('the archive ends in the middle of an entry');
+    // Some programs end an archive right after the data of its last file. containerd accepts that.
+    if (missingBytes > 0) yield Buffer.alloc(missingBytes);
   }
 }
 
@@ -79,9 +94,10 @@ function entryOf(header: Buffer, flag: string, sizeInHeader: number, extensions:
   const sort = type === 'file' && name.endsWith('/') ? 'directory' : type;
   const sizeBytes = sort === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
   if (sort !== 'file' && sizeBytes !== 0) throw new TarError(`${shown(name)} is a ${sort} with data`);
-  const target = sort === 'link' ? (extensions.linkPath ?? textAt(header, 157, 100)) : '';
-  pathOf(target);
-  return { path: pathOf(name), type: sort, sizeBytes, header: Buffer.concat([...extensions.raw, header]) };
+  const linkName = extensions.linkPath ?? textAt(header, 157, 100);
+  const target = sort === 'link' ? pathOf(linkName) : sort === 'symlink' ? linkName : '';
+  const headers = Buffer.concat([...extensions.raw, header]);
+  return { path: pathOf(name), type: sort, target, sizeBytes, header: headers };
 }
 
 function pathOf(name: string): string {
@@ -131,61 +147,6 @@ class Extensions {
       if (key === 'size') this.sizeBytes = sizeOf(Number(value));
       at += length;
     }
-  }
-}
-
-/** Reads a stream in pieces of given sizes. */
-class Blocks {
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#chunks = chunks[Symbol.asyncIterator]();
-  }
-
-  /** Returns undefined at the end of the stream. */
-  async take(bytes: number): Promise<Buffer | undefined> {
-    if (this.#rest.length < bytes) {
-      const parts = [this.#rest];
-      for (let have = this.#rest.length; have < bytes; ) {
-        const next = await this.#next();
-        if (next === undefined && have === 0) return undefined;
-        if (next === undefined) throw new TarError('the archive ends in the middle of an entry');
-        parts.push(next);
-        have += next.length;
-      }
-      this.#rest = Buffer.concat(parts);
-    }
-    const taken = this.#rest.subarray(0, bytes);
-    this.#rest = this.#rest.subarray(bytes);
-    return taken;
-  }
-
-  async *pieces(bytes: number): AsyncGenerator<Buffer> {
-    for (let left = bytes; left > 0; ) {
-      if (this.#rest.length === 0) {
-        const next = await this.#next();
-        if (next === undefined) throw new TarError('the archive ends in the middle of an entry');
-        this.#rest = next;
-      }
-      const piece = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(piece.length);
-      left -= piece.length;
-      yield piece;
-    }
-  }
-
-  async drain(): Promise<void> {
-    while ((await this.#next()) !== undefined);
-  }
-
-  async close(): Promise<void> {
-    await this.#chunks.return?.();
-  }
-
-  async #next(): Promise<Buffer | undefined> {
-    const { value, done } = await this.#chunks.next();
-    return done === true ? undefined : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   }
 }
 

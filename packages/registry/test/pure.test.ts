@@ -96,5 +96,12 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
   t.equal(await unpack(Buffer.from('plain text')), 'plain text');
   t.equal(await unpack(Buffer.alloc(0)), '');
   await t.rejects(unpack(gzipSync(text).subarray(0, 100)));
-  await t.rejects(unpack(zstd.subarray(0, 40)));
+  await t.rejects(unpack(zstd.subarray(0, 40)), /ends in the middle of a zstd frame/);
+  // Three bytes that decoders skip; a frame with "!" five times; a frame without content.
+  const skippable = Buffer.from('5a2a4d1803000000616263', 'hex');
+  const short = Buffer.from('28b52ffd20052b000021', 'hex');
+  const empty = Buffer.from('28b52ffd2000010000', 'hex');
+  const frames = Buffer.concat([skippable, zstd, short, skippable, empty, zstd, skippable]);
+  t.equal(await unpack(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
+  await t.rejects(unpack(Buffer.concat([zstd, Buffer.from('text')])), /other data follows/);
 });

@@ -42,6 +42,25 @@ t.test('entries of an archive are found, however the stream is split', async (t)
   }
 });
 
+t.test('an archive may end right after the data of its last file', async (t) => {
+  const archive = tarArchive([{ name: 'a', text: 'abc' }]);
+  for (const bytes of [515, 600, 1024, 1100])
+    t.same((await entriesOf(archive.subarray(0, bytes))).passed, archive.subarray(0, 1024), `${bytes} bytes`);
+  await t.rejects(entriesOf(archive.subarray(0, 514)), /ends in the middle/);
+});
+
+t.test('endless bytes after the end of an archive are refused', async (t) => {
+  async function* endless() {
+    yield tarArchive([{ name: 'a' }]);
+    for (let count = 0; count < 1000; count += 1) yield Buffer.alloc(1024 * 1024);
+    throw new Error('1 GiB was read');
+  }
+  const readAll = async () => {
+    for await (const _ of readTar(endless()));
+  };
+  await t.rejects(readAll(), /more than 16777216 bytes follow the end of the archive/);
+});
+
 t.test('archives that are refused', async (t) => {
   const table: [string, readonly Member[], RegExp][] = [
     ['a name above the layer', [{ name: '../x' }], /"..\/x" leaves the layer/],
@@ -53,6 +72,7 @@ t.test('archives that are refused', async (t) => {
     ['a name that ends early', [{ name: 'x', pax: { path: 'x\0y' } }], /zero byte/],
     ['a very long name', [{ name: 'x', pax: { path: 'x'.repeat(5000) } }], /more than 4096 bytes/],
     ['a very long header', [{ name: 'x', type: 'L', size: 2 ** 30 }], /1073741824 bytes/],
+    ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
     ['a file that is cut off', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
   ];
   for (const [what, members, message] of table) {

@@ -1,0 +1,59 @@
+/** Reads a stream in pieces of given sizes. */
+export class ByteReader {
+  readonly #chunks: AsyncIterator<Uint8Array>;
+  #rest: Buffer = Buffer.alloc(0);
+
+  constructor(chunks: AsyncIterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.asyncIterator]();
+  }
+
+  /** Returns the next bytes and leaves them for the next read. They are fewer only at the end. */
+  async peek(bytes: number): Promise<Buffer> {
+    const parts = [this.#rest];
+    for (let have = this.#rest.length; have < bytes; ) {
+      const next = await this.#next();
+      if (next === undefined) break;
+      parts.push(next);
+      have += next.length;
+    }
+    if (parts.length > 1) this.#rest = Buffer.concat(parts);
+    return this.#rest.subarray(0, bytes);
+  }
+
+  /** Returns the next bytes. They are fewer only at the end. */
+  async take(bytes: number): Promise<Buffer> {
+    const taken = this.#rest.length < bytes ? await this.peek(bytes) : this.#rest.subarray(0, bytes);
+    this.#rest = this.#rest.subarray(taken.length);
+    return taken;
+  }
+
+  /** Yields the next bytes as they arrive, and returns how many were missing at the end of the stream. */
+  async *pieces(bytes = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
+    let left = bytes;
+    while (left > 0) {
+      const chunk = this.#rest.length > 0 ? this.#rest : await this.#next();
+      if (chunk === undefined) break;
+      const piece = chunk.subarray(0, left);
+      this.#rest = chunk.subarray(piece.length);
+      left -= piece.length;
+      yield piece;
+    }
+    return left;
+  }
+
+  /** Discards the next bytes, and returns how many there were. They are fewer only at the end. */
+  async discard(bytes: number): Promise<number> {
+    let discarded = 0;
+    for await (const piece of this.pieces(bytes)) discarded += piece.length;
+    return discarded;
+  }
+
+  async close(): Promise<void> {
+    await this.#chunks.return?.();
+  }
+
+  async #next(): Promise<Buffer | undefined> {
+    const { value, done } = await this.#chunks.next();
+    return done === true ? undefined : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  }
+}

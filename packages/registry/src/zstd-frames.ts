@@ -1,0 +1,71 @@
+import type { ByteReader } from './byte-reader.js';
+import { TarError } from './tar.js';
+
+/*
+ * A zstd stream is a series of frames (RFC 8878, section 3.1). Layers in the format `zstd:chunked` have one
+ * for each file, and frames with metadata that decoders skip.
+ */
+
+const magicBytes = 4;
+const frameMagic = 0xfd2fb528;
+/** The lowest four bits of this number are free. */
+const skippableMagic = 0x184d2a50;
+const blockHeaderBytes = 3;
+const checksumBytes = 4;
+/** A block of this type has one byte, and its size says how often to repeat it. */
+const runLengthBlock = 1;
+
+const isSkippable = (magic: number) => magic >>> 4 === skippableMagic >>> 4;
+
+/** `start` has the first four bytes of a stream. */
+export function isZstd(start: Buffer): boolean {
+  if (start.length < magicBytes) return false;
+  const magic = start.readUInt32LE();
+  return magic === frameMagic || isSkippable(magic);
+}
+
+/**
+ * Yields each frame that has content, in pieces of at most one block, which unpacks to at most 128 KiB. The
+ * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is no zstd.
+ */
+export async function* zstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
+  for (let start = await source.peek(magicBytes); start.length > 0; start = await source.peek(magicBytes)) {
+    if (!isZstd(start)) throw new TarError('other data follows the zstd frames');
+    if (start.readUInt32LE() === frameMagic) yield frame(source);
+    else {
+      const bytes = (await exactly(source, magicBytes + 4)).readUInt32LE(magicBytes);
+      if ((await source.discard(bytes)) < bytes) throw cutOff();
+    }
+  }
+}
+
+async function* frame(source: ByteReader): AsyncGenerator<Buffer> {
+  const descriptor = (await source.peek(magicBytes + 1))[magicBytes] ?? 0;
+  let before = await exactly(source, frameHeaderBytes(descriptor));
+  for (let isLast = false; !isLast; before = Buffer.alloc(0)) {
+    const header = await exactly(source, blockHeaderBytes);
+    const fields = header.readUIntLE(0, blockHeaderBytes);
+    isLast = (fields & 1) === 1;
+    const contentBytes = ((fields >> 1) & 3) === runLengthBlock ? 1 : fields >> 3;
+    const hasChecksum = isLast && (descriptor & 0x04) !== 0;
+    const rest = await exactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
+    yield Buffer.concat([before, header, rest]);
+  }
+}
+
+/** The header's descriptor says which of its other fields exist (RFC 8878, section 3.1.1.1). */
+function frameHeaderBytes(descriptor: number): number {
+  const isSingleSegment = (descriptor & 0x20) !== 0;
+  const window = isSingleSegment ? 0 : 1;
+  const dictionaryId = [0, 1, 2, 4][descriptor & 3] ?? 0;
+  const contentSize = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6] ?? 0;
+  return magicBytes + 1 + window + dictionaryId + contentSize;
+}
+
+async function exactly(source: ByteReader, bytes: number): Promise<Buffer> {
+  const taken = await source.take(bytes);
+  if (taken.length < bytes) throw cutOff();
+  return taken;
+}
+
+const cutOff = () => new TarError('the archive ends in the middle of a zstd frame');

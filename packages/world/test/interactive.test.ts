@@ -103,14 +103,14 @@ t.test('a missing command is refused', async (t) => {
 
 t.test('a command in a terminal has echo, a size, and an exit code', async (t) => {
   const child = await start(
-    `test -t 0 && echo "terminal $SHELL"; read line; echo "got $line"; stty size; exit 3`,
+    `test -t 0 && echo "terminal $(printenv SHELL)"; read line; echo "got $line"; stty size; exit 3`,
     true,
   );
   await child.resize({ columns: 97, rows: 31 });
   await child.write(encoder.encode("it's\n"));
   const text = await all(child.stdout);
   t.match(text, /terminal \r\n/);
-  t.match(text, /it's\r\ngot it's\r\n/, 'what is typed is echoed');
+  t.match(text, /^it's\r\n.*^got it's\r\n/ms, 'what is typed is echoed');
   t.match(text, /31 97\r\n/);
   t.equal((await child.exited).exitCode, 3);
 });

@@ -96,7 +96,7 @@ t.test('all nodes of a machine share images', async (t) => {
     };
     const { rootfs } = await one.pull(`${registry.host}/slow`, undefined);
     registry.instead = () => false;
-    t.same(readdirSync(rootfs ?? '').sort(), ['.kubelab', 'lower', 'upper']);
+    t.same(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
     await two.collect(never);

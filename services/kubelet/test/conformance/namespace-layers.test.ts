@@ -15,7 +15,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t, { type Test } from 'tap';
-import { applyLayer } from '../../src/runtime/namespace/image/layer.adapter.js';
+import { applyLayer, MissingIdsError, tarFailure } from '../../src/runtime/namespace/image/layer.adapter.js';
+import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js';
 import {
   assertMountPoints,
   pathWithin,
@@ -115,6 +116,8 @@ whereAllowed(
       [
         { name: 'disk', type: '4' },
         { name: 'null', type: '3' },
+        { name: 'also-null', type: '1', target: './null' },
+        { name: 'third-null', type: '1', target: 'also-null' },
         { name: 'pipe', type: '6' },
         {
           name: 'server',
@@ -127,7 +130,7 @@ whereAllowed(
       ],
       [{ name: 'server', text: 'newer' }],
     ]);
-    t.same(readdirSync(root).sort(), ['.kubelab', 'again', 'marked', 'pipe', 'server']);
+    t.same(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
     t.ok(lstatSync(join(root, 'pipe')).isFIFO());
     t.same([text('server'), text('again')], ['newer', 'program'], 'the other name keeps the old file');
     t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
@@ -174,10 +177,47 @@ whereAllowed('an upper layer replaces what is of another sort, and removes by wh
   t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout is of lower layers, wherever it stands');
 });
 
+whereAllowed('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
+  const umask = process.umask(0o077);
+  t.teardown(() => void process.umask(umask));
+  const { root } = await unpacked([
+    [
+      { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
+      { name: 'owned/', type: '5', mode: 0o2750, pax: { uid: '70', gid: '71', 'SCHILY.xattr.user.a': 'b' } },
+      { name: '-tmp\n\xc3\xa4/', type: '5', mode: 0o1777 },
+      { name: 'to-folder', type: '2', target: 'owned' },
+      { name: 'to-nothing', type: '2', target: '/nowhere' },
+      { name: 'pipe', type: '6', mode: 0o644 },
+    ],
+  ]);
+  const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
+  t.same(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
+  const list = (cwd: string) => {
+    const options = { cwd, encoding: 'latin1' } as const;
+    const formats = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
+    const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
+    return [execFileSync('find', formats, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
+  };
+  const original = list(root);
+  mkdirSync(`${root}-linked`);
+  await linkTree(world, { from: root, to: `${root}-linked` });
+  t.same(list(`${root}-linked`), original);
+  t.same(list(root), original);
+});
+
+t.test('an owner beyond the ids of the cluster is explained', async (t) => {
+  const failure = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
+  const error = tarFailure('sha256:1', `${failure}\ntar: Exiting with failure status due to previous errors`);
+  t.type(error, MissingIdsError);
+  t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
+});
+
 whereAllowed('an image is bounded, and is what its digests say', async (t) => {
   const file = { name: 'a', text: 'x'.repeat(600) };
   await t.rejects(unpacked([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
   await t.rejects(unpacked([[file], [file]], { bytes: 1000 }), /too large when unpacked/);
+  const described = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
+  await t.rejects(unpacked([[described]], { bytes: 1000 }), /too large when unpacked/);
   const blobPath = join(directory, 'blob-other');
   writeFileSync(blobPath, tarArchive([file]));
   const toolsDirectory = await copyTools(world, join(directory, 'tools'));

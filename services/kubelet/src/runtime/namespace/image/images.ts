@@ -17,7 +17,7 @@ import {
 import { DiskError, type World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { type Image, ImageCatalogue } from '../../process/images.js';
-import type { Layer } from './layer.adapter.js';
+import { type Layer, MissingIdsError } from './layer.adapter.js';
 import { type ImageFiles, layersOf, OciLayouts } from './oci.js';
 import { UnpackedImages } from './unpacked.js';
 
@@ -227,7 +227,7 @@ export class NamespaceImages {
 
 /** Adds what to do about a damaged image. */
 function toRemove({ name }: StoredImage, error: unknown): never {
-  if (!(error instanceof RuntimeError)) throw error;
+  if (!(error instanceof RuntimeError) || error instanceof MissingIdsError) throw error;
   throw new RuntimeError(`${error.message}; 'kubelab image rm ${name}' makes room for a new one`, {
     cause: error,
   });

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { createHash, type Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { decompressed, readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
-import { hasSingleId } from '../../../machine/user-ids.adapter.js';
+import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
-import { systemPath } from '../shell.js';
+import { scriptPath, systemPath } from '../shell.js';
 import { toolCommand, toolsMountPoint } from '../tools.js';
 import { pathWithin } from './within.adapter.js';
 
@@ -28,23 +28,17 @@ export interface Layer {
   readonly sizeBytes: number;
 }
 
+/** The image is sound, but this machine lacks the ids of its files' owners. */
+export class MissingIdsError extends RuntimeError {}
+
 const pieceBytes = 128 * 1024;
-const saidBytesMax = 4_096;
+const errorBytesMax = 4_096;
+const headerBytes = 512;
 const whiteout = '.wh.';
 const opaque = '.wh..wh..opq';
 /** Metadata of AUFS, which introduced whiteouts. These entries are not part of the image's files. */
 const whiteoutMeta = '.wh..wh.';
 const reserved = toolsMountPoint.slice(1);
-
-/**
- * Changes the root directory before it writes anything, so that links in the image can only
- * lead to the image's own files.
- */
-const extractScript = `set -e
-root=$1 tools=$2; shift 2
-mount --bind "$tools" "$root${toolsMountPoint}"
-mount -o bind,remount,ro "$root${toolsMountPoint}"
-exec chroot "$root" "$@"`;
 
 const extractCommand = [
   ...toolCommand('tar'),
@@ -68,10 +62,9 @@ export async function applyLayer(
   options: { readonly toolsDirectory: string; readonly budget: UnpackBudget },
 ): Promise<void> {
   try {
-    const isFirst = (await readdir(root)).every((name) => name === reserved);
     const checked = new CheckedLayer(layer, options.budget);
-    await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
-    if (isFirst) {
+    if ((await readdir(root)).length === 0) {
+      await chmod(root, 0o755); // Unless the layer lists its root.
       // Nothing gives way, so one pass is enough.
       await extract(root, { ...layer, entries: checked.entries() }, options.toolsDirectory);
       checked.verify();
@@ -111,7 +104,7 @@ class CheckedLayer {
     )) {
       if (!Buffer.isBuffer(entry)) {
         budget.entries -= 1;
-        budget.bytes -= entry.sizeBytes;
+        budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
         if (budget.entries < 0) throw new TarError('the image has too many files');
         if (budget.bytes < 0) throw new TarError('the image is too large when unpacked');
         if (entry.path.split('/')[0] === reserved) throw new TarError(`${toolsMountPoint} is reserved`);
@@ -166,15 +159,13 @@ class LowerLayers {
     const at = await this.#find(folder);
     if (at === undefined) throw new TarError(`${shown(folder)} is behind links that go round in circles`);
     if (name === opaque) {
-      for (const child of await readdir(at, 'buffer').catch(unlessAbsent))
-        if (folder !== '' || child.toString('latin1') !== reserved) await this.#remove(at, child);
+      for (const child of await readdir(at, 'buffer').catch(unlessAbsent)) await this.#remove(at, child);
       return;
     }
     if (name.startsWith(whiteoutMeta)) return;
     const target = name.startsWith(whiteout) ? name.slice(whiteout.length) : name;
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${shown(path)} is a whiteout of nothing`);
-    if (folder === '' && target === reserved) throw new TarError(`${toolsMountPoint} is reserved`);
     const bytes = Buffer.from(target, 'latin1');
     const found = await lstat(join(at, bytes)).catch(unlessAbsent);
     if (!('isDirectory' in found)) return;
@@ -201,15 +192,21 @@ function unlessAbsent(error: unknown): [] {
   throw error;
 }
 
-/** Leaves out whiteouts and device nodes: containers get the devices of their pod in /dev. */
+/**
+ * Leaves out whiteouts, and device nodes with all their names: containers get their devices from the runtime.
+ */
 async function* toExtract(entries: AsyncIterable<TarEntry | Buffer>): AsyncGenerator<Buffer> {
+  const devices = new Set<string>();
+  const isWanted = ({ path, type, target }: TarEntry) => {
+    if (type === 'device' || (type === 'link' && devices.has(target))) devices.add(path);
+    else devices.delete(path);
+    return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteout);
+  };
   let wanted = false;
   let parts: Buffer[] = [];
   let bytes = 0;
   for await (const item of entries) {
-    if (!Buffer.isBuffer(item))
-      wanted =
-        item.type !== 'device' && !item.path.slice(item.path.lastIndexOf('/') + 1).startsWith(whiteout);
+    if (!Buffer.isBuffer(item)) wanted = isWanted(item);
     if (!wanted) continue;
     const part = Buffer.isBuffer(item) ? item : item.header;
     parts.push(part);
@@ -227,37 +224,42 @@ async function extract(
   toolsDirectory: string,
 ): Promise<void> {
   const owners = hasSingleId() ? ['--no-same-owner'] : [];
-  const child = spawn(
-    'unshare',
-    [
-      '--mount',
-      '--',
-      '/bin/sh',
-      '-c',
-      extractScript,
-      'kubelab',
-      root,
-      toolsDirectory,
-      ...extractCommand,
-      ...owners,
-    ],
-    { cwd: '/', env: { PATH: systemPath, LC_ALL: 'C' }, stdio: ['pipe', 'ignore', 'pipe'] },
-  );
-  let said = '';
+  const script = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
+  // Lower layers that an earlier version unpacked have this folder.
+  await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
+  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...script, ...extractCommand, ...owners], {
+    cwd: '/',
+    env: { PATH: systemPath, LC_ALL: 'C' },
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  let errors = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    said = `${said}${chunk.toString('utf8')}`.slice(0, saidBytesMax);
+    errors = `${errors}${chunk.toString('utf8')}`.slice(0, errorBytesMax);
   });
   const ended = new Promise<number | string | null>((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(code ?? signal));
   });
   const [fed, exit] = await Promise.allSettled([pipeline(toExtract(entries), child.stdin), ended]);
+  await rmdir(`${root}${toolsMountPoint}`);
   if (exit.status === 'rejected') throw exit.reason;
   // If `tar` ends early, its message is the reason; otherwise it only complains that the archive is cut off.
   if (fed.status === 'rejected' && !endedEarly.has(String(Reflect.get(Object(fed.reason), 'code'))))
     throw fed.reason;
-  if (exit.value !== 0) throw new RuntimeError(`layer ${digest}: ${said.trim() || `tar: ${exit.value}`}`);
+  if (exit.value !== 0) throw tarFailure(digest, errors.trim() || `tar: ${exit.value}`);
   if (fed.status === 'rejected') throw fed.reason;
+}
+
+/** Explains `tar`'s errors. The kernel answers with EINVAL to an owner that the user namespace lacks. */
+export function tarFailure(digest: string, errors: string): RuntimeError {
+  const [, path, user, group] =
+    /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(errors) ?? [];
+  if (path === undefined) return new RuntimeError(`layer ${digest}: ${errors}`);
+  const needed = Math.max(Number(user), Number(group));
+  return new MissingIdsError(
+    `layer ${digest}: ${path} belongs to ${user}:${group}, but this cluster has only the ids 0 to ${userIdCount() - 1}; ` +
+      `give its user a range of at least ${needed} ids in /etc/subuid and /etc/subgid, then restart the cluster`,
+  );
 }
 
 const endedEarly = new Set(['EPIPE', 'ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE', 'ERR_STREAM_DESTROYED']);

@@ -11,7 +11,6 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { readJson, readText } from '../../process/files.js';
 import { imageName } from '../../process/images.js';
-import { quoted } from '../shell.js';
 import { algorithmOf, type Layer } from './layer.adapter.js';
 
 /** An image whose blobs are on this machine. */
@@ -32,7 +31,10 @@ export function layersOf(
   if (layers.length > layersMax)
     throw new RuntimeError(`an image of more than ${layersMax} layers: ${layers.length}`);
   return layers.map(({ digest, size = 0 }, at) => ({
-    ...{ blobPath: pathOf(digest), digest, diffId: rootfs?.diff_ids?.[at], sizeBytes: size },
+    blobPath: pathOf(digest),
+    digest,
+    diffId: rootfs?.diff_ids?.[at],
+    sizeBytes: size,
   }));
 }
 
@@ -58,7 +60,7 @@ export function chooseManifest(
 ): Descriptor | undefined {
   const all = index.manifests ?? [];
   const digest = digestOf(reference);
-  if (digest !== undefined) return all.find((one) => one.digest === digest);
+  if (digest !== undefined) return all.find((manifest) => manifest.digest === digest);
   const tag = imageTag(reference);
   const tagged = all.filter(({ annotations }) => {
     const name = annotations?.[refName];
@@ -148,6 +150,6 @@ export class OciLayouts {
  */
 function blobPath(layout: string, digest: string): string {
   const [, algorithm, hex] = /^(sha256|sha512):([a-f0-9]{64,128})$/.exec(digest) ?? [];
-  if (algorithm === undefined || hex === undefined) throw new RuntimeError(`${quoted(digest)} is no digest`);
+  if (algorithm === undefined || hex === undefined) throw new RuntimeError(`'${digest}' is no digest`);
   return `${layout}/blobs/${algorithm}/${hex}`;
 }

@@ -3,8 +3,8 @@ import type { ImageStore } from '@kubelab/registry';
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { readRecord, readText, writeRecord, writeScratch } from '../../process/files.js';
-import { runScript } from '../shell.js';
 import { applyLayer, type Layer, type UnpackBudget } from './layer.adapter.js';
+import { linkTree } from './link-tree.adapter.js';
 
 /**
  * Limits of a whole image, so that none fills the disk or its inode table unnoticed. The largest
@@ -17,9 +17,6 @@ export const imageBytesMax = 64 * 1024 ** 3;
  * Smaller ones are unpacked once for each image, which is faster than linking all files below them again.
  */
 const sharedBytesMin = 1024 * 1024;
-
-/** Enough for the largest image (imageEntriesMax) on a slow disk. */
-const linkTimeoutMs = 1_800_000;
 
 /** The content of `unpacked/ID/image.json`. */
 interface UnpackedFile extends UnpackBudget {
@@ -116,15 +113,8 @@ export class UnpackedImages {
       below === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${below}/image.json`);
     const { entries = 0, bytes = 0 } = used ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
-    if (below !== undefined)
-      await runScript(
-        this.#world,
-        'cp -al "$1/rootfs/." "$2/rootfs/"',
-        [below, half],
-        'linking lower layers',
-        linkTimeoutMs,
-      );
     try {
+      if (below !== undefined) await linkTree(this.#world, { from: `${below}/rootfs`, to: `${half}/rootfs` });
       for (const layer of layers) {
         await arrival?.(layer);
         await applyLayer(`${half}/rootfs`, layer, { toolsDirectory: this.#toolsDirectory, budget });
@@ -134,7 +124,8 @@ export class UnpackedImages {
       throw error;
     }
     await writeRecord(this.#world, `${half}/image.json`, {
-      ...{ entries: imageEntriesMax - budget.entries, bytes: imageBytesMax - budget.bytes },
+      entries: imageEntriesMax - budget.entries,
+      bytes: imageBytesMax - budget.bytes,
       ...(layout === undefined ? {} : { layout }),
     });
     await disk.rename(half, folder);

@@ -1,0 +1,48 @@
+import { linkSync, mkdirSync, readdirSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { World } from '@kubelab/world';
+import { RuntimeError } from '../../cri.js';
+import { runScriptFile } from '../shell.js';
+
+const what = 'linking lower layers';
+/** Enough for the largest image on a slow disk. */
+const timeoutMs = 1_800_000;
+/** Synchronous calls are several times as fast. After this many, other work of the kubelet has its turn. */
+const entriesPerTurn = 128;
+
+/**
+ * Fills the empty folder `to` with the folders of `from`, and with hard links to everything else. GNU's `cp
+ * -al` does the same, but the `cp` of Rust's coreutils follows symbolic links and changes modes. Rejects with
+ * RuntimeError.
+ */
+export async function linkTree(
+  world: World,
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  try {
+    let count = 0;
+    for (const _ of linkEntries(Buffer.from(from), Buffer.from(to))) {
+      count += 1;
+      if (count % entriesPerTurn === 0) await nextTurn();
+    }
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error)) throw error;
+    throw new RuntimeError(`${what}: ${error.message}`, { cause: error });
+  }
+  // Node.js cannot copy extended attributes.
+  await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, timeoutMs);
+}
+
+/** Yields after each entry. Names in an image are bytes. */
+function* linkEntries(from: Buffer, to: Buffer): Generator<void> {
+  for (const entry of readdirSync(from, { withFileTypes: true, encoding: 'latin1' })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) {
+      mkdirSync(target);
+      yield* linkEntries(source, target);
+    } else linkSync(source, target);
+    yield;
+  }
+}
+
+const join = (folder: Buffer, name: string) => Buffer.concat([folder, Buffer.from(`/${name}`, 'latin1')]);

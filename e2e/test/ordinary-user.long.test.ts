@@ -5,10 +5,10 @@ import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { createKubectl, findKubectls } from '../src/kubectl.js';
-import { type Result, run, until } from '../src/run.js';
+import { packKubelab } from '../src/package.js';
+import { mustRun, type Result, run, until } from '../src/run.js';
 
 const port = 19_443;
 const nodePort = 31_943;
@@ -69,7 +69,7 @@ const data = join(directory, 'data');
 if (isRoot) chownSync(directory, other.id, other.id);
 
 function kubelab(...args: readonly string[]): Promise<Result> {
-  const command = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', data, ...args];
+  const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', data, ...args];
   const options = { timeoutMs, env: { HOME: directory, roots: groupRoots.join(' '), group }, cwd: '/' };
   const [program = '', ...rest] = isRoot
     ? ['unshare', '--mount', '/bin/sh', '-c', asOther, 'sh', directory, String(other.id), ...command]
@@ -161,10 +161,11 @@ t.test('an ordinary user can run real containers', async (t) => {
     await removeGroup();
     rmSync(directory, { recursive: true, force: true });
   });
+  // The checkout may be closed to the other user.
+  await packKubelab(join(directory, 'kubelab.tgz'));
+  await mustRun('tar', ['-xzf', 'kubelab.tgz'], { cwd: directory });
   const started = await up();
-  if (
-    /--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES|Cannot find module/.test(started.stderr)
-  ) {
+  if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(started.stderr)) {
     t.comment(started.stderr);
     t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     return;

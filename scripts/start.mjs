@@ -2,6 +2,13 @@
 import { pathToFileURL } from 'node:url';
 import { entry, prepare } from './prepare.mjs';
 
+// Before the installation, which takes long.
+if (process.platform === 'win32') {
+  console.error(
+    "kubelab: 'npm start' does not work on Windows. Run it in WSL 2 (wsl --install), or 'docker compose up --build'",
+  );
+  process.exit(1);
+}
 prepare();
 process.argv.splice(1, process.argv.length, entry('cli'), 'up', ...process.argv.slice(2));
 await import(pathToFileURL(entry('cli')).href);

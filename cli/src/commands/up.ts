@@ -289,7 +289,8 @@ function welcome(
       `three pods behind a Service (without kubectl: ${kubelab} kubectl ...)`,
     ],
     ['kubectl get pods -o wide', 'their names, nodes and addresses'],
-    ['curl http://127.0.0.1:30080/', 'each pod answers in turn'],
+    // Pods of hollow nodes do not answer.
+    ...(cluster.nodes === 0 ? [] : [['curl http://127.0.0.1:30080/', 'each pod answers in turn'] as const]),
     [`${kubelab} kill leader`, 'kill -9 of the Raft leader; another member takes over'],
     [`${kubelab} trace --follow`, 'messages between the components'],
     [`${kubelab} dashboard --open`, 'the web page, signed in'],

@@ -49,6 +49,10 @@ const images = fileURLToPath(new URL('../../../../images', import.meta.url));
  */
 export async function startCluster(options: StartOptions = {}): Promise<Cluster> {
   const checked = checkStartOptions(options);
+  if (checked.nodes > 0 && process.platform === 'win32')
+    throw new ClusterOptionError(
+      'nodes must be 0 on Windows, where pods cannot run; for tests with pods, use WSL 2',
+    );
   const real = createRealWorld({ host: checked.name });
   const parent = resolve(checked.directory ?? tmpdir());
   const directory = await mkdtemp(join(parent, `${checked.name}-`)).catch((error: unknown) => {

@@ -28,15 +28,16 @@ const codes: Readonly<Record<string, DiskErrorCode>> = {
   EEXIST: 'notDirectory',
 };
 
+const codeOf = (error: unknown) => (error instanceof Error ? String(Reflect.get(error, 'code')) : '');
+
 /** Runs a file-system call and turns its error into a DiskError that names the path. */
 async function guarded<T>(path: string, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
   } catch (error) {
     if (error instanceof DiskError) throw error;
-    const code = error instanceof Error ? String(Reflect.get(error, 'code')) : '';
     const message = error instanceof Error ? error.message : String(error);
-    throw new DiskError(codes[code] ?? 'io', path, message, { cause: error });
+    throw new DiskError(codes[codeOf(error)] ?? 'io', path, message, { cause: error });
   }
 }
 
@@ -53,7 +54,35 @@ async function withHandle<T>(
   }
 }
 
-const syncDirectory = (path: string) => withHandle(path, constants.O_RDONLY, (handle) => handle.sync());
+/** The errors of fsync where folders cannot be flushed: on Windows, and in some shared or network folders. */
+const withoutFolderSync = new Set(['EPERM', 'EINVAL', 'ENOTSUP']);
+
+function syncDirectory(path: string): Promise<void> {
+  return withHandle(path, constants.O_RDONLY, (handle) =>
+    handle.sync().catch((error: unknown) => {
+      if (!withoutFolderSync.has(codeOf(error))) throw error;
+    }),
+  );
+}
+
+/**
+ * Makes a folder and those above it. The option `recursive` of Node.js retries for ever where mkdir answers
+ * ENOENT although the parent exists, as in /proc.
+ */
+async function makeDirectories(path: string): Promise<void> {
+  const make = () =>
+    mkdir(path).catch(async (error: unknown) => {
+      const existing = codeOf(error) === 'ENOENT' ? undefined : await stat(path).catch(() => undefined);
+      if (existing?.isDirectory() !== true) throw error;
+    });
+  try {
+    await make();
+  } catch (error) {
+    if (codeOf(error) !== 'ENOENT' || dirname(path) === path) throw error;
+    await makeDirectories(dirname(path));
+    await make();
+  }
+}
 
 let temporaryFiles = 0;
 
@@ -78,7 +107,7 @@ async function writeFileAtomic(path: string, data: Uint8Array | string, mode: nu
 
 /** Ignores EPERM from chmod: another user owns the folder and lets this process write there. */
 function unlessOthers(error: unknown): void {
-  if (!(error instanceof Error) || Reflect.get(error, 'code') !== 'EPERM') throw error;
+  if (codeOf(error) !== 'EPERM') throw error;
 }
 
 const writeAtOnceBytesMax = 64 * 1024;
@@ -171,7 +200,7 @@ export const realDisk: Disk = {
     ),
   makeDirectory: (path, options) =>
     guarded(path, async () => {
-      await mkdir(path, { recursive: true });
+      await makeDirectories(path);
       if (options?.private === true) await chmod(path, 0o700).catch(unlessOthers);
     }),
   rename: (from, to) => guarded(from, () => rename(from, to)),

@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+
+const url = (path: string) => new URL(path, import.meta.url).href;
+const main = fileURLToPath(url('../../../dist/kubelab.mjs'));
+
+/** Runs Node.js as if on this system. */
+function on(system: 'darwin' | 'win32', ...args: readonly string[]) {
+  const env = { ...process.env, SIMULATED_SYSTEM: system };
+  return spawnSync(process.execPath, ['--import', url('./simulated-system.js'), ...args], {
+    encoding: 'utf8',
+    env,
+  });
+}
+
+const program = `const [library, directory] = process.argv.slice(1);
+const { startCluster } = await import(library);
+const manifests = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }];
+const cluster = await startCluster({ directory, manifests });
+console.log((await cluster.kubeconfigFor({ user: 'ann' })).object.currentContext);
+await cluster.stop();
+if (process.platform === 'win32') await startCluster({ directory, nodes: 1 }).catch((error) => console.log(error.message));`;
+
+t.test('startCluster() without nodes works on simulated macOS and Windows', async (t) => {
+  const directory = t.testdir();
+  for (const [system, output] of [
+    ['darwin', /^ann@kubelab\n$/],
+    ['win32', /^ann@kubelab\nnodes must be 0 on Windows.*WSL 2\n$/],
+  ] as const) {
+    const { stdout, stderr } = on(
+      system,
+      '--input-type=module',
+      '-e',
+      program,
+      url('../../../dist/library.mjs'),
+      directory,
+    );
+    t.match(stdout, output, stderr || system);
+  }
+  t.same(readdirSync(directory), []);
+});
+
+t.test('there, up says at once what to use instead, and writes nothing', async (t) => {
+  const directory = t.testdir();
+  for (const [system, message] of [
+    ['darwin', /^kubelab: .* has only 127\.0\.0\.1, .*docker compose up.* up --nodes 0 --hollow-nodes 2'\n$/],
+    ['win32', /^kubelab: .* do not run on Windows\. Run kubelab in WSL 2 .*\n$/],
+  ] as const) {
+    const { status, stderr } = on(
+      system,
+      main,
+      '--data',
+      `${directory}/data`,
+      'up',
+      '--until-exit-of',
+      String(process.pid),
+    );
+    t.match(stderr, message);
+    t.equal(status, 1);
+  }
+  t.same(readdirSync(directory), []);
+});

@@ -1,0 +1,54 @@
+// For `node --import`: gives the process those limits of macOS or Windows (SIMULATED_SYSTEM=darwin or win32)
+// that kubelab could run into. Paths keep the form of Linux.
+import childProcess from 'node:child_process';
+import promises from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { Server } from 'node:net';
+
+const system = process.env.SIMULATED_SYSTEM;
+const errorOf = (code: string, call: string) => Object.assign(new Error(`${code}: ${call}`), { code });
+Object.defineProperty(process, 'platform', { value: system });
+
+// macOS has one loopback address. Windows has named pipes in place of Unix sockets.
+const { listen } = Server.prototype;
+Reflect.set(Server.prototype, 'listen', function (this: Server, ...args: Parameters<typeof listen>) {
+  const { host = '127.0.0.1', path }: { host?: string; path?: string } = Object(args[0]);
+  const isRefused = system === 'darwin' ? host !== '127.0.0.1' : path !== undefined;
+  if (!isRefused) return listen.apply(this, args);
+  process.nextTick(() =>
+    this.emit('error', errorOf(system === 'darwin' ? 'EADDRNOTAVAIL' : 'EACCES', 'listen')),
+  );
+  return this;
+});
+
+// Neither has /proc or /sys. Windows neither flushes folders nor renames open files.
+const { open, readFile, rename } = promises;
+const handles = new Map<promises.FileHandle, unknown>();
+Reflect.set(promises, 'readFile', async (...args: Parameters<typeof readFile>) => {
+  if (/^\/(proc|sys)\//.test(String(args[0]))) throw errorOf('ENOENT', 'open');
+  return readFile(...args);
+});
+if (system === 'win32') {
+  Reflect.set(promises, 'open', async (...args: Parameters<typeof open>) => {
+    const handle = await open(...args);
+    handles.set(handle, args[0]);
+    if ((await handle.stat()).isDirectory()) handle.sync = () => Promise.reject(errorOf('EPERM', 'fsync'));
+    return handle;
+  });
+  Reflect.set(promises, 'rename', async (...paths: Parameters<typeof rename>) => {
+    const isOpen = [...handles].some(([{ fd }, path]) => fd !== -1 && paths.some((own) => own === path));
+    if (isOpen) throw errorOf('EPERM', 'rename');
+    return rename(...paths);
+  });
+  // Nor has it user ids, signals or the programs of POSIX.
+  for (const name of ['getuid', 'getgid', 'geteuid', 'getegid']) Reflect.deleteProperty(process, name);
+  for (const [owner, name] of [
+    [process, 'kill'],
+    [childProcess, 'spawn'],
+    [childProcess, 'execFile'],
+  ] as const)
+    Reflect.set(owner, name, () => {
+      throw errorOf('ENOSYS', name);
+    });
+}
+syncBuiltinESMExports();

@@ -244,6 +244,8 @@ t.test('hostPath types', async (t) => {
     name: 'ConfigError',
     message: /ENOTDIR.* mkdir /,
   });
+  const belowProc = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
+  await t.rejects(mount(belowProc), { name: 'ConfigError', message: / mkdir / });
   await at('made/deep', 'DirectoryOrCreate');
   t.ok((await stat(`${directory}/made/deep`)).isDirectory());
   await at('touched', 'FileOrCreate');

@@ -1,7 +1,6 @@
 import { constants } from 'node:fs';
 import { chmod, chown, lchown, mkdir, open, readdir, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { getuid, platform } from 'node:process';
 import type { Pod } from '@kubelab/api';
 import { hasSingleId } from '../machine/user-ids.adapter.js';
 
@@ -9,7 +8,7 @@ import { hasSingleId } from '../machine/user-ids.adapter.js';
  * Without this right, pods run as the kubelet's user, or as users of their own that are the kubelet's
  * outside. Then all files of a volume belong to the container's user.
  */
-const mayChangeOwners = () => platform === 'linux' && getuid?.() === 0 && !hasSingleId();
+const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.() === 0 && !hasSingleId();
 
 /** O_PATH of open(2), which Node.js does not name: the file is only referred to, also a pipe or a device. */
 const pathOnly = 0o10000000;
@@ -51,14 +50,16 @@ export async function giveTo(path: string, { uid, gid }: VolumeOwner): Promise<v
  * Creates a folder with this mode and missing parents with 0755, whatever the umask is. Returns false if the
  * folder exists, which then keeps its mode.
  */
-export async function makeFolder(path: string, mode = 0o755): Promise<boolean> {
+export async function makeFolder(path: string, mode = 0o755, hasParent = false): Promise<boolean> {
   try {
     await mkdir(path, { mode });
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
     if (codeOf(error) !== 'ENOENT') throw error;
+    // Below /proc, mkdir answers ENOENT although the parent exists.
+    if (hasParent) throw error;
     await makeFolder(dirname(path));
-    if ((await mkdir(path, { mode, recursive: true })) === undefined) return false;
+    return makeFolder(path, mode, true);
   }
   await chmod(path, mode);
   return true;

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withoutDockerHub } from '@kubelab/registry/mock';
 
 const port = 29_443;
 const timeoutMs = 180_000;
@@ -24,6 +25,7 @@ export function startContainerCluster(root: string): ContainerCluster | string {
     kubelab('down');
     rmSync(data, { recursive: true, force: true });
   };
+  withoutDockerHub(data);
   const place = ['--port', String(port), '--dns-upstream', 'none'];
   const lifetime = ['--until-exit-of', String(process.pid)];
   const { status, stderr } = kubelab('up', '--detach', '--runtime', 'namespace', ...place, ...lifetime);

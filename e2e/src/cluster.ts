@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withoutDockerHub } from '@kubelab/registry/mock';
 import { createKubectl, findKubectls, type Kubectl } from './kubectl.js';
 import { type Background, mustRun, type Result, run, runInBackground, sleep, until } from './run.js';
 import { untilSubnetIsFree } from './turns.js';
@@ -95,6 +96,7 @@ export function testCluster(options: { port: number; nodes?: number }): TestClus
       const args = ['up', '--detach', '--port', String(options.port), '--nodes', String(options.nodes ?? 2)];
       // Names outside of the cluster are nobody's business in a test.
       args.push('--dns-upstream', 'none');
+      withoutDockerHub(dataDirectory);
       if (!flags.includes('--runtime')) args.push('--runtime', 'process');
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.
       const start = () => kubelabResult(...args, '--until-exit-of', String(process.pid), ...flags);

@@ -93,6 +93,16 @@ t.test('images from a registry', async (t) => {
     t.match(await cluster.kubelab('images'), new RegExp(`web +1\\.0 +${digest.slice(7, 19)} .*registry`));
   });
 
+  await t.test('busybox is the image of the registry, not the stand-in', async (t) => {
+    registry.addImage('library/busybox', '1.36', [layer], { config });
+    await apply(deployment('named', 'busybox:1.36'));
+    await running('named', 2);
+    t.match(
+      await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json'),
+      'docker.io/library/busybox@sha256',
+    );
+  });
+
   await t.test('a private image needs the Secret, which pods get from their service account', async (t) => {
     const auths = { 'registry.example': { username: 'me', password } };
     const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) };

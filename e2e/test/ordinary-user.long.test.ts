@@ -116,7 +116,7 @@ const manifest = JSON.stringify({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name: 'web', labels: { app: 'web' } },
-      spec: { containers: [{ name: 'web', image: 'node', args: ['-e', program] }] },
+      spec: { containers: [{ name: 'web', image: 'kubelab/node', args: ['-e', program] }] },
     },
     {
       apiVersion: 'v1',
@@ -126,7 +126,7 @@ const manifest = JSON.stringify({
         restartPolicy: 'Never',
         containers: [
           {
-            ...{ name: 'hungry', image: 'node', args: ['-e', hungry] },
+            ...{ name: 'hungry', image: 'kubelab/node', args: ['-e', hungry] },
             resources: { limits: { memory: '96Mi' } },
           },
         ],

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, connectApiserver } from '@kubelab/client';
 import { loadTls } from '@kubelab/pki/load';
+import { withoutDockerHub } from '@kubelab/registry/mock';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
@@ -32,6 +33,7 @@ export class BenchCluster {
   up(nodes: number, hollowNodes: number, runtime: readonly string[] = ['--runtime', 'process']): void {
     const sizes = ['--nodes', String(nodes), '--hollow-nodes', String(hollowNodes)];
     const lifetime = ['--until-exit-of', String(process.pid)];
+    withoutDockerHub(this.data);
     this.#kubelab('up', '--detach', '--port', String(port), ...sizes, ...runtime, ...lifetime);
   }
 

@@ -139,13 +139,21 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
     line.clear();
     terminal.print(`Pulled image: ${familiarName(image.name)}`);
     const own = `images/${familiarName(image.name).replace(/[:@].*$/, '')}`;
-    if (await world.disk.exists(`${host.root}/${own}`))
+    if (await comesFirst(world, `${host.root}/${own}`))
       terminal.progress(`pods use the image in ${own} of this installation instead, because it comes first`);
   } finally {
     timer.cancel();
     line.clear();
     http.close();
   }
+}
+
+/** Whether the folder has an image layout, or an image of the catalogue that is no stand-in. */
+async function comesFirst({ disk }: World, folder: string): Promise<boolean> {
+  if (await disk.exists(`${folder}/oci-layout`)) return true;
+  if (!(await disk.exists(`${folder}/image.json`))) return false;
+  const description = new TextDecoder().decode(await disk.readFile(`${folder}/image.json`));
+  return JSON.parse(description).standIn !== true;
 }
 
 async function showProgress(store: ImageStore, line: LiveLine): Promise<void> {

@@ -33,7 +33,7 @@ spec:
       dnsConfig: { options: [{ name: timeout, value: "1" }] }
       containers:
         - name: shop
-          image: node
+          image: kubelab/node
           args:
             - -e
             - |

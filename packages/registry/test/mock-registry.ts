@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -7,6 +8,17 @@ export const digestOf = (data: Buffer | string) =>
   `sha256:${createHash('sha256').update(data).digest('hex')}`;
 export const manifestType = 'application/vnd.oci.image.manifest.v1+json';
 const indexType = 'application/vnd.oci.image.index.v1+json';
+
+/**
+ * Keeps the cluster of a data directory away from Docker Hub, unless it has a hosts.toml for it: pulls go to
+ * a closed port of this machine, so `busybox` and `node` are the catalogue's stand-ins.
+ */
+export function withoutDockerHub(dataDirectory: string): void {
+  const folder = `${dataDirectory}/certs.d/docker.io`;
+  if (existsSync(`${folder}/hosts.toml`)) return;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(`${folder}/hosts.toml`, 'server = "http://127.0.0.1:1"\n');
+}
 
 interface Document {
   readonly type: string;

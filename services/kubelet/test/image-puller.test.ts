@@ -54,6 +54,34 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   kubelet.stop();
 });
 
+t.test('a stand-in is used only after a pull was tried, and an event says so', async (t) => {
+  const kubelet = virtualKubelet();
+  const standIn = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
+  kubelet.runtime.ImageStatus = async () => standIn;
+  Object.assign(kubelet.runtime, {
+    PullImage: async (name: string) => {
+      if (name === 'busybox:none') throw new RuntimeError('not found');
+      return { ...standIn, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
+    },
+  });
+  const pinned = `busybox@sha256:${'0'.repeat(64)}`;
+  kubelet.add('pinned', image(pinned));
+  kubelet.add('never', image('busybox:1', { imagePullPolicy: 'Never' }));
+  kubelet.add('stored', image('busybox:stored'));
+  kubelet.add('none', image('busybox:none'));
+  await kubelet.pass(3_000);
+  t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
+  t.ok(main(kubelet.pod('never'))?.ready);
+  t.match(waiting(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
+  const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
+  t.same(events.sort(), [
+    'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
+    'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
+    `ImageStandIn: Programs of this machine stand in for image "${pinned}", because its registry cannot be reached: no such host`,
+  ]);
+  kubelet.stop();
+});
+
 t.test('all matching credentials are tried; a missing Secret is reported', async (t) => {
   const { kubelet, pulls } = setUp(async (_, auth) => {
     if (auth?.username !== 'new') throw new RuntimeError('denied');

@@ -52,10 +52,14 @@ export async function ensureImage(
   if (own.pull?.image === image) return finish(parts, own.pull, own, backoffKey);
   const reference = checkName(parts, image, own);
   if (reference === undefined) return neverPullRetryMs;
-  const present = await isPresent(parts, image, own);
-  if (present === undefined) return unmetRetryMs * 5;
-  if (present && policy !== 'Always') {
+  const presence = await presenceOf(parts, image, own);
+  if (presence === 'damaged') return unmetRetryMs * 5;
+  if (presence === 'present' && policy !== 'Always') {
     event('Normal', 'Pulled', `Container image "${image}" already present on machine`);
+    return undefined;
+  }
+  if (presence === 'standIn' && policy === 'Never') {
+    reportStandIn(parts, image, 'it is not on this machine, and the pull policy is Never');
     return undefined;
   }
   if (policy === 'Never') {
@@ -104,14 +108,15 @@ function checkName(
   }
 }
 
-/** Returns undefined if the image is damaged. */
-async function isPresent(
+async function presenceOf(
   { runtime, event, runtimeHandler }: ImagePullerParts,
   image: string,
   own: ContainerMemory,
-): Promise<boolean | undefined> {
+): Promise<'present' | 'standIn' | 'absent' | 'damaged'> {
   try {
-    return (await runtime.ImageStatus(image, runtimeHandler)) !== undefined;
+    const found = await runtime.ImageStatus(image, runtimeHandler);
+    if (found === undefined) return 'absent';
+    return found.isStandIn === true ? 'standIn' : 'present';
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
@@ -120,7 +125,7 @@ async function isPresent(
       event('Warning', 'Failed', 'Error: ImageInspectError');
     }
     own.waiting = { reason: 'ImageInspectError', message };
-    return undefined;
+    return 'damaged';
   }
 }
 
@@ -215,14 +220,7 @@ async function finish(
   delete own.pull;
   if (!('error' in pull.outcome)) {
     delete own.pullFailed;
-    const took = duration(pull.outcome.endedMs - pull.startedMs);
-    const { sizeBytes } = pull.outcome.image;
-    const size = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
-    event(
-      'Normal',
-      'Pulled',
-      `Successfully pulled image "${image}" in ${took} (${took} including waiting)${size}`,
-    );
+    reportPull(parts, image, pull.outcome.image, pull.outcome.endedMs - pull.startedMs);
     return undefined;
   }
   const { error } = pull.outcome;
@@ -233,6 +231,24 @@ async function finish(
   own.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
   backoff.next(backoffKey, world.clock.nowMs());
   return unmetRetryMs;
+}
+
+function reportPull(parts: ImagePullerParts, name: string, image: Image, tookMs: number): void {
+  const { sizeBytes, unreachable, isStandIn } = image;
+  if (unreachable === undefined) {
+    const took = duration(tookMs);
+    const size = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
+    const message = `Successfully pulled image "${name}" in ${took} (${took} including waiting)${size}`;
+    parts.event('Normal', 'Pulled', message);
+    return;
+  }
+  const why = `its registry cannot be reached: ${unreachable}`;
+  if (isStandIn === true) reportStandIn(parts, name, why);
+  else parts.event('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${why}`);
+}
+
+function reportStandIn({ event }: ImagePullerParts, name: string, why: string): void {
+  event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${why}`);
 }
 
 async function tellProgress(

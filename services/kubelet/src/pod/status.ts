@@ -265,7 +265,7 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
   return {
     name: container.name,
     image: container.image ?? '',
-    imageID: run === undefined ? '' : (run.imageRef ?? `kubelab://${run.image}`),
+    imageID: run === undefined ? '' : (run.imageRef ?? `kubelab://${run.image.replace(/@.*/, '')}`),
     ...(run === undefined ? {} : { containerID: `kubelab://${run.id}` }),
     ready: running
       ? view?.ready === true

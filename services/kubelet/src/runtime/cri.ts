@@ -46,8 +46,9 @@ export interface ContainerRuntime {
   /** Opens a TCP connection to a port of the sandbox. */
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams>;
   /**
-   * Returns the image if it is on this machine. Rejects with RuntimeError if it is damaged. `runtimeHandler`
-   * is that of the pod (CRI's ImageSpec.runtime_handler), because runtimes of one node have different images.
+   * Returns the image if it is on this machine, or a stand-in for it (`isStandIn`). Rejects with RuntimeError
+   * if it is damaged. `runtimeHandler` is that of the pod (CRI's ImageSpec.runtime_handler), because runtimes
+   * of one node have different images.
    */
   ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined>;
   /**

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { ImageStore } from '@kubelab/registry';
 import { digestOf, MockRegistry } from '@kubelab/registry/mock';
@@ -142,6 +143,49 @@ t.test('all nodes of a machine share images', async (t) => {
     );
     t.ok((await two.present('mine:1'))?.rootfs);
     t.ok(await two.pull('mine:1', undefined), 'without asking a registry');
+  });
+
+  await t.test('the catalogue stands in for an image only if its registry cannot be reached', async (t) => {
+    const certs = join(directory, 'certs.d');
+    const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
+    mkdirSync(join(certs, 'docker.io'), { recursive: true });
+    const [closed, open] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
+    const hub = (answerMs = 6_000) =>
+      new NamespaceImages({
+        ...options,
+        imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
+        registries: { ...registries, hostsFolders: [certs], answerMs },
+        nodePath: process.execPath,
+        architecture: 'amd64',
+      });
+    const pull = (name: string) => hub().pull(name, undefined);
+    const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
+    registry.addImage('library/node', '18', [layer({ name: 'node' })]);
+
+    setHosts(`server = ${closed}`);
+    for (const name of ['busybox:1.36', `busybox@${digest}`])
+      t.match(await pull(name), { isStandIn: true, unreachable: /connection refused/ });
+    await t.rejects(pull('nginx'), /connection refused/);
+    t.notOk((await pull('kubelab/echo')).unreachable, 'the catalogue’s own');
+
+    setHosts(`server = ${closed}\n[host.${open}]`);
+    t.same(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
+    t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
+
+    setHosts(`server = ${open}`);
+    t.match(await pull(`busybox@${digest}`), { imageRef: `docker.io/library/busybox@${digest}` });
+    await t.rejects(pull('busybox:2'), /not found/);
+    registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
+    await t.rejects(pull('busybox:2'), /access denied/);
+
+    registry.instead = () => true; // Silence.
+    const waiting = hub(300);
+    const silent = { unreachable: /did not answer within 0.3 s/ };
+    t.match(await waiting.pull('busybox:1.36', undefined), { ...silent, rootfs: String }, 'the present one');
+    registry.instead = () => false;
+    t.match(await waiting.pull('node:18', undefined), { ...silent, isStandIn: true }, 'without asking first');
+    while ((await waiting.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
+    t.match(await waiting.present('node:18'), { rootfs: String }, 'the registry is back');
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {

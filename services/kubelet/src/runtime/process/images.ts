@@ -29,6 +29,16 @@ export interface Image {
   readonly imageRef?: string;
   /** The compressed size of its layers. */
   readonly sizeBytes?: number;
+  /** This is not the image that was named: programs of this machine stand in, unless it can be pulled. */
+  readonly isStandIn?: boolean;
+  /** Only as the result of a pull: why the registry was not reached, so that nothing was fetched. */
+  readonly unreachable?: string;
+}
+
+export interface CatalogueEntry {
+  readonly image: Image;
+  /** `standIn` in image.json: a registry has an image of this name, which runtimes with registries prefer. */
+  readonly isStandIn: boolean;
 }
 
 /** `docker.io/library/busybox:1.36` -> `busybox`. The catalogue has neither registries nor tags. */
@@ -67,6 +77,11 @@ export class ImageCatalogue {
 
   /** Returns undefined if there is no image of that name. Rejects if its description cannot be read. */
   async find(reference: string): Promise<Image | undefined> {
+    return (await this.entry(reference))?.image;
+  }
+
+  /** Like `find`. */
+  async entry(reference: string): Promise<CatalogueEntry | undefined> {
     const name = imageName(reference);
     if (!/^[a-z0-9]+([._/-][a-z0-9]+)*$/.test(name)) return undefined;
     const folder = `${this.#directory}/${name}`;
@@ -80,7 +95,9 @@ export class ImageCatalogue {
     }
     const expand = (value: string) =>
       value.replace(/\$\{IMAGE_DIR\}/g, folder).replace(/\$\{NODE\}/g, this.#node);
-    return parseImage(JSON.parse(text), `${folder}/image.json`, expand);
+    const description: unknown = JSON.parse(text);
+    const image = parseImage(description, `${folder}/image.json`, expand);
+    return { image, isStandIn: Reflect.get(Object(description), 'standIn') === true };
   }
 }
 
@@ -95,7 +112,9 @@ function parseImage(value: unknown, path: string, expand: (text: string) => stri
   };
   if (typeof env !== 'object' || env === null) throw new Error(`${path} is no image: env must be an object`);
   return {
-    ...{ entrypoint: words('entrypoint'), cmd: words('cmd'), optionsTo: words('optionsTo') },
+    entrypoint: words('entrypoint'),
+    cmd: words('cmd'),
+    optionsTo: words('optionsTo'),
     env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expand(String(text))])),
     workingDir: expand(String(field('workingDir') ?? '')),
   };

@@ -13,12 +13,14 @@ import {
   pullImage,
   RegistryError,
   type StoredImage,
+  whyUnreachable,
 } from '@kubelab/registry';
 import { DiskError, type World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { type Image, ImageCatalogue } from '../../process/images.js';
 import { type Layer, MissingIdsError } from './layer.adapter.js';
 import { type ImageFiles, layersOf, OciLayouts } from './oci.js';
+import { RegistryOutages } from './outages.js';
 import { UnpackedImages } from './unpacked.js';
 
 /** An image that was just pulled has no container yet. The same as in Kubernetes. */
@@ -30,6 +32,8 @@ export interface RegistrySettings {
   readonly hostsFolders: readonly string[];
   readonly proxies: ProxySettings;
   readonly egressSocket: string | undefined;
+  /** The time after which a silent registry counts as unreachable. Default: 6 s. */
+  readonly answerMs?: number;
 }
 
 export interface NamespaceImagesOptions {
@@ -46,13 +50,15 @@ export interface NamespaceImagesOptions {
 
 /**
  * Finds images in the first place that has the name: images that somebody loaded from a file; the catalogue,
- * whose images run this machine's programs; OCI image layouts beside it; images from registries.
+ * whose images run this machine's programs; OCI image layouts beside it; images from registries; the
+ * catalogue's stand-ins for these.
  */
 export class NamespaceImages {
   readonly #options: NamespaceImagesOptions;
   readonly #catalogue: ImageCatalogue;
   readonly #layouts: OciLayouts;
   readonly #store: ImageStore;
+  readonly #outages: RegistryOutages;
   readonly unpacked: UnpackedImages;
 
   constructor(options: NamespaceImagesOptions) {
@@ -61,32 +67,46 @@ export class NamespaceImages {
     this.#catalogue = new ImageCatalogue(world, { directory, node });
     this.#layouts = new OciLayouts(world, { directory, architecture });
     this.#store = new ImageStore(world, options.imageStore);
+    this.#outages = new RegistryOutages(world.clock);
     this.unpacked = new UnpackedImages(world, { store: this.#store, toolsDirectory });
   }
 
   /**
-   * Returns the image if it is on this machine. Unpacks it if needed, so that it can run. Rejects with
-   * RuntimeError if it is damaged.
+   * Returns the image if it is on this machine, or else its stand-in. Unpacks it if needed, so that it can
+   * run. Rejects with RuntimeError if it is damaged.
    */
   async present(reference: string): Promise<Image | undefined> {
     return this.#guarded(async () => {
-      const found = await this.#store.find(nameOf(reference));
+      const [found, listed] = await Promise.all([
+        this.#store.find(nameOf(reference)),
+        this.#listed(reference),
+      ]);
       // An image that somebody removed by hand is pulled again.
       const stored = found && (await this.#store.has(found.manifest.digest)) ? found : undefined;
       if (stored?.source !== 'file') {
-        const listed = await this.#catalogue.find(reference);
-        if (listed !== undefined) return listed;
+        if (listed !== undefined && listed.isStandIn !== true) return listed;
         const files = await this.#layouts.find(reference);
         if (files !== undefined) return this.#runnable(files);
       }
-      if (stored === undefined) return undefined;
-      try {
-        return await this.#runnable(await this.#filesOf(stored));
-      } catch (error) {
-        if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
-        return toRemove(stored, error);
-      }
+      return (stored && (await this.#fromStore(stored))) ?? listed;
     });
+  }
+
+  /** Returns the catalogue's image. Without registries it is the only one of its name. */
+  async #listed(reference: string): Promise<Image | undefined> {
+    const entry = await this.#catalogue.entry(reference);
+    if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
+    return { ...entry.image, isStandIn: true };
+  }
+
+  /** Returns undefined if blobs are missing that a pull can fetch. */
+  async #fromStore(stored: StoredImage): Promise<Image | undefined> {
+    try {
+      return await this.#runnable(await this.#filesOf(stored));
+    } catch (error) {
+      if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
+      return toRemove(stored, error);
+    }
   }
 
   async #isComplete({ name, manifest }: StoredImage): Promise<boolean> {
@@ -124,25 +144,47 @@ export class NamespaceImages {
 
   /**
    * Fetches the image from its registry, unless it comes from this machine. Asks the registry even if the
-   * image is present. Rejects with RuntimeError.
+   * image is present. If the name has a stand-in and the registry cannot be reached, returns what `present`
+   * finds, with the reason. Rejects with RuntimeError.
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
     const failed = `failed to pull and unpack image "${nameOf(reference)}"`;
+    const listed = await this.#listed(reference);
+    const hasStandIn = listed?.isStandIn === true;
     const isLocal =
-      (await this.#catalogue.find(reference)) !== undefined ||
+      (listed !== undefined && !hasStandIn) ||
       (await this.#layouts.find(reference)) !== undefined ||
       (await this.#store.find(nameOf(reference)))?.source === 'file';
     const { registries } = this.#options;
     try {
-      if (!isLocal && registries !== undefined) await this.#fetch(reference, credentials, registries);
+      let unreachable: string | undefined;
+      if (!isLocal && registries !== undefined) {
+        if (hasStandIn) unreachable = await this.#whyUnreachable(reference, credentials, registries);
+        if (unreachable === undefined) await this.#fetch(reference, credentials, registries);
+      }
       const image = await this.present(reference);
-      if (image !== undefined) return image;
+      if (image !== undefined) return unreachable === undefined ? image : { ...image, unreachable };
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
       if (!isExpected || !(error instanceof Error)) throw error;
       throw new RuntimeError(`${failed}: ${error.message}`, { cause: error });
     }
     throw new RuntimeError(`${failed}: failed to resolve reference "${reference}": ${reference}: not found`);
+  }
+
+  #whyUnreachable(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
+    const reference = parseReference(name);
+    return this.#outages.reason(reference.registry, async () => {
+      const http = createHttp(registries);
+      try {
+        return await whyUnreachable(
+          { ...registries, world: this.#options.world, http, credentials },
+          reference,
+        );
+      } finally {
+        http.close();
+      }
+    });
   }
 
   async #fetch(reference: string, credentials: Credentials | undefined, registries: RegistrySettings) {

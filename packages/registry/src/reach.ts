@@ -1,0 +1,71 @@
+import { RegistryClient } from './client.js';
+import { RegistryError } from './contract.js';
+import { hostsOf, type RegistryHost } from './hosts.js';
+import type { Http } from './http.adapter.js';
+import type { PullOptions } from './pull.js';
+import type { ImageReference } from './reference.js';
+
+/** A firewall that drops packets gives no error. Resolvers ask their next server after 5 s. */
+const answerMsMax = 6_000;
+
+export interface ReachOptions extends Pick<PullOptions, 'world' | 'http' | 'hostsFolders' | 'credentials'> {
+  /** The time that each server has for its answer. Default: 6 s. */
+  readonly answerMs?: number | undefined;
+}
+
+/**
+ * Returns why an image cannot be pulled for lack of a connection. Undefined: a mirror has the image, or the
+ * registry itself answers, if only with an error. This does not count as a pull at Docker Hub. Rejects with
+ * RegistryError if a hosts.toml cannot be read.
+ */
+export async function whyUnreachable(
+  options: ReachOptions,
+  reference: ImageReference,
+): Promise<string | undefined> {
+  const hosts = await hostsOf(options.world, reference.registry, options.hostsFolders);
+  const reasons: string[] = [];
+  for (const host of hosts) {
+    const reason = await ask(options, reference, { host, isMirror: host !== hosts.at(-1) });
+    if (reason === undefined) return undefined;
+    reasons.push(reason);
+  }
+  return reasons.join('; ');
+}
+
+async function ask(
+  { world, http, credentials, answerMs = answerMsMax }: ReachOptions,
+  reference: ImageReference,
+  { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
+): Promise<string | undefined> {
+  let hasAnswered = false;
+  const over = new AbortController();
+  const observed: Http = {
+    close: () => undefined,
+    send: async (request) => {
+      const response = await http.send(request);
+      hasAnswered = true;
+      if (!isMirror) over.abort(); // Nothing that follows changes the result.
+      return response;
+    },
+  };
+  const { signal } = over;
+  // `resolves` only restricts which mirrors may answer for tags.
+  const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
+  const client = new RegistryClient({ world, http: observed, hosts, reference, credentials, signal });
+  // A mirror that has answered may be fetching the image.
+  const silence = () =>
+    hasAnswered ? undefined : `${host.url.host} did not answer within ${answerMs / 1000} s`;
+  const failure = (error: unknown) => {
+    if (hasAnswered && !isMirror) return undefined;
+    if (!(error instanceof RegistryError)) throw error;
+    return isMirror ? `mirror ${host.url.host}: ${error.message}` : error.message;
+  };
+  try {
+    return await Promise.race([
+      world.timers.sleep(answerMs, signal).then(silence, silence),
+      client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, failure),
+    ]);
+  } finally {
+    over.abort();
+  }
+}

@@ -1,0 +1,51 @@
+import type { Clock } from '@kubelab/world';
+
+/** A check that takes longer would delay a pod's start noticeably. */
+const quickMsMax = 100;
+/** After this time without a check, the network may be another one. */
+const rememberedMs = 600_000;
+
+interface Outage {
+  readonly reason: string;
+  readonly checkedAtMs: number;
+  isChecking: boolean;
+}
+
+/**
+ * Remembers the registries whose failure took long to notice, so that only the first pod waits for it. A
+ * registry that fails at once, as without any network, is checked for each pod.
+ */
+export class RegistryOutages {
+  readonly #clock: Clock;
+  /** By registry. Only those of the catalogue's stand-ins are checked, so they are few. */
+  readonly #outages = new Map<string, Outage>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Returns why the registry cannot be reached, or undefined if it can. If an outage is remembered, returns
+   * its reason at once, and runs `check` for the next caller.
+   */
+  async reason(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
+    const known = this.#outages.get(registry);
+    if (known === undefined || this.#clock.monotonicMs() - known.checkedAtMs > rememberedMs)
+      return this.#check(registry, check);
+    if (!known.isChecking) {
+      known.isChecking = true;
+      // The next caller checks again, and gets the error.
+      this.#check(registry, check).catch(() => this.#outages.delete(registry));
+    }
+    return known.reason;
+  }
+
+  async #check(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
+    const startedMs = this.#clock.monotonicMs();
+    const reason = await check();
+    const checkedAtMs = this.#clock.monotonicMs();
+    if (reason === undefined || checkedAtMs - startedMs <= quickMsMax) this.#outages.delete(registry);
+    else this.#outages.set(registry, { reason, checkedAtMs, isChecking: false });
+    return reason;
+  }
+}

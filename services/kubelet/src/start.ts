@@ -102,8 +102,8 @@ export function startKubelet(world: World, config: KubeletConfig): Promise<Runni
 }
 
 async function startNode(world: World, config: KubeletConfig): Promise<RunningComponent> {
-  const { telemetry, links, tls, nodeName, nodeIp, podCidr } = config;
-  const { log } = telemetry;
+  const { telemetry, links, tls, nodeName, nodeIp, podCidr, ipv6 } = config;
+  const { log, tracer } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
   const { runtime: name = 'process', serviceCidr = '', resolvConf = '/etc/resolv.conf' } = config;
@@ -115,8 +115,6 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
-  const { tracer } = telemetry;
-  const { ipv6 } = config;
   const shared = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const allocatable = capacityOf(machine, config.dataDirectory);
@@ -129,6 +127,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     backoff,
     allocatable,
     manifestDirectory: config.podManifestPath,
+    runtimeHandlers: runtimeInfo.handlers,
     localVolumeDirectory: config.localVolumeDirectory,
     rejects: () => shutdown.begun,
     metrics,

@@ -145,6 +145,69 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
   ]);
 });
 
+t.test('newer fields are only sent to a runtime that knows them', async (t) => {
+  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const sent: unknown[] = [];
+  let isNew = false;
+  const end = await serveCri(`${short}/s`, {
+    status: () => ({
+      runtimeHandlers: isNew ? [{ name: '', features: { recursiveReadOnlyMounts: true } }] : [],
+      features: { supplementalGroupsPolicy: isNew },
+    }),
+    createContainer: ({ config }) => {
+      sent.push({ ...config?.linux?.securityContext, mount: config?.mounts.at(-1) });
+      return { containerId: 'c' };
+    },
+  });
+  const runtime = new RemoteRuntime({
+    world,
+    dataDirectory: t.testdir({}),
+    socket: `${short}/s`,
+    nodeIp: '',
+  });
+  t.teardown(async () => {
+    runtime.close();
+    end();
+    await rm(short, { recursive: true });
+  });
+  await runtime.RunPodSandbox(pod);
+  const own = { name: 'c', securityContext: { procMount: 'Unmasked' } };
+  const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/web' };
+  const spec = { containers: [own], securityContext: { supplementalGroupsPolicy: 'Strict' } };
+  const linux = linuxContainer(
+    { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', annotations }, spec },
+    own,
+  );
+  const mounts = [{ containerPath: '/v', hostPath: '/v', readonly: true, recursiveReadOnly: true }];
+  await t.rejects(runtime.CreateContainer('u', { ...container, linux }), /Strict is not supported/);
+  await t.rejects(runtime.CreateContainer('u', { ...container, mounts }), /recursiveReadOnly/);
+  isNew = true;
+  await runtime.CreateContainer('u', { ...container, linux, mounts });
+  t.match(sent, [
+    {
+      supplementalGroupsPolicy: 'Strict',
+      apparmor: { profileType: 'Localhost', localhostRef: 'web' },
+      maskedPaths: { length: 0 },
+      mount: { recursiveReadOnly: true },
+    },
+  ]);
+});
+
+t.test('names of sysctls are sent with dots', async (t) => {
+  const names = [
+    'kernel/shm_rmid_forced',
+    'net/ipv4/conf/eth0.7/rp_filter',
+    'net.ipv4.conf.eth0/8.rp_filter',
+  ];
+  const spec = { containers: [], securityContext: { sysctls: names.map((name) => ({ name, value: '1' })) } };
+  const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
+  const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
+  t.same(
+    sent?.map(({ key }) => key),
+    ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
+  );
+});
+
 t.test('time limits have the format of gRPC, also with a long grace period', async (t) => {
   t.equal(timeoutText(120_000), '120000m');
   t.equal(timeoutText(0), '1m');

@@ -169,6 +169,13 @@ t.test('items, file modes, missing keys', async (t) => {
   const mode = async (path: string) => (await stat(`${at}/${path}`)).mode & 0o777;
   t.same([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
   t.same(await readdir(`${at}/a`), ['name', 'word']);
+  const all = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
+  t.equal(await readFile(`${all}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
+  const dotted = await mount({
+    name: 'd',
+    secret: { secretName: 'db', items: [{ key: 'user', path: './a//b' }] },
+  });
+  t.equal(await readFile(`${dotted}/a/b`, 'utf8'), 'u');
   const wrong = [
     [{ configMap: { name: 'none' } }, 'configmap "none" not found'],
     [
@@ -220,8 +227,8 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
     '8',
   ]);
   t.equal((await stat(`${at}/token`)).mode & 0o777, 0o644);
-  await mount({ name: 'p', projected }, { app: 'other' });
-  t.equal(await read('labels'), 'app="other"');
+  await mount({ name: 'p', projected }, { tier: 'db', app: 'other' });
+  t.equal(await read('labels'), 'app="other"\ntier="db"', 'sorted by key');
 });
 
 t.test('hostPath types', async (t) => {
@@ -263,12 +270,19 @@ t.test('claims are bound to a volume of this machine, or the reason is reported'
   await t.rejects(mount(volume), { message: /is not a directory/ });
   sources.volumes.set('pv-1', { spec: { hostPath: { path: `${directory}/pv`, type: 'DirectoryOrCreate' } } });
   t.equal(await mount(volume), `${directory}/pv`);
-  sources.claims.set('web-scratch', { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } });
+  const bound = { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } };
+  sources.claims.set('web-scratch', bound);
+  await t.rejects(mount({ name: 'scratch', ephemeral: {} }), { message: /pod is not owner/ });
+  sources.claims.set('web-scratch', { ...bound, metadata: { ownerReferences: [{ uid: 'u' }] } });
   t.equal(
     await mount({ name: 'scratch', ephemeral: {} }),
     `${directory}/pv`,
     'of the pod and volume by name',
   );
+  for (const spec of [{ volumeMode: 'Block' }, { mountOptions: ['noexec'] }]) {
+    sources.volumes.set('pv-1', { spec: { local: { path: directory }, ...spec } });
+    await t.rejects(mount(volume), { message: /(Block is|mountOptions are) not supported/ });
+  }
 });
 
 t.test('claims of the local provisioner are open to pods and closed to the machine', async (t) => {
@@ -344,6 +358,15 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
   t.same(of({}), [{ containerPath: '/m', hostPath: '/host' }]);
   t.same(of({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
   t.same(of({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
+  t.throws(() => of({ subPathExpr: '$(POD)/$(NONE)' }), { message: 'missing value for NONE' });
+  t.match(of({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
+  t.match(of({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);
+  t.match(of({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
+  const ifPossible = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
+  for (const recursiveReadOnlyMounts of [true, false]) {
+    const [found] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
+    t.equal(found?.recursiveReadOnly === true, recursiveReadOnlyMounts);
+  }
   for (const subPath of ['../x', 'a/../../x', '/etc'])
     t.throws(() => of({ subPath }), { name: 'ConfigError' });
 });

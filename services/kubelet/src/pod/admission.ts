@@ -61,6 +61,11 @@ export class Admission {
     const { runtime, allocations, rejects } = this.#parts;
     if (rejects?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
     if (allocations.has(pod)) return undefined;
+    if ((pod.spec?.os?.name ?? 'linux') !== 'linux')
+      return {
+        reason: 'PodOSNotSupported',
+        message: "Failed to admit pod as the OS field doesn't match node OS",
+      };
     const matches = await this.#matchesNode(pod);
     // After a restart of the kubelet, these pods run although this kubelet has not admitted them.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {

@@ -1,9 +1,10 @@
-import type { Container, Pod } from '@kubelab/api';
+import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
 import type { WorkQueue } from '@kubelab/client';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { probesOf } from '../probes/container.js';
 import { runProbes } from '../probes/prober.js';
+import { startErrorExitCode } from '../runtime/container-file.js';
 import {
   backoffAnnotation,
   type ContainerConfig,
@@ -26,11 +27,13 @@ import type { PodAction } from './plan.js';
 import { podSpan } from './pod-spans.js';
 import type { StatusReporter } from './report.js';
 import { actuatedBefore, resizeStep } from './resize.js';
+import { restarts } from './restart-policy.js';
 import { goDuration, graceMsOf, mountsOf } from './spec.js';
 import type { Starts } from './starts.js';
 import type { PodStopper, PodStopperParts } from './stop.js';
 import { makeSubPaths } from './sub-path.adapter.js';
 import { terminationLogOf } from './termination-message.js';
+import { withPodLimits } from './unsupported.js';
 import { makeTerminationLog } from './volume-owner.adapter.js';
 
 const terminationPathDefault = '/dev/termination-log';
@@ -47,6 +50,7 @@ export interface ContainerManagerParts {
   readonly reporter: StatusReporter;
   readonly sources: (pod: Pod, memory: PodMemory, sandbox: PodSandbox) => EnvSources;
   readonly event: PodStopperParts['event'];
+  readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
 }
 
 /** A pod whose containers can start, because its sandbox and its volumes exist. */
@@ -151,7 +155,7 @@ export class ContainerManager {
       return false;
     }
     try {
-      await runtime.UpdateContainerResources?.(run.id, linuxResources(container));
+      await runtime.UpdateContainerResources?.(run.id, linuxResources(withPodLimits(pod, container)));
       own.actuated = container.resources ?? {};
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
@@ -190,7 +194,8 @@ export class ContainerManager {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      const isLast = reason === 'RunContainerError' && pod.spec?.restartPolicy === 'Never';
+      const isLast =
+        reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
       own.waiting = isLast ? undefined : { reason, message: error.message };
       event('Warning', 'Failed', `Error: ${error.message}`);
       return isLast ? 1 : failureRetryMs;
@@ -242,7 +247,8 @@ export class ContainerManager {
     envs: Readonly<Record<string, string>>,
     attempt: number,
   ): Promise<readonly Mount[]> {
-    const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs);
+    const handler = this.#parts.runtimeHandlers?.find(({ name }) => name === (sandbox.runtimeHandler ?? ''));
+    const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
     const hostPath = terminationLogOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
     const made = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);

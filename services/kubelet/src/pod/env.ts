@@ -1,6 +1,14 @@
-import type { Container, PersistentVolume, PersistentVolumeClaim, Pod, Service } from '@kubelab/api';
+import type {
+  Container,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  ResourceFieldSelector,
+  Service,
+} from '@kubelab/api';
 import { quantityValue } from '@kubelab/api';
 import type { TokenSource } from './service-account-tokens.js';
+import { withPodLimits } from './unsupported.js';
 
 /**
  * The container cannot start because a reference is missing. Its waiting reason is
@@ -36,14 +44,19 @@ export interface EnvSources {
   readonly hostIps?: readonly string[];
 }
 
+const reference = /\$\$|\$\(([^()]*)\)/g;
+
 /** Replaces `$(VAR)` with the value from `env` and `$$` with `$`. Unknown variables stay as they are. */
 export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
-  return text.replace(/\$\$|\$\(([^()]*)\)/g, (whole, name: string | undefined) =>
-    whole === '$$' ? '$' : (env[name ?? ''] ?? whole),
+  return text.replace(reference, (whole, name: string | undefined) =>
+    name === undefined ? '$' : ((Object.hasOwn(env, name) ? env[name] : undefined) ?? whole),
   );
 }
 
-const envName = /^[-._a-zA-Z][-._a-zA-Z0-9]*$/;
+/** Returns the names that expandVariables looks up. */
+export function variablesIn(text: string): string[] {
+  return [...text.matchAll(reference)].flatMap(([, name]) => name ?? []);
+}
 
 /**
  * Builds a container's environment from service variables, envFrom and env. Later
@@ -62,10 +75,7 @@ export async function containerEnv(
     const data = await (isMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
     if (data === undefined && ref.optional !== true)
       throw new ConfigError(`${isMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
-    for (const [key, value] of Object.entries(data ?? {})) {
-      const name = `${from.prefix ?? ''}${key}`;
-      if (envName.test(name)) env[name] = value;
-    }
+    for (const [key, value] of Object.entries(data ?? {})) env[`${from.prefix ?? ''}${key}`] = value;
   }
   for (const item of container.env ?? []) {
     const { valueFrom } = item;
@@ -86,12 +96,7 @@ async function referenced(
 ): Promise<string | undefined> {
   if (from.fieldRef !== undefined) return fieldValue(pod, from.fieldRef.fieldPath, sources);
   if (from.resourceFieldRef !== undefined)
-    return resourceValue(
-      container,
-      from.resourceFieldRef.resource,
-      from.resourceFieldRef.divisor,
-      sources.allocatable,
-    );
+    return resourceValue(pod, from.resourceFieldRef, sources.allocatable, container);
   const ref = from.configMapKeyRef ?? from.secretKeyRef;
   if (ref === undefined) return undefined;
   const isMap = from.configMapKeyRef !== undefined;
@@ -120,6 +125,7 @@ export function fieldValue(
     return metadata[keyed[1] === 'labels' ? 'labels' : 'annotations']?.[keyed[2] ?? ''] ?? '';
   const listed = (values: Record<string, string> | undefined) =>
     Object.entries(values ?? {})
+      .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
       .join('\n');
   const fields: Readonly<Record<string, string>> = {
@@ -141,21 +147,28 @@ export function fieldValue(
 }
 
 /**
- * Returns the amount in units of the divisor, rounded up. A limit that is not set defaults to the node's
- * allocatable amount, as in Kubernetes' downward API.
+ * Returns the amount in units of the divisor, rounded up. A limit that is not set defaults to that of the pod
+ * or to the node's allocatable amount, as in Kubernetes' downward API. `own` is the container that asks, if
+ * any. Throws ConfigError.
  */
 export function resourceValue(
-  container: Container,
-  resource: string,
-  divisor: string | undefined,
+  pod: Pod,
+  { containerName = '', resource, divisor }: ResourceFieldSelector,
   allocatable: Allocatable,
+  own?: Container,
 ): string {
+  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const container = containerName === '' ? own : all.find(({ name }) => name === containerName);
+  if (container === undefined) throw new ConfigError(`container "${containerName}" not found`);
   const [kind = '', ...rest] = resource.split('.');
-  const from = kind === 'limits' ? container.resources?.limits : container.resources?.requests;
-  const unit = quantityValue(divisor) || 1;
   const name = rest.join('.');
-  const quantity = from?.[name] ?? (kind === 'limits' ? allocatable[name] : undefined);
-  return String(Math.ceil(quantityValue(quantity) / unit));
+  const { limits, requests } = withPodLimits(pod, container).resources ?? {};
+  const amount =
+    kind === 'limits'
+      ? quantityValue(limits?.[name]) || quantityValue(allocatable[name])
+      : quantityValue(requests?.[name]);
+  // Whole thousandths divide exactly, while 4.001 / 0.001 is more than 4001.
+  return String(Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000)));
 }
 
 /** Returns the variables for the services that exist when the container starts (docker-links style). */

@@ -16,7 +16,7 @@ export async function runHook(
   { container, containerId, podIp }: HookTarget,
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const { exec, httpGet, sleep } = handler;
+  const { exec, httpGet, sleep, tcpSocket } = handler;
   if (sleep !== undefined) {
     await parts.world.timers.sleep(Math.min(timeoutMs, (sleep.seconds ?? 0) * 1000));
     return undefined;
@@ -26,6 +26,8 @@ export async function runHook(
     // Any HTTP response counts as success, whatever its status code.
     return result.ok || result.answered === true ? undefined : result.output;
   }
+  // The API only keeps this action for old manifests. It fails in Kubernetes too.
+  if (tcpSocket !== undefined) return 'invalid handler: tcpSocket is not supported in hooks';
   if (exec === undefined) return 'invalid handler: no action was specified';
   const command = (exec.command ?? []).join(' ');
   try {

@@ -1,4 +1,4 @@
-import { type Container, type Pod, quantityValue } from '@kubelab/api';
+import { type AppArmorProfile, type Container, type Pod, quantityValue } from '@kubelab/api';
 import {
   type DnsConfig,
   type LinuxContainerConfig,
@@ -6,6 +6,7 @@ import {
   type LinuxPodSandboxConfig,
   RuntimeError,
 } from '../runtime/cri.js';
+import { unsupportedOf, withPodLimits } from './unsupported.js';
 
 /** The kernel's default period for CPU quotas, which Kubernetes uses too. */
 const cpuPeriodMicros = 100_000;
@@ -69,20 +70,12 @@ function hostNamesOf(
  * Translates a container's security and resource settings into CRI terms. The container's settings
  * override those of the pod. Pure.
  */
-export function linuxContainer(
-  { spec }: Pod,
-  container: Container,
-  pidTarget?: string,
-): LinuxContainerConfig {
-  const { securityContext: own, volumeDevices } = container;
-  const of = spec?.securityContext ?? {};
+export function linuxContainer(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
+  const { securityContext: own } = container;
+  const of = pod.spec?.securityContext ?? {};
   const seccomp = own?.seccompProfile ?? of.seccompProfile;
-  const unsupported = [
-    ...((own?.seLinuxOptions ?? of.seLinuxOptions) === undefined ? [] : ['SELinux options']),
-    ...((volumeDevices ?? []).length > 0 ? ['block devices'] : []),
-  ];
   return {
-    resources: linuxResources(container),
+    resources: linuxResources(withPodLimits(pod, container)),
     securityContext: {
       privileged: own?.privileged === true,
       runAsUser: own?.runAsUser ?? of.runAsUser,
@@ -97,12 +90,31 @@ export function linuxContainer(
       noNewPrivs: own?.allowPrivilegeEscalation === false,
       ...(seccomp?.type === 'RuntimeDefault' ? { seccompDefault: true } : {}),
       ...(seccomp?.type === 'Localhost' ? { seccompLocalhost: seccomp.localhostProfile ?? '' } : {}),
+      ...apparmorOf(pod, container),
+      ...(own?.procMount === 'Unmasked' ? { unmaskedProc: true } : {}),
       ...(pidTarget === undefined ? {} : { pidTarget }),
       addCapabilities: own?.capabilities?.add ?? [],
       dropCapabilities: own?.capabilities?.drop ?? [],
-      unsupported,
+      unsupported: unsupportedOf(pod, container),
     },
   };
+}
+
+/** The annotation is older than the fields, and many manifests still have it. */
+function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Container) {
+  const annotated = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
+  const { type, localhostProfile = '' } =
+    securityContext?.appArmorProfile ??
+    (annotated === undefined ? spec?.securityContext?.appArmorProfile : profileOf(annotated)) ??
+    {};
+  if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
+  return type === 'Unconfined' ? { apparmorUnconfined: true } : {};
+}
+
+function profileOf(annotation: string): AppArmorProfile {
+  const [, localhostProfile] = /^localhost\/(.*)$/.exec(annotation) ?? [];
+  if (localhostProfile !== undefined) return { type: 'Localhost', localhostProfile };
+  return { type: annotation === 'unconfined' ? 'Unconfined' : 'RuntimeDefault' };
 }
 
 /** Converts quantities into cgroup values in the same way as Kubernetes. */

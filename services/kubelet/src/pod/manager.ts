@@ -1,4 +1,4 @@
-import { type Container, type Pod, podKind, type Service } from '@kubelab/api';
+import { type Container, type NodeRuntimeHandler, type Pod, podKind, type Service } from '@kubelab/api';
 import { type Client, type EventRecorder, type Informer, isNotFound, type WorkQueue } from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -22,7 +22,7 @@ import { runtimeHandlerOf } from './runtime-class.js';
 import { ServiceAccountTokens } from './service-account-tokens.js';
 import { shutdownMessages } from './shutdown-messages.js';
 import { envSources } from './sources.js';
-import { activeMsLeft, graceMsOf } from './spec.js';
+import { activeMsLeft, graceMsOf, withUsedVolumes } from './spec.js';
 import { Starts } from './starts.js';
 import { PodStopper, type PodStopperParts } from './stop.js';
 import { requestVolumeSources } from './volume-sources.js';
@@ -45,6 +45,8 @@ export interface PodManagerOptions extends Pick<AdmissionParts, 'allocatable' | 
   readonly backoff: Backoff;
   readonly nodeIp: string;
   readonly nodeIpv6?: string | undefined;
+  /** The node's runtimes, with their features. */
+  readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   /** The folder of the local provisioner's volumes. */
   readonly localVolumeDirectory?: string | undefined;
   /** Returns how the pod resolves names. Undefined on nodes without processes. */
@@ -216,7 +218,7 @@ export class PodManager {
     const { name, namespace = 'default', uid = '' } = pod.metadata;
     let sandbox: PodSandbox;
     if (known === undefined)
-      requestVolumeSources(pod, { objects: this.#objects, tokens: this.#tokens, ...memory });
+      requestVolumeSources(withUsedVolumes(pod), { objects: this.#objects, tokens: this.#tokens, ...memory });
     try {
       const hostNetwork = pod.spec?.hostNetwork === true;
       const { annotations = {} } = pod.metadata;
@@ -233,7 +235,7 @@ export class PodManager {
     }
     let volumes: MountedVolumes;
     try {
-      volumes = await this.#starts.run(() => this.#mounted(pod, memory, sandbox));
+      volumes = await this.#starts.run(() => this.#mounted(withUsedVolumes(pod), memory, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       this.#event(pod, 'Warning', 'FailedMount', error.message);
@@ -267,15 +269,15 @@ export class PodManager {
   async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
     const { world, localVolumeDirectory } = this.#options;
     const { labels, annotations } = pod.metadata;
-    const metadataText = JSON.stringify([labels, annotations]);
+    const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
     const known = memory.mounted;
-    if (known?.metadataText === metadataText && world.clock.monotonicMs() < known.dueMs) return known;
+    if (known?.inputs === inputs && world.clock.monotonicMs() < known.dueMs) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
     const directories = await setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory });
     const syncMs = hasLiveVolumes(pod) ? volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));
-    memory.mounted = { directories, dueMs, metadataText };
+    memory.mounted = { directories, dueMs, inputs };
     return memory.mounted;
   }
 
@@ -321,7 +323,10 @@ export class PodManager {
   }
 
   #event(pod: Pod, type: 'Normal' | 'Warning', reason: string, message: string, container?: Container): void {
-    const fieldPath = container === undefined ? {} : { fieldPath: `spec.containers{${container.name}}` };
+    const lists = ['initContainers', 'ephemeralContainers'] as const;
+    const list = lists.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
+    const fieldPath =
+      container === undefined ? {} : { fieldPath: `spec.${list ?? 'containers'}{${container.name}}` };
     const { trace } = this.#memory.get(pod.metadata.uid ?? '') ?? {};
     this.#options.events.record(pod, { type, reason, message, trace, ...fieldPath });
   }

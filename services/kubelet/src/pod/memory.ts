@@ -30,8 +30,8 @@ export interface PodMemory extends PodTrace {
 export interface MountedVolumes {
   readonly directories: ReadonlyMap<string, string>;
   readonly dueMs: number;
-  /** The pod's labels and annotations, which the volumes may contain. */
-  readonly metadataText: string;
+  /** The pod's labels and annotations, which the volumes may contain, and the number of volumes in use. */
+  readonly inputs: string;
 }
 
 /** A pull that has not been reported yet. It continues when its pod is handled again, or deleted. */

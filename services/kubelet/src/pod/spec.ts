@@ -1,19 +1,6 @@
-import type { Container, Pod, Volume } from '@kubelab/api';
-import type { ContainerStatus, Mount } from '../runtime/cri.js';
-import { ConfigError, expandVariables } from './env.js';
-import { isSidecar } from './status.js';
-
-/** Returns whether the container is started again after this run. */
-export function restarts(pod: Pod, container: Container, run: ContainerStatus): boolean {
-  if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return false;
-  const policy = isSidecar(container) ? 'Always' : (pod.spec?.restartPolicy ?? 'Always');
-  const isInit = (pod.spec?.initContainers ?? []).includes(container);
-  return policy === 'Never'
-    ? false
-    : policy === 'OnFailure' || (isInit && !isSidecar(container))
-      ? run.exitCode !== 0
-      : true;
-}
+import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@kubelab/api';
+import type { Mount } from '../runtime/cri.js';
+import { ConfigError, expandVariables, variablesIn } from './env.js';
 
 export function isFromFile({ metadata }: Pick<Pod, 'metadata'>): boolean {
   return metadata.annotations?.['kubernetes.io/config.source'] === 'file';
@@ -44,38 +31,75 @@ export function activeMsLeft(pod: Pod, nowMs: number): number {
 export const isWrittenByKubelet = ({ configMap, secret, downwardAPI, projected }: Volume): boolean =>
   (configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
 
+/** Returns the pod with only the volumes that a container names. Kubernetes sets up no others. */
+export function withUsedVolumes(pod: Pod): Pod {
+  const { spec } = pod;
+  const uses = containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [] }) => [
+    ...volumeMounts,
+    ...volumeDevices,
+  ]);
+  const volumes = spec?.volumes?.filter(({ name }) => uses.some((use) => use.name === name)) ?? [];
+  const isSame = spec === undefined || volumes.length === (spec.volumes?.length ?? 0);
+  return isSame ? pod : { ...pod, spec: { ...spec, volumes } };
+}
+
 /**
  * Returns the container's volume mounts. Volumes that the kubelet writes are read-only, as in Kubernetes: a
- * link that a container left there could lead the kubelet to other files of the machine. Throws ConfigError
- * if a subPath leads out of its volume.
+ * link that a container left there could lead the kubelet to other files of the machine. `features` are those
+ * of the pod's runtime. Throws ConfigError if a subPath is not valid.
  */
 export function mountsOf(
   container: Container,
   volumes: readonly Volume[],
   directories: ReadonlyMap<string, string>,
   envs: Readonly<Record<string, string>>,
+  features: NodeRuntimeHandler['features'] = {},
 ): Mount[] {
-  const readOnlyVolumes = new Set(volumes.filter(isWrittenByKubelet).map(({ name }) => name));
-  return (container.volumeMounts ?? []).flatMap(
-    ({ name, mountPath, subPath, subPathExpr, readOnly, mountPropagation }) => {
-      const directory = directories.get(name);
-      if (directory === undefined) return [];
-      const below = subPathExpr === undefined ? (subPath ?? '') : expandVariables(subPathExpr, envs);
-      if (below.startsWith('/') || below.split('/').includes('..'))
-        throw new ConfigError(`subPath "${below}" of volume "${name}" leaves the volume`);
-      const hostPath = below === '' ? directory : `${directory}/${below}`;
-      const mount: Mount = {
-        containerPath: mountPath,
-        hostPath,
+  const isReadOnly = (volume: Volume) =>
+    isWrittenByKubelet(volume) || volume.persistentVolumeClaim?.readOnly === true;
+  const readOnlyVolumes = new Set(volumes.filter(isReadOnly).map(({ name }) => name));
+  return (container.volumeMounts ?? []).flatMap((mount): Mount[] => {
+    const { name, mountPath, readOnly, recursiveReadOnly, mountPropagation = 'None' } = mount;
+    const directory = directories.get(name);
+    if (directory === undefined) return [];
+    const below = subPathOf(mount, envs);
+    const propagation = propagations[mountPropagation];
+    const isRecursive =
+      recursiveReadOnly === 'Enabled' ||
+      (recursiveReadOnly === 'IfPossible' && features.recursiveReadOnlyMounts === true);
+    return [
+      {
+        containerPath: absolutePath(mountPath),
+        hostPath: below === '' ? directory : `${directory}/${below}`,
         ...(readOnly === true || readOnlyVolumes.has(name) ? { readonly: true } : {}),
-      };
-      if (mountPropagation === 'Bidirectional')
-        return [{ ...mount, propagation: 'PROPAGATION_BIDIRECTIONAL' }];
-      return mountPropagation === 'HostToContainer'
-        ? [{ ...mount, propagation: 'PROPAGATION_HOST_TO_CONTAINER' }]
-        : [mount];
-    },
+        ...(readOnly === true && isRecursive ? { recursiveReadOnly: true } : {}),
+        ...(propagation === undefined ? {} : { propagation }),
+      },
+    ];
+  });
+}
+
+const propagations: Readonly<Record<string, Mount['propagation']>> = {
+  Bidirectional: 'PROPAGATION_BIDIRECTIONAL',
+  HostToContainer: 'PROPAGATION_HOST_TO_CONTAINER',
+};
+
+/** A relative mountPath begins at the container's root. */
+export const absolutePath = (path: string): string => (path.startsWith('/') ? path : `/${path}`);
+
+function subPathOf(
+  { name, subPath = '', subPathExpr = '' }: VolumeMount,
+  envs: Readonly<Record<string, string>>,
+): string {
+  // With an empty variable, the pod would get its parent folder, which holds the files of other pods.
+  const missing = variablesIn(subPathExpr).filter(
+    (variable) => !Object.hasOwn(envs, variable) || envs[variable] === '',
   );
+  if (missing.length > 0) throw new ConfigError(`missing value for ${missing.join(', ')}`);
+  const below = subPathExpr === '' ? subPath : expandVariables(subPathExpr, envs);
+  if (below.startsWith('/') || below.split('/').includes('..'))
+    throw new ConfigError(`subPath "${below}" of volume "${name}" leaves the volume`);
+  return below;
 }
 
 /** Formats whole seconds like Go's time.Duration: `10s`, `1m20s`, `5m0s`. */

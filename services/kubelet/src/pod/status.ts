@@ -8,6 +8,7 @@ import {
   timestamp,
 } from '@kubelab/api';
 import type { ContainerStatus as RuntimeStatus } from '../runtime/cri.js';
+import { isSidecar, restarts } from './restart-policy.js';
 
 /** The kubelet's knowledge about one container, in addition to the runtime's status. */
 export interface ContainerView {
@@ -207,11 +208,10 @@ function withTimes(
 
 function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   if (view.failed !== undefined) return 'Failed';
-  const policy = pod.spec?.restartPolicy ?? 'Always';
   const latest = (one: Container) => view.containers.get(one.name)?.runs[0];
   const failedInit = (pod.spec?.initContainers ?? []).some((one) => {
     const run = latest(one);
-    return policy === 'Never' && !isSidecar(one) && run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0;
+    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, one, run);
   });
   if (failedInit) return 'Failed';
   if (!initialized) return 'Pending';
@@ -222,11 +222,13 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
   const isAlive = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
   if (isAlive || exited.length < runs.length) return 'Running';
-  const ending = pod.metadata.deletionTimestamp !== undefined;
-  const allGood = exited.every((run) => run?.exitCode === 0);
-  if (policy === 'Always' && !ending) return 'Running';
-  if (allGood) return 'Succeeded';
-  return policy === 'Never' || ending ? 'Failed' : 'Running';
+  const isRestarted = (container: Container) => {
+    const run = latest(container);
+    return run !== undefined && restarts(pod, container, run);
+  };
+  if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(isRestarted))
+    return 'Running';
+  return exited.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
 }
 
 /**
@@ -240,10 +242,6 @@ export function unfinishedInitContainer(
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   if (containers.some(({ name }) => (views.get(name)?.runs.length ?? 0) > 0)) return undefined;
   return initContainers.find((one) => !isInitialized(one, views.get(one.name)));
-}
-
-export function isSidecar(container: Container): boolean {
-  return container.restartPolicy === 'Always';
 }
 
 /** A sidecar is initialized once it has started, other init containers once they ended successfully. */

@@ -3,8 +3,8 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../runtime/cri.js';
 import { graceLeftMinMs, runHook } from './hooks.js';
+import { isSidecar } from './restart-policy.js';
 import { containersOf, graceMsOf } from './spec.js';
-import { isSidecar } from './status.js';
 
 export interface PodStopperParts {
   readonly world: World;

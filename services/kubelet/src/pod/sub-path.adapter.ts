@@ -4,6 +4,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import type { Container } from '@kubelab/api';
 import type { Mount } from '../runtime/cri.js';
 import { ConfigError } from './env.js';
+import { absolutePath } from './spec.js';
 import { codeOf } from './volume-owner.adapter.js';
 
 /**
@@ -19,7 +20,8 @@ export async function makeSubPaths(
   const made: Mount[] = [];
   for (const mount of mounts) {
     const { containerPath, hostPath } = mount;
-    const { name = '' } = volumeMounts.find(({ mountPath }) => mountPath === containerPath) ?? {};
+    const { name = '' } =
+      volumeMounts.find(({ mountPath }) => absolutePath(mountPath) === containerPath) ?? {};
     const directory = directories.get(name);
     if (directory === undefined || directory === hostPath) {
       made.push(mount);

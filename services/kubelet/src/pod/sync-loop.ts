@@ -1,4 +1,4 @@
-import { type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
+import { type NodeRuntimeHandler, type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
 import {
   type Client,
   type EventRecorder,
@@ -49,6 +49,7 @@ export interface PodSyncLoopOptions {
   readonly rejects?: () => boolean;
   readonly metrics?: KubeletMetrics;
   /** See PodManagerOptions. */
+  readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   readonly localVolumeDirectory?: string | undefined;
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }

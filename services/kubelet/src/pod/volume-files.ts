@@ -39,46 +39,52 @@ export async function volumeFiles(
     ...parts,
     defaultMode: defaultMode ?? modeDefault,
   });
-  if (configMap !== undefined)
-    await addObject(files, { ...configMap, kind: 'configmap' }, context(configMap.defaultMode));
-  else if (secret !== undefined)
-    await addObject(
-      files,
-      { ...secret, name: secret.secretName, kind: 'secret' },
-      context(secret.defaultMode),
-    );
-  else if (downwardAPI !== undefined) addFields(files, downwardAPI.items, context(downwardAPI.defaultMode));
+  if (configMap !== undefined) await addObject(files, 'configmap', configMap, context(configMap.defaultMode));
+  else if (secret !== undefined) {
+    const { secretName: name, items, optional } = secret;
+    await addObject(files, 'secret', { name, items, optional }, context(secret.defaultMode));
+  } else if (downwardAPI !== undefined) addFields(files, downwardAPI.items, context(downwardAPI.defaultMode));
   else if (projected === undefined) return undefined;
   for (const source of projected?.sources ?? []) {
     const at = context(projected?.defaultMode);
-    if (source.configMap !== undefined)
-      await addObject(files, { ...source.configMap, kind: 'configmap' }, at);
-    else if (source.secret !== undefined) await addObject(files, { ...source.secret, kind: 'secret' }, at);
+    if (source.configMap !== undefined) await addObject(files, 'configmap', source.configMap, at);
+    else if (source.secret !== undefined) await addObject(files, 'secret', source.secret, at);
     else if (source.downwardAPI !== undefined) addFields(files, source.downwardAPI.items, at);
     else if (source.serviceAccountToken !== undefined)
       files.set(source.serviceAccountToken.path, await tokenFile(source.serviceAccountToken, at));
-    else throw parts.fail('this source of a projected volume is not supported');
+    else if (Object.keys(source).length > 0)
+      throw parts.fail(
+        `this source of a projected volume is not supported: ${Object.keys(source).join(', ')}`,
+      );
   }
-  for (const path of files.keys())
-    if (path === '' || path.startsWith('/') || path.split('/').some((part) => part === '..' || part === ''))
-      throw parts.fail(`invalid path: "${path}"`);
-  return files;
+  return new Map([...files].map(([path, file]) => [cleanPath(path, parts.fail), file]));
+}
+
+/** `./a//b` -> `a/b`. Names that begin with `..` belong to the kubelet. */
+function cleanPath(path: string, fail: SourceContext['fail']): string {
+  const names = path.split('/').filter((name) => name !== '' && name !== '.');
+  const clean = names.join('/');
+  if (clean === '' || path.startsWith('/') || clean.startsWith('..') || names.includes('..'))
+    throw fail(`invalid path: "${path}"`);
+  return clean;
 }
 
 async function addObject(
   files: VolumeFiles,
+  kind: 'configmap' | 'secret',
   from: {
     readonly name?: string | undefined;
-    readonly items?: readonly Item[];
-    readonly optional?: boolean;
-    readonly kind: 'configmap' | 'secret';
+    readonly items?: readonly Item[] | undefined;
+    readonly optional?: boolean | undefined;
   },
   { sources, fail, defaultMode }: SourceContext,
 ): Promise<void> {
-  const { name = '', optional = false, kind } = from;
+  const { name = '', optional = false } = from;
   const data = await sources.files(kind, name);
   if (data === undefined && !optional) throw fail(`${kind} "${name}" not found`);
-  const items: readonly Item[] = from.items ?? Object.keys(data ?? {}).map((key) => ({ key, path: key }));
+  const items: readonly Item[] = from.items?.length
+    ? from.items
+    : Object.keys(data ?? {}).map((key) => ({ key, path: key }));
   for (const { key, path, mode } of items) {
     const bytes = data?.[key];
     if (bytes === undefined && !optional) throw fail(`references non-existent ${kind} key: ${key}`);
@@ -89,18 +95,14 @@ async function addObject(
 function addFields(
   files: VolumeFiles,
   items: NonNullable<Volume['downwardAPI']>['items'],
-  { pod, sources, fail, defaultMode }: SourceContext,
+  { pod, sources, defaultMode }: SourceContext,
 ): void {
   for (const { path, fieldRef, resourceFieldRef, mode } of items ?? []) {
-    const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-    const of = all.find(({ name }) => name === resourceFieldRef?.containerName);
-    if (resourceFieldRef !== undefined && of === undefined)
-      throw fail(`container "${resourceFieldRef.containerName}" not found`);
     const text =
       fieldRef !== undefined
         ? fieldValue(pod, fieldRef.fieldPath, sources)
-        : resourceFieldRef !== undefined && of !== undefined
-          ? resourceValue(of, resourceFieldRef.resource, resourceFieldRef.divisor, sources.allocatable)
+        : resourceFieldRef !== undefined
+          ? resourceValue(pod, resourceFieldRef, sources.allocatable)
           : '';
     files.set(path, { data: new TextEncoder().encode(text), mode: mode ?? defaultMode });
   }

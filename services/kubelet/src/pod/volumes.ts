@@ -99,7 +99,10 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   const files = await volumeFiles(volume, context);
-  if (files === undefined) throw fail('this kind of volume is not supported');
+  if (files === undefined) {
+    const kind = Object.keys(volume).filter((key) => key !== 'name');
+    throw fail(`this kind of volume is not supported: ${kind.join(', ')}`);
+  }
   await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
   await makeNestedMountPoints(world, pod, volume.name, directory);
   return directory;
@@ -167,11 +170,18 @@ async function claimed({ name, persistentVolumeClaim }: Volume, context: VolumeC
     throw new ConfigError(
       `error getting PVC ${namespace}/${claimName}: persistentvolumeclaim "${claimName}" not found`,
     );
+  const isOwn = claim.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
+  if (persistentVolumeClaim === undefined && !isOwn)
+    throw new ConfigError(
+      `PVC ${namespace}/${claimName} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`,
+    );
   const { volumeName = '' } = claim.spec ?? {};
   if (volumeName === '' || claim.status?.phase !== 'Bound')
     throw new ConfigError(`error processing PVC ${namespace}/${claimName}: PVC is not bound`);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
-  const { local, hostPath } = volume?.spec ?? {};
+  const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
+  if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
+  if (mountOptions.length > 0) throw fail('mountOptions are not supported');
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
   if (volume !== undefined && hostPath !== undefined) {

@@ -11,7 +11,7 @@ export function httpGetOnce(
   const own = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   const target = {
     isSecure: scheme === 'HTTPS',
-    host: host ?? from.podIp,
+    host: host || from.podIp,
     port: portOf(from.container, port),
     path: escaped(path.startsWith('/') ? path : `/${path}`),
     headers: { 'User-Agent': `${from.agent}/1.33`, Accept: '*/*', ...own },

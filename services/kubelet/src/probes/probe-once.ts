@@ -21,7 +21,7 @@ export async function probeOnce(
       return await httpGetOnce(httpGet, { container, podIp, agent: 'kube-probe' }, timeoutMs);
     if (tcpSocket !== undefined) {
       const port = portOf(container, tcpSocket.port);
-      return await tcpProbe({ host: tcpSocket.host ?? podIp, port }, timeoutMs);
+      return await tcpProbe({ host: tcpSocket.host || podIp, port }, timeoutMs);
     }
     const { exitCode, output, timedOut } = await runtime.ExecSync(
       containerId,

@@ -172,13 +172,15 @@ export interface LinuxContainerConfig {
     readonly seccompLocalhost?: string;
     /** The name of an AppArmor profile that is loaded on the node (type Localhost). Absent: none. */
     readonly apparmorLocalhost?: string;
+    /** True if the runtime must not apply its default AppArmor profile (type Unconfined). */
+    readonly apparmorUnconfined?: boolean;
     /** True for procMount: Unmasked: no path of /proc and /sys is hidden or read-only. */
     readonly unmaskedProc?: boolean;
     /** The id of a running container whose pid namespace this one joins (`targetContainerName`). */
     readonly pidTarget?: string;
     readonly addCapabilities: readonly string[];
     readonly dropCapabilities: readonly string[];
-    /** Requested features that no runtime here supports: block devices, SELinux. */
+    /** Requested features that no runtime here supports, such as block devices and SELinux. */
     readonly unsupported: readonly string[];
   };
 }

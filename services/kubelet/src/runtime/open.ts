@@ -84,7 +84,13 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
     return {
       ...remote,
-      handlers: remote.handlers.map((handler) => handlerOf(handler)),
+      handlers: remote.handlers.map(({ name: handler, features }) => ({
+        name: handler,
+        features: {
+          recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts === true,
+          userNamespaces: false,
+        },
+      })),
       conditions: [],
       podNetwork,
     };

@@ -10,6 +10,7 @@ import { limits } from './limits.js';
 import { nodeServices } from './node-services.js';
 import { owners } from './owners.js';
 import { processes } from './processes.js';
+import { settings } from './settings.js';
 
 export const behaviours: readonly Behaviour[] = [
   ...life,
@@ -17,6 +18,7 @@ export const behaviours: readonly Behaviour[] = [
   ...processes,
   ...owners,
   ...nodeServices,
+  ...settings,
   ...isolation,
   ...confinement,
   ...limits,

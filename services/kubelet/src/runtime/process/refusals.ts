@@ -17,9 +17,17 @@ export function refusalOfSandbox({ linux }: PodSandboxConfig): string | undefine
 }
 
 export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {
-  const { unsupported: [unsupported] = [], seccompLocalhost } = linux?.securityContext ?? {};
+  const {
+    unsupported: [unsupported] = [],
+    seccompLocalhost,
+    apparmorLocalhost,
+  } = linux?.securityContext ?? {};
   if (seccompLocalhost !== undefined)
     return `seccomp profile "${seccompLocalhost}" cannot be had: the process runtime sets no filters`;
+  if (apparmorLocalhost !== undefined)
+    return `AppArmor profile "${apparmorLocalhost}" cannot be had: the process runtime applies no profiles`;
+  if (mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true))
+    return 'recursiveReadOnly: Enabled cannot be had: the process runtime mounts nothing';
   if (unsupported !== undefined) return `${unsupported} cannot be had with this runtime`;
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')
     ? 'mountPropagation: Bidirectional cannot be had: the process runtime mounts nothing'

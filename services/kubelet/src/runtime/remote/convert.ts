@@ -1,11 +1,12 @@
 import type {
   ContainerConfig,
+  ContainerStats,
   LinuxContainerConfig,
   LinuxContainerResources,
   Mount,
   PodSandboxConfig,
 } from '../cri.js';
-import { type RemoteContainerConfig, type SandboxConfig, toPairs } from './messages.js';
+import { type RemoteContainerConfig, type RemoteStats, type SandboxConfig, toPairs } from './messages.js';
 
 /** The labels by which a kubelet finds its pods again, with the names that crictl shows. */
 export const labels = {
@@ -60,7 +61,7 @@ export function toSandboxConfig(
     }),
     annotations: toPairs({ ...config.annotations, [configAnnotation]: JSON.stringify(config) }),
     linux: {
-      sysctls: toPairs(linux?.sysctls ?? {}),
+      sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: withDots(key), value })),
       securityContext: {
         namespaceOptions: namespaces(config),
         // Runtimes refuse privileged containers in other sandboxes.
@@ -70,6 +71,10 @@ export function toSandboxConfig(
     },
   };
 }
+
+/** Runtimes only take dots between the parts of a sysctl's name. Dots within a part become slashes. */
+const withDots = (name: string) =>
+  /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '/' ? '.' : '/')) : name;
 
 function namespaces({ hostNetwork, linux }: PodSandboxConfig) {
   const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
@@ -100,9 +105,7 @@ export function toContainerConfig(
     image: { image },
     ...{ command, args, workingDir, stdin, stdinOnce, tty, logPath: own.logPath },
     envs: toPairs(envs),
-    mounts: own.mounts.map(({ containerPath, hostPath, readonly = false, propagation }) => ({
-      ...{ containerPath, hostPath, readonly, propagation: propagation ?? 'PROPAGATION_PRIVATE' },
-    })),
+    mounts: own.mounts.map(({ subPath: _subPath, ...mount }) => mount),
     labels: toPairs({
       [labels.node]: own.node,
       [labels.uid]: sandbox.uid,
@@ -121,6 +124,7 @@ function toLinux(
   { imageUser, node, targetId }: Parameters<typeof toContainerConfig>[2],
 ) {
   const { privileged, runAsUser, runAsGroup } = wanted;
+  const isUnmasked = privileged || wanted.unmaskedProc === true;
   return {
     resources: toResources(resources),
     securityContext: {
@@ -136,9 +140,10 @@ function toLinux(
       supplementalGroups: wanted.supplementalGroups,
       supplementalGroupsPolicy: wanted.strictGroups === true ? 'Strict' : 'Merge',
       noNewPrivs: wanted.noNewPrivs,
-      maskedPaths: privileged ? [] : maskedPaths,
-      readonlyPaths: privileged ? [] : readonlyPaths,
+      maskedPaths: isUnmasked ? [] : maskedPaths,
+      readonlyPaths: isUnmasked ? [] : readonlyPaths,
       seccomp: seccompOf(wanted, node),
+      apparmor: apparmorOf(wanted),
     },
   } as const;
 }
@@ -151,6 +156,27 @@ function seccompOf(
   if (seccompLocalhost !== undefined)
     return { profileType: 'Localhost', localhostRef: `${node}/seccomp/${seccompLocalhost}` } as const;
   return { profileType: seccompDefault === true ? 'RuntimeDefault' : 'Unconfined' } as const;
+}
+
+/** Without a profile the runtime applies its default one, if the machine has AppArmor. */
+function apparmorOf({ apparmorLocalhost, apparmorUnconfined }: LinuxContainerConfig['securityContext']) {
+  if (apparmorLocalhost !== undefined)
+    return { profileType: 'Localhost', localhostRef: apparmorLocalhost } as const;
+  return apparmorUnconfined === true ? ({ profileType: 'Unconfined' } as const) : undefined;
+}
+
+/** `id` is the kubelet's own id of the container. */
+export function toStats(id: string, { cpu, memory }: RemoteStats): ContainerStats {
+  const [podSandboxId = '', name = ''] = id.split('_');
+  const cpuNanoSeconds = cpu?.usageCoreNanoSeconds?.value ?? 0;
+  return {
+    id,
+    podSandboxId,
+    name,
+    processes: 0,
+    cpuNanoSeconds,
+    memoryBytes: memory?.workingSetBytes?.value ?? 0,
+  };
 }
 
 export function toResources({ cpuPeriod, cpuQuota, cpuShares, memoryLimitInBytes }: LinuxContainerResources) {

@@ -122,6 +122,7 @@ const containerSecurity = message({
   maskedPaths: manyTexts(13),
   readonlyPaths: manyTexts(14),
   seccomp: inner(15, () => securityProfile),
+  apparmor: inner(16, () => securityProfile),
   supplementalGroupsPolicy: choice(17, supplementalGroupsPolicies),
 });
 const linuxContainer = message({
@@ -139,6 +140,7 @@ const mount = message({
     'PROPAGATION_HOST_TO_CONTAINER',
     'PROPAGATION_BIDIRECTIONAL',
   ]),
+  recursiveReadOnly: bool(8),
 });
 export const containerConfig = message({
   metadata: inner(1, () => containerMetadata),
@@ -198,7 +200,13 @@ const containerStats = message({
   memory: inner(3, () => memoryUsage),
 });
 
+export type RemoteStats = Message<typeof containerStats>;
+
 const runtimeCondition = message({ type: text(1), status: bool(2), reason: text(3), message: text(4) });
+const handlerFeatures = message({ recursiveReadOnlyMounts: bool(1) });
+const runtimeHandler = message({ name: text(1), features: inner(2, () => handlerFeatures) });
+export type RuntimeHandler = Message<typeof runtimeHandler>;
+const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
 const empty = message({});
 const sandboxId = message({ podSandboxId: text(1) });
 const containerId = message({ containerId: text(1) });
@@ -231,7 +239,8 @@ export const calls = {
     empty,
     message({
       status: inner(1, () => message({ conditions: many(1, () => runtimeCondition) })),
-      runtimeHandlers: many(3, () => message({ name: text(1) })),
+      runtimeHandlers: many(3, () => runtimeHandler),
+      features: inner(4, () => runtimeFeatures),
     }),
   ),
   runPodSandbox: call(

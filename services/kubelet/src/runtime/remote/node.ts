@@ -4,6 +4,7 @@ import { removeWithMounts } from '../mounts.adapter.js';
 import { type PodNetwork, removePodNetwork, setUpPodNetwork } from '../namespace/pod-network.js';
 import { nodeNames } from '../namespace/records.js';
 import { readRecord, writeRecord } from '../process/files.js';
+import type { RuntimeHandler } from './messages.js';
 import { RemoteRuntime, type RemoteRuntimeOptions } from './runtime.js';
 import { subPathsFolder } from './sub-path.adapter.js';
 
@@ -29,7 +30,7 @@ export async function openRemoteNode(
 ): Promise<{
   readonly runtime: RemoteRuntime;
   readonly version: string;
-  readonly handlers: readonly string[];
+  readonly handlers: readonly RuntimeHandler[];
 }> {
   const { world, dataDirectory, socket, podCidr, serviceCidr } = options;
   const runtime = new RemoteRuntime(options);

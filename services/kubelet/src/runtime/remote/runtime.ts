@@ -29,6 +29,7 @@ import {
   toMs,
   toResources,
   toSandboxConfig,
+  toStats,
 } from './convert.js';
 import { imageUserOf } from './image-user.js';
 import { createLog, logLink, rotateLog } from './logs.js';
@@ -38,9 +39,11 @@ import {
   calls,
   fromPairs,
   type RemoteStatus,
+  type RuntimeHandler,
   type Sandbox,
   toPairs,
 } from './messages.js';
+import { refusalOf } from './refusals.js';
 import { openCommand, openPort } from './streams.adapter.js';
 import { bindSubPath, subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
@@ -98,14 +101,17 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /**
-   * Returns why the runtime cannot run pods yet, if it cannot, and the names of its handlers. Older runtimes,
+   * Returns why the runtime cannot run pods yet, if it cannot, and its handlers. Older runtimes,
    * such as containerd 1, do not report these.
    */
-  async status(): Promise<{ readonly problem: string | undefined; readonly handlers: readonly string[] }> {
+  async status(): Promise<{
+    readonly problem: string | undefined;
+    readonly handlers: readonly RuntimeHandler[];
+  }> {
     const { status, runtimeHandlers } = await this.#call(calls.status, {});
     const missing = (status?.conditions ?? []).filter((condition) => !condition.status);
     const problem = missing.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
-    return { problem, handlers: runtimeHandlers.map(({ name }) => name) };
+    return { problem, handlers: runtimeHandlers };
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
@@ -196,9 +202,8 @@ export class RemoteRuntime implements ContainerRuntime {
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world, dataDirectory: node } = this.#options;
     const { sandbox, remoteId } = this.#pod(podSandboxId);
-    const unsupported = config.linux?.securityContext.unsupported ?? [];
-    if (unsupported.length > 0)
-      throw new RuntimeError(`not supported: ${unsupported.join(', ')}`, createError);
+    const refused = await refusalOf(sandbox, config, () => this.#call(calls.status, {}));
+    if (refused !== undefined) throw new RuntimeError(refused, createError);
     const image = async () => (await this.#call(calls.imageStatus, { image: { image: config.image } })).image;
     const imageUser = await imageUserOf(config, image);
     const { pidTarget } = config.linux?.securityContext ?? {};
@@ -333,17 +338,9 @@ export class RemoteRuntime implements ContainerRuntime {
   async ListContainerStats(): Promise<ContainerStats[]> {
     const { stats } = await this.#call(calls.listContainerStats, { filter: this.#own() });
     const ours = new Map([...this.#containers].map(([id, { remoteId }]) => [remoteId, id]));
-    return stats.flatMap(({ attributes, cpu, memory }) => {
-      const id = ours.get(attributes?.id ?? '');
-      if (id === undefined) return [];
-      const [podSandboxId = '', name = ''] = id.split('_');
-      return [
-        {
-          ...{ id, podSandboxId, name, processes: 0 },
-          cpuNanoSeconds: cpu?.usageCoreNanoSeconds?.value ?? 0,
-          memoryBytes: memory?.workingSetBytes?.value ?? 0,
-        },
-      ];
+    return stats.flatMap((found) => {
+      const id = ours.get(found.attributes?.id ?? '');
+      return id === undefined ? [] : [toStats(id, found)];
     });
   }
 

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener, request } from 'node:http';
 import { type AddressInfo, connect, Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
@@ -7,11 +7,14 @@ import { IngressServer } from '../src/ingress/server.adapter.js';
 
 const host = '127.0.0.1';
 
-/** Starts a server in front of a backend that describes each request. Returns its port for HTTP. */
-async function start(t: { teardown(after: () => void): void }): Promise<number> {
-  const backend = createServer(async (request, response) => {
-    response.end(`${request.method} ${request.url} ${request.headers.upgrade} ${await text(request)};`);
-  });
+const maxHeaderSize = 100_000;
+const describe: RequestListener = async (request, response) => {
+  response.end(`${request.method} ${request.url} ${request.headers.upgrade} ${await text(request)};`);
+};
+
+/** Starts a server in front of a backend. Returns its port for HTTP. */
+async function start(t: { teardown(after: () => void): void }, serve = describe): Promise<number> {
+  const backend = createServer({ maxHeaderSize }, serve);
   await new Promise<void>((resolve) => backend.listen(0, host, resolve));
   const { port } = backend.address() as AddressInfo;
   const server = new IngressServer({
@@ -40,6 +43,36 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   await once(client, 'close');
   t.match(received, /POST \/b undefined first of;/, 'with its body');
   t.match(received, /GET \/c undefined ;/, 'the connection stays open');
+});
+
+t.test('headers pass at once in both directions, before any body', async (t) => {
+  const port = await start(t, (request, response) => {
+    response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders();
+    request.pipe(response);
+  });
+  const client = request({ host, port, method: 'POST', agent: false });
+  client.flushHeaders();
+  const [response] = await once(client, 'response');
+  t.equal(response.headers['content-type'], 'text/event-stream');
+  client.end('data: first\n\n');
+  t.equal(await text(response), 'data: first\n\n');
+});
+
+t.test('requests and responses may have 64 KiB of headers', async (t) => {
+  const port = await start(t, ({ headers }, response) => {
+    response.writeHead(200, { 'set-cookie': headers.cookie }).end();
+  });
+  const ask = async (bytes: number) => {
+    const headers = { cookie: 'c'.repeat(bytes) };
+    const [response] = await once(
+      request({ host, port, headers, maxHeaderSize, agent: false }).end(),
+      'response',
+    );
+    response.resume();
+    return [response.statusCode, response.headers['set-cookie']?.[0]?.length];
+  };
+  t.same(await ask(60_000), [200, 60_000]);
+  t.same(await ask(66_000), [431, undefined]);
 });
 
 t.test('connections that cannot be accepted do not affect others', async (t) => {

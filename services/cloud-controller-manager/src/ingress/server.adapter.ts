@@ -1,4 +1,11 @@
-import { Agent, createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  Agent,
+  createServer,
+  type IncomingMessage,
+  type OutgoingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -13,6 +20,9 @@ const connectionsMax = 4_096;
 const attemptsMax = 4;
 /** Limit of the time in which a backend must begin to answer, and of its pauses. */
 const backendTimeoutMs = 120_000;
+
+/** Limit of the headers of a request or a response. Cookies of login services exceed Node.js's 16 KiB. */
+const maxHeaderSize = 64 * 1024;
 
 /** The headers with which a client offers another protocol. */
 const offerHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
@@ -58,18 +68,24 @@ export class IngressServer {
 
   constructor(options: IngressServerOptions) {
     this.#options = options;
+    // Streams of events, and of uploads, may begin long after their headers.
+    this.#proxy.on('proxyReq', (outgoing, request) => {
+      if (hasBody(request)) sendHeadersSoon(outgoing);
+    });
+    this.#proxy.on('proxyRes', (_answer, _request, response) => sendHeadersSoon(response));
     const secure = createSecureServer({
+      maxHeaderSize,
       SNICallback: (name, done) => this.#select(name, done),
       ...options.defaultCertificate,
     });
-    this.#servers = [createServer(), secure];
+    this.#servers = [createServer({ maxHeaderSize }), secure];
     for (const server of this.#servers) this.#prepare(server);
   }
 
   /** Returns the ports. */
   async listen(): Promise<{ readonly http: number; readonly https: number }> {
     const [http = 0, https = 0] = await Promise.all(
-      this.#servers.map((one) => listen(one, this.#options.host)),
+      this.#servers.map((server) => listen(server, this.#options.host)),
     );
     return { http, https };
   }
@@ -118,9 +134,9 @@ export class IngressServer {
     }
     // A body can be sent only once.
     const attempts = hasBody(request) ? 1 : attemptsMax;
-    for (const { host, port } of this.#inTurn(route).slice(0, attempts)) {
+    for (const backend of this.#inTurn(route).slice(0, attempts)) {
       try {
-        await this.#proxy.web(request, response, { target: { host, port } });
+        await this.#proxy.web(request, response, towards(backend));
         return;
       } catch {
         if (response.headersSent || response.destroyed) {
@@ -143,7 +159,7 @@ export class IngressServer {
       return;
     }
     try {
-      await this.#proxy.ws(request, socket as Socket, { target: { ...target } }, head);
+      await this.#proxy.ws(request, socket as Socket, towards(target), head);
     } catch {
       socket.destroy();
     }
@@ -187,6 +203,16 @@ export class IngressServer {
     if (context instanceof Error) done(context);
     else done(null, context);
   }
+}
+
+/** The proxy fills `ssl` with the options of its request, also without TLS, so each request needs its own. */
+const towards = ({ host, port }: Address) => ({ target: { host, port }, ssl: { maxHeaderSize } });
+
+/** Headers leave together with the first part of the body if that has already arrived. */
+function sendHeadersSoon(message: OutgoingMessage): void {
+  setImmediate(() => {
+    if (!message.headersSent && !message.destroyed) message.flushHeaders();
+  });
 }
 
 function isWebSocket({ method, headers }: IncomingMessage): boolean {

@@ -400,6 +400,7 @@ function cloudArgs(options: ClusterOptions): string[] {
     '--load-balancer-cidr',
     ofFamilies(options, networkOf(options).loadBalancerCidr, (ipv6) => ipv6.loadBalancerCidr),
     ...(nodes.length === 0 ? [] : ['--nodes', nodes.join(',')]),
+    ...egressArgs(options),
   ];
 }
 

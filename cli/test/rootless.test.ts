@@ -5,6 +5,7 @@ import { connect, createServer, Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Service } from '@kubelab/api';
+import { tryPortThrough } from '@kubelab/cloud-controller-manager';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { keyOf } from '../src/rootless/contract.js';
@@ -156,12 +157,43 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   t.match(await ask('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
   t.match(await ask('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
   t.match(await ask(`CONNECT x:1 HTTP/1.1\r\nhost: ${'x'.repeat(9_000)}\r\n\r\n`), /^HTTP\/1.1 431 /);
+  const tryOutside = tryPortThrough(path);
+  t.equal(await tryOutside('127.0.0.1', port, 'TCP'), 'inUse');
+  t.equal(await tryOutside('127.0.0.2', port, 'TCP'), undefined);
+  await t.rejects(tryOutside('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
   await new Promise((resolve) => target.close(resolve));
   t.match(await ask(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`), /^HTTP\/1.1 502 ECONNREFUSED/);
   await egress.close();
   t.notOk(existsSync(path));
   t.same(targetOf('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
   for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', '']) t.equal(targetOf(bad), undefined, bad);
+});
+
+t.test('the egress socket carries datagrams, and ends when they are refused', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
+  const egress = await serveEgress(join(directory, 'egress'));
+  t.teardown(async () => {
+    await egress.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const target = createSocket('udp4').bind(0, '127.0.0.1');
+  await once(target, 'listening');
+  target.on('message', (message, { port, address }) => target.send(`${message}!`, port, address));
+  const client = connect(join(directory, 'egress'));
+  let received = '';
+  client.on('data', (data) => {
+    received += String(data);
+  });
+  client.write(
+    `CONNECT 127.0.0.1:${target.address().port} HTTP/1.1\r\nKubelab-Protocol: UDP\r\n\r\n\0\x01a\0\x02b`,
+  );
+  while (!received.includes('a!')) await once(client, 'data');
+  client.write('c');
+  while (!received.includes('bc!')) await once(client, 'data');
+  t.equal(received, 'HTTP/1.1 200 Connection established\r\n\r\n\0\x02a!\0\x03bc!');
+  await new Promise<void>((resolve) => target.close(resolve));
+  client.write('\0\x01d');
+  await once(client, 'close');
 });
 
 t.test('too many open files end neither the way out nor a published port', async (t) => {

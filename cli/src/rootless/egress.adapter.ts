@@ -1,8 +1,11 @@
+import { createSocket } from 'node:dgram';
 import { rm } from 'node:fs/promises';
-import { createServer, type IncomingMessage } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { connect, isIPv4, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { surviveAcceptErrors } from '@kubelab/world';
+import { tryPort } from '@kubelab/cloud-controller-manager';
+import { type Address, surviveAcceptErrors } from '@kubelab/world';
+import { joinDatagrams } from './datagram-tunnel.adapter.js';
 import { join } from './join.adapter.js';
 
 /** Limit of concurrent connections. Further ones are closed. */
@@ -18,9 +21,13 @@ export interface Egress {
 }
 
 /**
- * Lets kubelets and DNS servers of a cluster without a network of its own reach other machines: an HTTP proxy
- * at a Unix socket, which only this user can open. It supports CONNECT and nothing else (RFC 9110, section
- * 9.3.6). Names are resolved here, with the machine's own resolver.
+ * Lets the components of a cluster with a network of its own use that of the machine: an HTTP proxy at a Unix
+ * socket, which only this user can open. Names are resolved here, with the machine's own resolver.
+ *
+ * - `CONNECT HOST:PORT` opens a TCP connection (RFC 9110, section 9.3.6). With the header `Kubelab-Protocol:
+ *   UDP` it carries datagrams instead (datagram-tunnel.adapter.ts).
+ * - `GET /try-port/PROTOCOL/ADDRESS:PORT` answers why this user cannot listen at a loopback address of the
+ *   machine (a PortProblem of the cloud-controller-manager), or with an empty text.
  */
 export async function serveEgress(path: string): Promise<Egress> {
   const server = createServer({
@@ -35,10 +42,7 @@ export async function serveEgress(path: string): Promise<Egress> {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  server.on('request', (_request, response) => {
-    response.writeHead(405, { allow: 'CONNECT', connection: 'close' });
-    response.end('only CONNECT is supported\n');
-  });
+  server.on('request', (request, response) => void answer(request, response));
   server.on('connect', open);
   await rm(path, { force: true });
   // Only this user may connect, from the first moment on: listen() makes the socket before it returns.
@@ -60,27 +64,65 @@ export async function serveEgress(path: string): Promise<Egress> {
 }
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
-export function targetOf(authority: string): { readonly host: string; readonly port: number } | undefined {
+export function targetOf(authority: string): Address | undefined {
   const [, v6, name, digits] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
   const host = v6 ?? name;
   const port = Number(digits);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 
+async function answer({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+  const [, protocol, authority = ''] = /^\/try-port\/(TCP|UDP)\/(127\..*)$/.exec(url) ?? [];
+  const target = targetOf(authority);
+  const end = (status: number, text: string) =>
+    void response.writeHead(status, { allow: 'CONNECT', connection: 'close' }).end(text);
+  if (method !== 'GET' || target === undefined || !isIPv4(target.host))
+    return end(405, 'only CONNECT and GET /try-port are supported\n');
+  try {
+    end(200, (await tryPort(target.host, target.port, protocol === 'UDP' ? 'UDP' : 'TCP')) ?? '');
+  } catch (error) {
+    end(500, String(error));
+  }
+}
+
 function open(request: IncomingMessage, client: Socket, head: Buffer): void {
   client.on('error', () => client.destroy());
   const target = targetOf(request.url ?? '');
   if (target === undefined) {
-    client.end('HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\n');
+    client.end(refusal('400 Bad Request'));
     return;
   }
+  if (head.length > 0) client.unshift(head);
+  if (request.headers['kubelab-protocol'] === 'UDP') openUdp(client, target);
+  else openTcp(client, target);
+}
+
+const established = 'HTTP/1.1 200 Connection established\r\n\r\n';
+const refusal = (status: string) => `HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`;
+const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
+  `502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`;
+
+function openUdp(client: Socket, { host, port }: Address): void {
+  const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
+  const failed = (error: Error) => void client.end(refusal(statusOf(error))).resume();
+  client.once('close', () => udp.close());
+  client.setTimeout(idleTimeoutMs, () => client.destroy());
+  udp.once('error', failed);
+  udp.once('connect', () => {
+    udp.off('error', failed);
+    client.write(established);
+    joinDatagrams(client, udp);
+  });
+  udp.connect(port, host);
+}
+
+function openTcp(client: Socket, target: Address): void {
   const server = connect({ ...target, allowHalfOpen: true });
   const refuse = (status: string) => {
     server.destroy();
-    client.end(`HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`);
+    client.end(refusal(status));
   };
-  const failed = ({ code = '' }: NodeJS.ErrnoException) =>
-    refuse(`502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`);
+  const failed = (error: Error) => refuse(statusOf(error));
   const abandoned = () => server.destroy();
   server.setTimeout(connectTimeoutMs, () => refuse('504 Gateway Timeout'));
   server.once('error', failed);
@@ -91,8 +133,7 @@ function open(request: IncomingMessage, client: Socket, head: Buffer): void {
     server.setTimeout(0);
     server.removeAllListeners('timeout');
     server.setTimeout(idleTimeoutMs, () => server.destroy());
-    client.write('HTTP/1.1 200 Connection established\r\n\r\n');
-    if (head.length > 0) server.write(head);
+    client.write(established);
     join(client, server);
   });
 }

@@ -4,5 +4,5 @@ export {
   ingressControllerName,
   ingressKind,
 } from './ingress/kinds.js';
-export { tryPort } from './machine/try-port.adapter.js';
+export { tryPort, tryPortThrough } from './machine/try-port.adapter.js';
 export { type CloudControllerManagerConfig, startCloudControllerManager } from './start.js';

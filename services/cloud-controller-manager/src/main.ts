@@ -1,5 +1,5 @@
 import { FlagError, runComponent } from '@kubelab/component';
-import { tryPort } from './machine/try-port.adapter.js';
+import { tryPort, tryPortThrough } from './machine/try-port.adapter.js';
 import { startCloudControllerManager } from './start.js';
 
 void runComponent({
@@ -23,6 +23,11 @@ void runComponent({
       description: 'address of this machine at which Ingresses are served, for all kube-proxies',
       default: '127.0.0.1',
     },
+    'egress-socket': {
+      kind: 'path',
+      description: 'Unix socket at which ports are tried, if load balancers listen outside of this network',
+      default: '',
+    },
     network: {
       kind: 'string',
       description:
@@ -34,7 +39,11 @@ void runComponent({
     const { network, apiserver: apiservers, 'load-balancer-cidr': range } = flags;
     if (network !== 'loopback' && network !== 'interface')
       throw new FlagError(`--network is loopback or interface, not '${network}'`);
-    const loadBalancers = network === 'loopback' ? { range, tryPort } : { range };
+    const socket = flags['egress-socket'];
+    const loadBalancers =
+      network === 'loopback'
+        ? { range, tryPort: socket === '' ? tryPort : tryPortThrough(socket) }
+        : { range };
     const nodes = flags.nodes.length === 0 ? undefined : flags.nodes;
     const ingressHost = flags['ingress-host'];
     return startCloudControllerManager(world, { ...config, apiservers, loadBalancers, nodes, ingressHost });

@@ -28,6 +28,11 @@ export interface LoadBalancers {
    * changes. Rejects with CloudError.
    */
   ensure(service: Service, nodes: readonly Node[]): Promise<readonly LoadBalancerIngress[]>;
+  /**
+   * Returns why no load balancer can serve this TCP port, if none can. A load balancer with several ports
+   * works as long as one of them is served.
+   */
+  whyUnserved?(port: number): Promise<string | undefined>;
   /** Releases everything that belongs to the Service. Idempotent, also if it never had a load balancer. */
   ensureDeleted(service: Service): Promise<void>;
 }

@@ -3,18 +3,20 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
 import { ingressClassKind, ingressKind } from '../src/ingress/kinds.js';
+import { machineProvider } from '../src/machine/provider.js';
+import type { CloudProvider } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
 const annotation = 'ingressclass.kubernetes.io/is-default-class';
 
-function run(cluster: CloudCluster): void {
+function run(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): void {
   const { messages } = silentTelemetry(
     cluster.world,
     'cloud-controller-manager',
     'cloud-controller-manager-0',
   );
   const ingresses = ingressController({ host: '127.0.0.1', certificate: undefined, messages });
-  cluster.run({ name: 'test' }, [ingresses]);
+  cluster.run(cloud, [ingresses]);
 }
 
 async function isDefault(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
@@ -46,6 +48,29 @@ t.test('the class kubelab is the default until there is another default class', 
   });
   t.equal(ingress.spec?.ingressClassName, 'nginx');
   t.same(cluster.errors, []);
+});
+
+t.test('an Ingress gets an event if a port that kubectl shows is not served', async (t) => {
+  const cluster = await CloudCluster.start(t);
+  await cluster.addNode('node-1');
+  const tryPort = async (_: string, port: number) => (port < 443 ? 'notAllowed' : undefined);
+  run(cluster, machineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
+  await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
+  await cluster.create<Ingress>(ingressKind, {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web', namespace: 'default' },
+    spec: {
+      ingressClassName: 'kubelab',
+      tls: [{ hosts: ['web.test'] }],
+      defaultBackend: { service: { name: 'web', port: { number: 80 } } },
+    },
+  });
+  await cluster.until('there is an event', async () => (await cluster.events('PortNotServed')).length > 0);
+  await cluster.advance(1_000);
+  t.same(await cluster.events('PortNotServed'), [
+    "PortNotServed: Use port 8080 instead of 80: only root may listen on port 80; 'sudo sysctl net.ipv4.ip_unprivileged_port_start=80' allows it to all users",
+  ]);
 });
 
 t.test('a default class that the user deletes is created again only at the next start', async (t) => {

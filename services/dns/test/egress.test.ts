@@ -26,8 +26,8 @@ t.test('with an egress socket, it is used to ask other servers', async (t) => {
   const path = join(folder, 'egress');
   const asked: string[] = [];
   const proxy = createServer();
-  proxy.on('connect', ({ url = '' }, client) => {
-    asked.push(url);
+  proxy.on('connect', ({ url = '', headers }, client) => {
+    asked.push(`${url} ${headers['kubelab-protocol'] ?? 'TCP'}`);
     const [host, port] = url.split(':');
     if (host !== '127.0.0.1') {
       client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
@@ -43,7 +43,8 @@ t.test('with an egress socket, it is used to ask other servers', async (t) => {
   const exchange = new NetworkExchange(world, { egressSocket: path });
   const answer = await exchange.ask(upstream.address, query('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
-  t.same(asked, [`127.0.0.1:${upstream.address.port}`]);
+  await exchange.ask(upstream.address, query('example.com'), 'tcp');
+  t.same(asked, [`127.0.0.1:${upstream.address.port} UDP`, `127.0.0.1:${upstream.address.port} TCP`]);
   const refused = exchange.ask({ host: '192.0.2.1', port: 53 }, query('example.com'), 'udp');
   await t.rejects(refused, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

@@ -8,7 +8,13 @@ import {
   ingressControllerName,
   ingressKind,
 } from '../ingress/kinds.js';
-import { ingressServiceKey, publishServer, type ServerAddress, withdrawServer } from '../ingress/service.js';
+import {
+  ingressServiceKey,
+  publishServer,
+  type ServerAddress,
+  shownPorts,
+  withdrawServer,
+} from '../ingress/service.js';
 
 const className = 'kubelab';
 const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class';
@@ -101,6 +107,17 @@ class IngressReconciler {
     const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: wanted } } };
     const target = { namespace, name, subresource: 'status' };
     await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, call);
+    if (address !== undefined) await this.#reportPorts(ingress, call);
+  }
+
+  async #reportPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
+    const { cloud, events } = this.#context;
+    for (const { port, alternative } of shownPorts(ingress)) {
+      const why = await cloud.loadBalancers?.whyUnserved?.(port);
+      if (why === undefined) continue;
+      const message = `Use port ${alternative} instead of ${port}: ${why}`;
+      events.record(ingress, { type: 'Warning', reason: 'PortNotServed', message, trace });
+    }
   }
 
   #isMine({ metadata, spec }: Ingress): boolean {

@@ -1,4 +1,11 @@
-import { deepEqual, type EndpointSlice, endpointSliceKind, type Service, serviceKind } from '@kubelab/api';
+import {
+  deepEqual,
+  type EndpointSlice,
+  endpointSliceKind,
+  type Ingress,
+  type Service,
+  serviceKind,
+} from '@kubelab/api';
 import { type CallContext, type Client, isNotFound } from '@kubelab/client';
 
 const namespace = 'kube-system';
@@ -14,6 +21,15 @@ const ports = [
   { name: 'http-alt', port: 8080, server: 'http' },
   { name: 'https-alt', port: 8443, server: 'https' },
 ] as const;
+
+/** Returns the ports that `kubectl get ingress` shows, each with the other one that has the same server. */
+export function shownPorts({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
+  const [http, https, otherHttp, otherHttps] = ports;
+  const plain = { port: http.port, alternative: otherHttp.port };
+  return (spec?.tls ?? []).length === 0
+    ? [plain]
+    : [plain, { port: https.port, alternative: otherHttps.port }];
+}
 
 export interface ServerAddress {
   readonly host: string;
@@ -84,6 +100,6 @@ function slice({ host, ...server }: ServerAddress): EndpointSlice {
     },
     addressType: 'IPv4',
     endpoints: [{ addresses: [host], conditions: { ready: true } }],
-    ports: ports.map((one) => ({ name: one.name, port: server[one.server], protocol: 'TCP' })),
+    ports: ports.map((port) => ({ name: port.name, port: server[port.server], protocol: 'TCP' })),
   };
 }

@@ -40,7 +40,7 @@ export class MachineLoadBalancers implements LoadBalancers {
   readonly #checked = new Map<string, string>();
 
   constructor({ range, tryPort }: MachineNetwork) {
-    const pools = range.split(',').map((one) => new AddressPool(one));
+    const pools = range.split(',').map((cidr) => new AddressPool(cidr));
     this.#pools = new Map(pools.map((pool) => [ipFamilyOf(pool.range.split('/')[0] ?? ''), pool]));
     this.#tryPort = tryPort;
   }
@@ -70,6 +70,14 @@ export class MachineLoadBalancers implements LoadBalancers {
       this.#checked.set(holder, tried);
     }
     return addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
+  }
+
+  async whyUnserved(port: number): Promise<string | undefined> {
+    // Nobody gets the first address of the range, so this takes no port away from a kube-proxy.
+    const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
+    if (address === undefined) return undefined;
+    const problem = await this.#tryPort?.(address, port, 'TCP');
+    return problem && explain(problem, { address, port, lowest: port });
   }
 
   ensureDeleted(service: Service): Promise<void> {

@@ -1,5 +1,8 @@
 import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { createServer } from 'node:net';
+import { text } from 'node:stream/consumers';
 import type { PortProblem, TryPort } from './load-balancers.js';
 
 const problems: Readonly<Record<string, PortProblem>> = {
@@ -33,3 +36,20 @@ export const tryPort: TryPort = (address, port, protocol) =>
     server.once('error', failed);
     server.listen(port, address, () => server.close(done));
   });
+
+const answerMsMax = 10_000;
+
+/**
+ * For a cluster in a network namespace, whose load balancers listen outside of it: `kubelab up` tries the
+ * port there, when it is asked at this Unix socket.
+ */
+export function tryPortThrough(socketPath: string): TryPort {
+  return async (address, port, protocol) => {
+    const path = `/try-port/${protocol}/${address}:${port}`;
+    const request = get({ socketPath, path, agent: false, signal: AbortSignal.timeout(answerMsMax) });
+    const [response]: IncomingMessage[] = await once(request, 'response');
+    const answer = response === undefined ? '' : await text(response);
+    if (response?.statusCode !== 200) throw new Error(`${socketPath} cannot try port ${port}: ${answer}`);
+    return Object.values(problems).find((problem) => problem === answer);
+  };
+}

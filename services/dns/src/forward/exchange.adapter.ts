@@ -14,7 +14,7 @@ const connectHeadBytesMax = 4_096;
 export interface ExchangeOptions {
   /**
    * A Unix socket that opens connections outside of this network (HTTP CONNECT). All questions then go there,
-   * by TCP. Undefined: connect directly.
+   * and leave it by their own transport. Undefined: connect directly.
    */
   readonly egressSocket?: string | undefined;
 }
@@ -36,7 +36,7 @@ export class NetworkExchange implements Exchange {
     const id = this.#world.random.int(65_536);
     return transport === 'udp' && this.#egressSocket === undefined
       ? this.#byUdp(server, query, id)
-      : this.#byTcp(server, query, id);
+      : this.#byStream(server, query, { id, transport });
   }
 
   #byUdp(server: Address, query: Query, id: number): Promise<ForeignAnswer> {
@@ -60,7 +60,12 @@ export class NetworkExchange implements Exchange {
     });
   }
 
-  #byTcp(server: Address, query: Query, id: number): Promise<ForeignAnswer> {
+  /** Through the egress socket, datagrams are framed like messages over TCP. */
+  #byStream(
+    server: Address,
+    query: Query,
+    { id, transport }: { readonly id: number; readonly transport: Transport },
+  ): Promise<ForeignAnswer> {
     return new Promise((resolve, reject) => {
       const socket = this.#egressSocket === undefined ? connect(server) : connect(this.#egressSocket);
       const end = (settle: () => void) => {
@@ -74,15 +79,20 @@ export class NetworkExchange implements Exchange {
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
       const received = new Frames((message) => {
         const answer = readForeign(message, id, query);
-        if (answer === undefined) fail(new Error(`${server.host} did not answer the question`));
-        else end(() => resolve(answer));
+        if (answer !== undefined) end(() => resolve(answer));
+        else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });
       const send = () => void socket.write(framed(writeQuery(id, query)));
       socket.once('connect', () => {
         if (this.#egressSocket === undefined) {
           socket.on('data', (data) => received.add(data));
           send();
-        } else tunnel(socket, server, { ready: send, data: (data) => received.add(data), failed: fail });
+        } else
+          tunnel(
+            socket,
+            { server, transport },
+            { ready: send, data: (data) => received.add(data), failed: fail },
+          );
       });
     });
   }
@@ -103,7 +113,11 @@ interface TunnelHandlers {
  * Asks for a connection to `server` (RFC 9110, 9.3.6), and passes on everything
  * after the head of the response.
  */
-function tunnel(socket: Socket, server: Address, handlers: TunnelHandlers): void {
+function tunnel(
+  socket: Socket,
+  { server, transport }: { readonly server: Address; readonly transport: Transport },
+  handlers: TunnelHandlers,
+): void {
   const name = server.host.includes(':') ? `[${server.host}]` : server.host;
   let head: Buffer = Buffer.alloc(0);
   const read = (data: Buffer) => {
@@ -125,5 +139,6 @@ function tunnel(socket: Socket, server: Address, handlers: TunnelHandlers): void
     if (head.length > end + 4) handlers.data(head.subarray(end + 4));
   };
   socket.on('data', read);
-  socket.write(`CONNECT ${name}:${server.port} HTTP/1.1\r\nHost: ${name}:${server.port}\r\n\r\n`);
+  const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';
+  socket.write(`CONNECT ${name}:${server.port} HTTP/1.1\r\nHost: ${name}:${server.port}\r\n${protocol}\r\n`);
 }

@@ -1,0 +1,30 @@
+import type { Socket as UdpSocket } from 'node:dgram';
+import type { Socket } from 'node:net';
+
+const lengthBytes = 2;
+
+/**
+ * Passes datagrams between a connected UDP socket and a stream, in which two bytes with its length precede
+ * each one, as for DNS over TCP. The end of either closes both. Datagrams that the stream cannot take are
+ * dropped.
+ */
+export function joinDatagrams(stream: Socket, udp: UdpSocket): void {
+  let rest: Buffer = Buffer.alloc(0);
+  stream.on('data', (data: Buffer) => {
+    rest = Buffer.concat([rest, data]);
+    while (rest.length >= lengthBytes && rest.length >= lengthBytes + rest.readUInt16BE()) {
+      const end = lengthBytes + rest.readUInt16BE();
+      udp.send(rest.subarray(lengthBytes, end));
+      rest = rest.subarray(end);
+    }
+  });
+  udp.on('message', (message) => {
+    if (stream.writableNeedDrain) return;
+    const length = Buffer.alloc(lengthBytes);
+    length.writeUInt16BE(message.length);
+    stream.write(Buffer.concat([length, message]));
+  });
+  // The other machine has refused a datagram.
+  udp.on('error', () => stream.destroy());
+  stream.once('end', () => stream.destroy());
+}

@@ -198,9 +198,10 @@ function addCommandsInNamespaces(program: Command, host: CommandHost, data: () =
     .command('prove', { hidden: true })
     .description('start a container, and run a command in it')
     .argument('<oci-runtime>', ociRuntimeNames.join(', '), choice(ociRuntimeNames))
-    .action(async (ociRuntime: OciRuntimeName) => {
+    .option('--terminal', 'also run one at a terminal', false)
+    .action(async (ociRuntime: OciRuntimeName, { terminal }: { terminal: boolean }) => {
       const { proveInside } = await import('./machine/proof.adapter.js');
-      await proveInside(host, data(), ociRuntime);
+      await proveInside(host, data(), { ociRuntime, terminal });
     });
 }
 

@@ -78,7 +78,8 @@ export function addUp(
         'kubelab up --nodes 3 --port 7443 --data /tmp/lab --detach',
       ),
     )
-    .action(async (options: UpFlags) => {
+    .action(async (flags: UpFlags) => {
+      const options = { ...flags, startedMs: host.world.clock.monotonicMs() };
       const [{ clusterOf }, { up, upDetached }] = await Promise.all([
         import('./up-options.js'),
         import('./up.js'),

@@ -29,6 +29,8 @@ export interface UpOptions extends Lifetime {
   readonly mergeKubeconfig: boolean;
   /** `up --detach` has just checked the machine and made the certificates for this process. */
   readonly prepared?: boolean;
+  /** When the command began, by the monotonic clock. */
+  readonly startedMs: number;
 }
 
 /**
@@ -41,7 +43,7 @@ export async function up(
   lifetime: UpOptions,
 ): Promise<RunningCluster> {
   const { world, terminal } = host;
-  const startedMs = world.clock.monotonicMs();
+  const { startedMs } = lifetime;
   const { tls, release } = await prepare(host, cluster, lifetime);
   await writeCluster(world, cluster);
   const paths = clusterPaths(cluster.dataDirectory);
@@ -122,9 +124,8 @@ export async function upDetached(
   cluster: ClusterOptions,
   options: UpOptions,
 ): Promise<void> {
-  const { untilExitOf } = options;
+  const { untilExitOf, startedMs } = options;
   const { world, terminal } = host;
-  const startedMs = world.clock.monotonicMs();
   const { tls, release } = await prepare(host, cluster, options);
   // The background process takes the folder and the addresses again before it writes anything.
   await release();

@@ -82,8 +82,9 @@ async function examineContainers(
     noWayOut = await openWayOut(pid);
   };
   const attempt = async (what: Attempt) => {
-    const needsWayOut = abilities === undefined && what.placement !== 'machine';
-    const proof = await prove(host, folder, what, needsWayOut ? lookAtNetwork : undefined);
+    const extras =
+      what.placement === 'machine' ? { terminal: true } : { terminal: true, look: lookAtNetwork };
+    const proof = await prove(host, folder, what, abilities === undefined ? extras : {});
     if ('failure' in proof) return proof.failure;
     abilities ??= proof.abilities;
     return undefined;

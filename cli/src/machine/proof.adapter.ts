@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { type NodeAbilities, proveContainers } from '@kubelab/kubelet';
 import type { CommandHost } from '../command-host.js';
 import { UsageError } from '../output.js';
-import { groupOfPods } from '../rootless/control-groups.adapter.js';
+import { groupOfPods, removeLeftGroup } from '../rootless/control-groups.adapter.js';
 import { removeWithAllOwners } from '../rootless/remove.js';
 import { lastLine, startInNamespaces } from '../rootless/start-in-namespaces.js';
 import type { OciRuntimeName } from '../topology.js';
@@ -17,17 +17,23 @@ const lockWaitMs = 60_000;
 /** The result of a proof: the reason in one line if it failed. */
 export type Proof = { readonly failure: string } | { readonly abilities: NodeAbilities };
 
+/** Further checks, for `kubelab doctor`. */
+export interface Extras {
+  readonly terminal?: boolean;
+  /** Called after a success, with a process of the network namespace. */
+  readonly look?: (pid: number) => Promise<void>;
+}
+
 /**
  * Starts a container and runs a command in it, with the rights that a cluster of this placement has. That
  * happens in new namespaces, also for the placement `machine`, so processes, mounts and interfaces end with
- * it. `folder` is on the disk of the cluster; only its lock stays there. After a success, `look` is called
- * with a process of the network namespace.
+ * it. `folder` is on the disk of the cluster; only its lock stays there.
  */
 export async function prove(
   host: CommandHost,
   folder: string,
   attempt: Attempt,
-  look?: (pid: number) => Promise<void>,
+  extras: Extras = {},
 ): Promise<Proof> {
   const { disk } = host.world;
   const scratch = `${folder}/node`;
@@ -38,7 +44,7 @@ export async function prove(
     await removeWithAllOwners(host, scratch, attempt.placement);
     await disk.makeDirectory(scratch);
     try {
-      return await proveIn(host, scratch, attempt, look);
+      return await proveIn(host, scratch, attempt, extras);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
@@ -54,10 +60,11 @@ async function proveIn(
   host: CommandHost,
   dataDirectory: string,
   { placement, ociRuntime }: Attempt,
-  look: ((pid: number) => Promise<void>) | undefined,
+  { terminal = false, look }: Extras,
 ): Promise<Proof> {
   const outputPath = `${dataDirectory}/output`;
-  const options = { placement, dataDirectory, outputPath, command: ['prove', ociRuntime], ranges: [] };
+  const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
+  const options = { placement, dataDirectory, outputPath, command, ranges: [] };
   const { child, removeGroup } = await startInNamespaces(host, options);
   const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
@@ -72,6 +79,8 @@ async function proveIn(
     await exited;
     clearTimeout(late);
     await removeGroup();
+    // Without a group for the command, root's node makes its own.
+    await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
   }
 }
 
@@ -87,7 +96,7 @@ function answerOf(child: ChildProcess): Promise<Proof> {
 export async function proveInside(
   host: CommandHost,
   dataDirectory: string,
-  ociRuntime: OciRuntimeName,
+  options: { readonly ociRuntime: OciRuntimeName; readonly terminal: boolean },
 ): Promise<void> {
   if (process.send === undefined)
     throw new UsageError("'kubelab up' and 'kubelab doctor' start this command", 2);
@@ -98,7 +107,7 @@ export async function proveInside(
     log: host.wireContext('proof').telemetry.log,
     dataDirectory,
     imageDirectory: `${host.root}/images`,
-    ociRuntime,
+    ...options,
     cgroupRoot: await groupOfPods(),
   }).then(
     (abilities) => ({ abilities }),

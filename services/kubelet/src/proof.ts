@@ -1,7 +1,6 @@
 import type { Container, Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { stopAllPods } from './cleanup.js';
 import { readMachine } from './machine/machine.adapter.js';
 import { linuxContainer, linuxSandbox } from './pod/linux-config.js';
 import { type ContainerRuntime, RuntimeError } from './runtime/cri.js';
@@ -27,6 +26,8 @@ export interface ProofOptions {
   readonly imageDirectory: string;
   readonly ociRuntime: OciRuntimeName;
   readonly cgroupRoot: string | undefined;
+  /** Whether to run a command at a terminal, too. */
+  readonly terminal: boolean;
 }
 
 /** What a node on this machine can do, besides running containers. */
@@ -35,38 +36,35 @@ export interface NodeAbilities {
   readonly conditions: readonly RuntimeCondition[];
   /** Whether pods can have `hostUsers: false`. */
   readonly userNamespaces: boolean;
-  /** Why a command cannot have a terminal. Absent if it can. */
+  /** Why a command cannot have a terminal. Absent if it can, or if it was not tried. */
   readonly terminalProblem?: string;
 }
 
 /**
  * Starts a container as a kubelet does, runs a command in it, and ends it. Rejects with RuntimeError if a
- * step fails. It adds interfaces and routes, so the caller needs a network namespace of its own.
+ * step fails. The caller runs in a network and pid namespace of its own, whose end removes the node's
+ * interfaces and processes, and removes the node's control group.
  */
 export async function proveContainers(world: World, options: ProofOptions): Promise<NodeAbilities> {
-  const { dataDirectory } = options;
-  try {
-    const { runtime, conditions, handlers } = await openRuntime({
-      ...options,
-      world,
-      machine: readMachine(),
-      runtime: 'namespace',
-      network: 'loopback',
-      nodeIp: '10.64.1.1',
-      podCidr: '10.64.1.0/24',
-      serviceCidr: '10.96.0.0/16',
-    });
-    const id = await startContainer(runtime);
-    const [terminalProblem] = await Promise.all([tryTerminal(runtime, id), requireExec(runtime, id)]);
-    await runtime.RemovePodSandbox(word);
-    return {
-      conditions,
-      userNamespaces: handlers.some(({ features }) => features?.userNamespaces === true),
-      ...(terminalProblem === undefined ? {} : { terminalProblem }),
-    };
-  } finally {
-    await stopAllPods(world, { dataDirectory });
-  }
+  const { runtime, conditions, handlers } = await openRuntime({
+    ...options,
+    world,
+    machine: readMachine(),
+    runtime: 'namespace',
+    network: 'loopback',
+    nodeIp: '10.64.1.1',
+    podCidr: '10.64.1.0/24',
+    serviceCidr: '10.96.0.0/16',
+  });
+  const id = await startContainer(runtime);
+  await requireExec(runtime, id);
+  const terminalProblem = options.terminal ? await tryTerminal(runtime, id) : undefined;
+  await runtime.RemovePodSandbox(word);
+  return {
+    conditions,
+    userNamespaces: handlers.some(({ features }) => features?.userNamespaces === true),
+    ...(terminalProblem === undefined ? {} : { terminalProblem }),
+  };
 }
 
 async function startContainer(runtime: ContainerRuntime): Promise<string> {

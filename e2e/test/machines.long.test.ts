@@ -1,0 +1,107 @@
+// `up` and `doctor` on machines that lack something. Each is a mount and network namespace of this one.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { missingFor, nodeNames } from '@kubelab/kubelet';
+import { createRealWorld } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { root } from '../src/cluster.js';
+import { mustRun, run, until } from '../src/run.js';
+
+const timeoutMs = 120_000;
+const flags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
+const missing = await missingFor(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
+
+/** Makes a machine that forwards no packets. `prefix` comes before each command of kubelab. */
+async function machine(t: Test, ...prefix: readonly string[]) {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
+  const data = join(directory, 'data');
+  const holder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  holder.stdin.write('\n');
+  await once(holder.stdout, 'data');
+  const enter = ['--target', String(holder.pid), '--net', '--mount', '--'];
+  const inside = (...command: readonly string[]) => mustRun('nsenter', [...enter, ...command], { timeoutMs });
+  const cli = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', data];
+  const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cli, ...args], { timeoutMs });
+  t.teardown(async () => {
+    await kubelab('down', '--wipe');
+    holder.stdin.end();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  await inside('ip', 'link', 'set', 'lo', 'up');
+  await inside('sysctl', '-w', 'net.ipv4.ip_forward=0');
+  const stored = (): unknown => JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
+  return { directory, data, inside, kubelab, stored };
+}
+type Machine = Awaited<ReturnType<typeof machine>>;
+
+/** Runs the README's example, and calls it through its NodePort. */
+async function runExample({ kubelab, inside }: Machine): Promise<string> {
+  await kubelab('kubectl', 'apply', '-f', join(root, 'examples/echo.yaml'));
+  return until(
+    'a pod answers',
+    () => inside('curl', '-fsS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:30080/'),
+    { timeoutMs },
+  );
+}
+
+function test(name: string, body: (t: Test) => Promise<void>): void {
+  t.test(name, async (t) => {
+    if (missing.length === 0) return body(t);
+    t.comment(`these machines need root with ${missing.join('; ')}`);
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+  });
+}
+
+test("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
+  const lab = await machine(t);
+  const { data, inside, kubelab, stored } = lab;
+  const first = await kubelab('up', ...flags);
+  t.match(first.stderr, /note: this cluster has a network of its own.*net\.ipv4\.ip_forward=1/);
+  t.match(stored(), { runtime: 'namespace', placement: 'namespaces' });
+  t.match(await runExample(lab), 'echo-');
+  t.equal(await inside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
+  t.notMatch(await inside('ip', '-o', 'link'), 'kl-');
+  t.same(
+    readdirSync(join(data, 'proof')).filter((name) => !name.startsWith('lock.')),
+    ['outcomes.json'],
+  );
+  const proved = () => statSync(join(data, 'proof/outcomes.json')).mtimeMs;
+  const before = proved();
+  t.equal((await kubelab('down')).code, 0);
+
+  await inside('sysctl', '-w', 'net.ipv4.ip_forward=1');
+  t.equal((await kubelab('up', ...flags)).code, 0);
+  t.match(stored(), { placement: 'namespaces' });
+  t.equal(proved(), before, 'the proof is kept');
+  process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
+  const group = nodeNames(data).cgroup;
+  const isGone = async () =>
+    (await kubelab('down')).code === 0 &&
+    ['', '/memory'].every((at) => !existsSync(`/sys/fs/cgroup${at}/${group}`));
+  t.ok(await until('down removes the control group of the killed cluster', isGone, { timeoutMs }));
+});
+
+test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
+  const lab = await machine(t, 'setpriv', '--bounding-set', '-sys_admin');
+  const { data, kubelab, stored } = lab;
+  t.match((await kubelab('up', ...flags)).stderr, /note: this cluster has a network of its own.*SYS_ADMIN/);
+  t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
+  t.match(await runExample(lab), 'echo-');
+  for (const command of ['status', 'images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
+    t.equal((await kubelab(...command.split(' '))).code, 0, command);
+  t.notOk(existsSync(data));
+});
+
+test('doctor answers where control groups are not mounted, and leaves no file', async (t) => {
+  const { directory, inside, kubelab } = await machine(t);
+  await inside('umount', '--lazy', '/sys/fs/cgroup');
+  const { code, stdout, stderr } = await kubelab('doctor');
+  t.equal(code, 0, stderr);
+  t.match(stdout, /^ok +containers +run with /);
+  t.match(stdout, /^no +limits .*\n +-> CPU is limited when \/sys\/fs\/cgroup is mounted/m);
+  t.match(stdout, /^no +pod addresses .*\n +-> forwarding .*ip_forward=1/m);
+  t.same(readdirSync(directory), []);
+});

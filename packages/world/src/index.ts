@@ -11,5 +11,5 @@ export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';
 export type { WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
-export { resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
+export { findScript, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
 export * from './world.js';

@@ -1,22 +1,37 @@
+import type { Disk } from './world.js';
+
 /**
- * Returns a command line that runs `argv` in a terminal of its own. util-linux's `script` (part of Debian's
- * base system) creates the pty, so that no native module has to be compiled for each version of Node.js.
- * `script` copies its own stdin and stdout to and from the terminal byte by byte, and exits with the
- * command's exit code. Before the command starts, one line `PID TERMINAL` is written to `report` (a path, or
- * an open descriptor); signals and `resizeCommand` need it.
+ * Returns the path of `script` for terminalCommand. The usual folders come before those in `path`, a
+ * command's own PATH. Rejects with an error that names the package if it is missing.
+ */
+export async function findScript(disk: Pick<Disk, 'exists'>, path = ''): Promise<string> {
+  for (const folder of ['/usr/local/bin', '/usr/bin', '/bin', ...path.split(':')])
+    if (folder.startsWith('/') && (await disk.exists(`${folder}/script`))) return `${folder}/script`;
+  throw new Error(
+    'a terminal needs the program script on the node (Debian, Ubuntu: bsdutils; Fedora: util-linux-script)',
+  );
+}
+
+/**
+ * Returns a command line that runs `argv` in a terminal of its own. util-linux's `script` creates the pty, so
+ * that no native module has to be compiled for each version of Node.js. `script` copies its own stdin and
+ * stdout to and from the terminal byte by byte, and exits with the command's exit code. Before the command
+ * starts, one line `PID TERMINAL` is written to `report` (a path, or an open descriptor); signals and
+ * `resizeCommand` need it.
  */
 export function terminalCommand(
   argv: readonly string[],
-  options: { readonly report: string | number; readonly shell: string | undefined },
+  options: { readonly report: string | number; readonly shell: string | undefined; readonly script?: string },
 ): readonly string[] {
   const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoted(options.shell)}`;
   const onDescriptor = typeof options.report === 'number';
   const target = onDescriptor ? `&${options.report}` : quoted(options.report);
   const close = onDescriptor ? `exec ${options.report}>&-; ` : '';
-  const line = `echo "$$ $(tty)" >${target}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
+  const line = `echo "$$ $(command -p tty)" >${target}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
-  return ['env', 'SHELL=/bin/sh', 'script', '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'];
+  const { script = 'script' } = options;
+  return ['/usr/bin/env', 'SHELL=/bin/sh', script, '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'];
 }
 
 /** The kernel then sends SIGWINCH to the terminal's foreground processes. */

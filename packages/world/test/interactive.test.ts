@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, fstatSync } from 'node:fs';
 import t from 'tap';
-import { createRealWorld, createSimulation, type InteractiveProcess } from '../src/index.js';
+import { createRealWorld, createSimulation, findScript, type InteractiveProcess } from '../src/index.js';
 import { anonymousPipes } from '../src/real/pipes.adapter.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -113,6 +113,18 @@ t.test('a command in a terminal has echo, a size, and an exit code', async (t) =
   t.match(text, /^it's\r\n.*^got it's\r\n/ms, 'what is typed is echoed');
   t.match(text, /31 97\r\n/);
   t.equal((await child.exited).exitCode, 3);
+});
+
+t.test('a terminal does not depend on the PATH of its command', async (t) => {
+  const options = { command: '/bin/echo', args: ['hi'], workingDirectory: '/', terminal: true };
+  const child = await world.processes.interactive({ ...options, env: { PATH: '/nowhere' } });
+  t.equal(await all(child.stdout), 'hi\r\n');
+});
+
+t.test('without the program script, the error names its package', async (t) => {
+  const disk = { exists: async (path: string) => path === '/opt/bin/script' };
+  t.equal(await findScript(disk, '/sbin:/opt/bin'), '/opt/bin/script');
+  await t.rejects(findScript(disk, '/sbin'), /needs the program script .*bsdutils.*util-linux-script/);
 });
 
 t.test('a killed terminal leaves no processes behind', async (t) => {

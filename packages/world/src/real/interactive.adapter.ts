@@ -1,6 +1,7 @@
 import { type ChildProcess as NodeChild, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
-import { resizeCommand, terminalCommand, terminalReport } from '../terminal-command.js';
+import { findScript, resizeCommand, terminalCommand, terminalReport } from '../terminal-command.js';
 import type { ExitStatus, InteractiveProcess, Processes, Signal, TerminalSize } from '../world.js';
 import { type ChildPipes, openPipes } from './pipes.adapter.js';
 
@@ -14,10 +15,11 @@ export const startInteractive: Processes['interactive'] = async (options) => {
   const terminal = options.terminal === true;
   if (terminal && process.platform !== 'linux')
     throw new Error(`a terminal needs util-linux's script, which ${process.platform} does not have`);
-  const { SHELL: shell } = options.env;
+  const { SHELL: shell, PATH: path } = options.env;
+  const disk = { exists: async (file: string) => existsSync(file) };
   const argv = [options.command, ...options.args];
   const [command = '', ...args] = terminal
-    ? terminalCommand(argv, { report: reportDescriptor, shell })
+    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScript(disk, path) })
     : argv;
   const pipes = await openPipes();
   try {

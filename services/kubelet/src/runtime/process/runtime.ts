@@ -1,5 +1,11 @@
 import type { Logger } from '@kubelab/telemetry';
-import { type ProcessReference, terminalCommand, terminalReport, type World } from '@kubelab/world';
+import {
+  findScript,
+  type ProcessReference,
+  terminalCommand,
+  terminalReport,
+  type World,
+} from '@kubelab/world';
 import { ContainerEvents } from '../container-events.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import {
@@ -174,6 +180,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const directory = this.#known.directory(containerId);
     const { argv, env, workingDirectory } = await this.#commandOf(file);
     const { tty, stdin } = file.config;
+    const command = tty === true ? await inTerminal(world, { argv, env }, `${directory}/tty`) : argv;
     // A terminal needs an open input even if nobody types, because a closed input would be taken for ^D.
     const input = stdin === true || tty === true ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
@@ -181,8 +188,6 @@ export class ProcessRuntime implements ContainerRuntime {
     // Left over from a start that a kubelet did not finish.
     await world.disk.remove(`${directory}/${interruptedFile}`);
     await this.#logs.ensure();
-    const shell = env.SHELL;
-    const command = tty === true ? terminalCommand(argv, { report: `${directory}/tty`, shell }) : argv;
     const child = await world.processes.spawn({
       command: '/bin/sh',
       args: ['-c', shimScript, 'kubelab-shim', `${directory}/exit`, input, this.#logs.control, ...command],
@@ -427,4 +432,12 @@ export class ProcessRuntime implements ContainerRuntime {
     const { noRegistries = noRegistriesDefault } = this.#options;
     throw new RuntimeError(`failed to pull and unpack image "${image}": ${noRegistries}`);
   }
+}
+
+/** Rejects with RuntimeError if this machine cannot make terminals. */
+async function inTerminal({ disk }: World, { argv, env }: Pick<Command, 'argv' | 'env'>, report: string) {
+  const script = await findScript(disk, env.PATH).catch((error: Error) => {
+    throw new RuntimeError(error.message, { cause: error });
+  });
+  return terminalCommand(argv, { report, script, shell: env.SHELL });
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ const write = (path: string, content: object | string) => {
 
 /** Runs a command without blocking this process, in which the registry answers. */
 function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
-  const env = { PATH: process.env.PATH ?? '', HOME: directory };
+  const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory };
   const child = spawn(process.execPath, [main, '--data', data, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -75,6 +75,22 @@ t.test('pull with the credentials of docker login', async (t) => {
   t.match(JSON.parse((await kubelab('images', '-o', 'json')).text), {
     images: [{ name, manifest: { mediaType: manifestType } }],
     pulls: [],
+  });
+  const helper = `#!/bin/sh
+[ "$1 $(cat)" = "get ${registry.host}" ] && echo '{"Username": "me", "Secret": "secret"}'`;
+  write('bin/docker-credential-mine', helper);
+  chmodSync(join(directory, 'bin/docker-credential-mine'), 0o755);
+  for (const config of [
+    { credsStore: 'mine' },
+    { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
+  ]) {
+    write('.docker/config.json', config);
+    t.same(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}\n` });
+  }
+  write('.docker/config.json', { credsStore: 'absent' });
+  t.match(await kubelab('image', 'pull', name), {
+    code: 1,
+    text: /warning: docker-credential-absent, .* gave no credentials: .*ENOENT.*pull access denied/s,
   });
   t.match(await kubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
   write('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);

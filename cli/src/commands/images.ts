@@ -1,7 +1,6 @@
 import {
   blobsOf,
   createHttp,
-  credentialsFor,
   familiarName,
   formatReference,
   ImageNameError,
@@ -21,6 +20,7 @@ import { readCluster } from '../cluster-file.js';
 import type { CommandHost } from '../command-host.js';
 import { columns, LiveLine, shellQuote, styled, UsageError } from '../output.js';
 import { imageStoreOf, registryConfigOf } from '../topology.js';
+import { dockerLogin } from './docker-login.js';
 
 const progressMs = 1_000;
 
@@ -131,7 +131,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
   try {
     const image = await guarded(async () => {
       const reference = parseReference(text);
-      const [credentials] = credentialsFor(reference, await dockerLogins(world, env.HOME));
+      const credentials = await dockerLogin(host, reference);
       const hostsFolders = registryFolders(env, [registryConfigOf(dataDirectory)]);
       const options = { world, store, http, hostsFolders, credentials, architecture: machineArchitecture };
       return pullImage(options, reference);
@@ -161,20 +161,6 @@ async function showProgress(store: ImageStore, line: LiveLine): Promise<void> {
   const pulls = await store.pulls().catch(() => []);
   if (pulls.length > 0)
     line.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));
-}
-
-/** Docker keeps the passwords in this file, unless it uses a program for them. */
-async function dockerLogins({ disk }: World, home = '/') {
-  const path = `${home}/.docker/config.json`;
-  if (!(await disk.exists(path))) return [];
-  const text = new TextDecoder().decode(await disk.readFile(path));
-  try {
-    JSON.parse(text);
-  } catch {
-    // The parser's message may contain a part of a password.
-    throw new UsageError(`${path} is no valid JSON; 'docker login' needs it, too`);
-  }
-  return [{ '.dockerconfigjson': text }];
 }
 
 /** Removes images. Containers that run keep their files. */

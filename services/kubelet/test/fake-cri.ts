@@ -1,5 +1,6 @@
 import { createServer } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
+import { RemoteError } from '../src/runtime/remote/channel.adapter.js';
 import { calls } from '../src/runtime/remote/messages.js';
 
 type Calls = typeof calls;
@@ -36,7 +37,8 @@ export async function serveCri(socket: string, answers: Answers): Promise<() => 
       const value = typeof make === 'function' ? make(call?.request.decode(body)) : {};
       answer = Reflect.apply(call?.response.encode ?? (() => answer), call?.response, [value]);
     } catch (error) {
-      status = { 'grpc-status': '2', 'grpc-message': encodeURIComponent(String(error)) };
+      const code = error instanceof RemoteError ? error.code : 2;
+      status = { 'grpc-status': String(code), 'grpc-message': encodeURIComponent(String(error)) };
     }
     stream.on('wantTrailers', () => stream.sendTrailers(status));
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

@@ -6,7 +6,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
 import { writeRecord } from '../src/runtime/process/files.js';
-import { timeoutText } from '../src/runtime/remote/channel.adapter.js';
+import { grpcCode, RemoteError, timeoutText } from '../src/runtime/remote/channel.adapter.js';
 import { toSandboxConfig } from '../src/runtime/remote/convert.js';
 import { rotateLog } from '../src/runtime/remote/logs.js';
 import { endRemoteNode } from '../src/runtime/remote/node.js';
@@ -104,6 +104,57 @@ t.test('a sandbox is privileged if one of its containers is', async (t) => {
   };
   t.equal(isPrivileged(true), true);
   t.equal(isPrivileged(false), false);
+});
+
+t.test('only two conditions decide whether a runtime is ready, and systemd gets a slice', async (t) => {
+  const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  let driver: 'SYSTEMD' | 'CGROUPFS' | undefined;
+  let isConfigured = false;
+  let parent: string | undefined;
+  const end = await serveCri(`${directory}/s`, {
+    runtimeConfig: () => {
+      if (driver === undefined) throw new RemoteError(grpcCode.unimplemented, 'containerd 1');
+      return { linux: { cgroupDriver: driver } };
+    },
+    status: ({ verbose }) => {
+      const runtimes = { runc: { options: isConfigured ? { SystemdCgroup: true } : null } };
+      const value = JSON.stringify({ containerd: { defaultRuntimeName: 'runc', runtimes } });
+      const conditions = [
+        { type: 'ContainerdHasNoDeprecationWarnings', status: false },
+        { type: 'NetworkReady', status: false, message: 'no plugin' },
+      ];
+      return { status: { conditions }, info: verbose ? [{ key: 'config', value }] : [] };
+    },
+    createContainer: ({ sandboxConfig }) => {
+      parent = sandboxConfig?.linux?.cgroupParent;
+      return { containerId: 'c' };
+    },
+  });
+  const runtime = new RemoteRuntime({
+    world,
+    dataDirectory: directory,
+    socket: `${directory}/s`,
+    nodeIp: '',
+  });
+  t.teardown(async () => {
+    runtime.close();
+    end();
+    await rm(directory, { recursive: true });
+  });
+  t.equal((await runtime.status()).problem, 'NetworkReady: no plugin');
+  await runtime.RunPodSandbox(pod);
+  const table = [
+    ['SYSTEMD', false, '/kubelab.slice'],
+    ['CGROUPFS', true, ''],
+    [undefined, true, '/kubelab.slice'],
+    [undefined, false, ''],
+  ] as const;
+  for (const [attempt, row] of table.entries()) {
+    [driver, isConfigured] = row;
+    await runtime.status();
+    await runtime.CreateContainer('u', { ...container, attempt });
+    t.equal(parent, row[2], `driver ${driver}, SystemdCgroup ${isConfigured}`);
+  }
 });
 
 t.test('a pod that only sets a group runs with the user of its image', async (t) => {

@@ -46,7 +46,12 @@ const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc
  */
 export function toSandboxConfig(
   config: PodSandboxConfig,
-  own: { readonly node: string; readonly logDirectory: string; readonly attempt: number },
+  own: {
+    readonly node: string;
+    readonly logDirectory: string;
+    readonly attempt: number;
+    readonly cgroupParent?: string;
+  },
 ): SandboxConfig {
   const { name, namespace, uid, linux, hostNetwork } = config;
   return {
@@ -61,6 +66,7 @@ export function toSandboxConfig(
     }),
     annotations: toPairs({ ...config.annotations, [configAnnotation]: JSON.stringify(config) }),
     linux: {
+      cgroupParent: own.cgroupParent ?? '',
       sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: withDots(key), value })),
       securityContext: {
         namespaceOptions: namespaces(config),

@@ -55,7 +55,11 @@ const sandboxSecurity = message({
   privileged: bool(6),
   seccomp: inner(9, () => securityProfile),
 });
-const linuxSandbox = message({ securityContext: inner(2, () => sandboxSecurity), sysctls: pairs(3) });
+const linuxSandbox = message({
+  cgroupParent: text(1),
+  securityContext: inner(2, () => sandboxSecurity),
+  sysctls: pairs(3),
+});
 export const sandboxConfig = message({
   metadata: inner(1, () => sandboxMetadata),
   hostname: text(2),
@@ -236,12 +240,19 @@ export const calls = {
   status: call(
     'RuntimeService',
     'Status',
-    empty,
+    message({ verbose: bool(1) }),
     message({
       status: inner(1, () => message({ conditions: many(1, () => runtimeCondition) })),
+      info: pairs(2),
       runtimeHandlers: many(3, () => runtimeHandler),
       features: inner(4, () => runtimeFeatures),
     }),
+  ),
+  runtimeConfig: call(
+    'RuntimeService',
+    'RuntimeConfig',
+    empty,
+    message({ linux: inner(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
   runPodSandbox: call(
     'RuntimeService',

@@ -19,6 +19,7 @@ import { removeWithMounts } from '../mounts.adapter.js';
 import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
+import { cgroupParentOf } from './cgroup-parent.js';
 import { grpcCode, RemoteChannel, RemoteError } from './channel.adapter.js';
 import {
   configAnnotation,
@@ -83,6 +84,7 @@ export class RemoteRuntime implements ContainerRuntime {
   readonly #unusedImages = new UnusedImages();
   readonly #options: RemoteRuntimeOptions;
   readonly #channel: RemoteChannel;
+  #cgroupParent = '';
   #pods = new Map<string, KnownPod>();
   /** The runtime's containers by our ids. */
   #containers = new Map<string, KnownContainer>();
@@ -102,14 +104,15 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /**
    * Returns why the runtime cannot run pods yet, if it cannot, and its handlers. Older runtimes,
-   * such as containerd 1, do not report these.
+   * such as containerd 1, do not report these. To be called before the first pod runs.
    */
   async status(): Promise<{
     readonly problem: string | undefined;
     readonly handlers: readonly RuntimeHandler[];
   }> {
     const { status, runtimeHandlers } = await this.#call(calls.status, {});
-    const missing = (status?.conditions ?? []).filter((condition) => !condition.status);
+    this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(asRuntimeError);
+    const missing = (status?.conditions ?? []).filter(({ type, status }) => !status && required.has(type));
     const problem = missing.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
     return { problem, handlers: runtimeHandlers };
   }
@@ -127,7 +130,10 @@ export class RemoteRuntime implements ContainerRuntime {
     // the next runs count from them.
     if (known !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: known.remoteId });
     const own = { node: dataDirectory, logDirectory: directory, attempt: (known?.sandbox.attempt ?? -1) + 1 };
-    const request = { config: toSandboxConfig(config, own), runtimeHandler: config.runtimeHandler ?? '' };
+    const request = {
+      config: toSandboxConfig(config, { cgroupParent: this.#cgroupParent, ...own }),
+      runtimeHandler: config.runtimeHandler ?? '',
+    };
     await this.#call(calls.runPodSandbox, request, sandboxTimeoutMs);
     await this.ListPodSandbox();
     const created = this.#pods.get(config.uid);
@@ -217,7 +223,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const { containerId } = await this.#call(calls.createContainer, {
       podSandboxId: remoteId,
       config: toContainerConfig(sandbox, config, { node, logPath, mounts, imageUser, targetId }),
-      sandboxConfig: toSandboxConfig(sandbox, own),
+      sandboxConfig: toSandboxConfig(sandbox, { cgroupParent: this.#cgroupParent, ...own }),
     }).catch((error) => {
       throw error instanceof RuntimeError ? new RuntimeError(error.message, createError) : error;
     });
@@ -466,22 +472,20 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /** Rejects with RuntimeError. */
-  async #call<Request, Response>(
-    call: Call<Request, Response>,
-    request: Request,
-    timeoutMs = callTimeoutMs,
-  ): Promise<Response> {
-    try {
-      return await this.#channel.call(call, request, timeoutMs);
-    } catch (error) {
-      if (!(error instanceof RemoteError)) throw error;
-      if (error.code === grpcCode.notFound) throw new NotFoundError(error.message);
-      if (error.code === grpcCode.deadlineExceeded) throw new LateError(error.message);
-      throw new RuntimeError(error.message);
-    }
+  #call<Request, Response>(call: Call<Request, Response>, request: Request, timeoutMs = callTimeoutMs) {
+    return this.#channel.call(call, request, timeoutMs).catch(asRuntimeError);
   }
 }
 
+function asRuntimeError(error: unknown): never {
+  if (!(error instanceof RemoteError)) throw error;
+  if (error.code === grpcCode.notFound) throw new NotFoundError(error.message);
+  if (error.code === grpcCode.deadlineExceeded) throw new LateError(error.message);
+  throw new RuntimeError(error.message);
+}
+
+/** The conditions of CRI. Others only inform, such as containerd's about deprecated settings. */
+const required = new Set(['RuntimeReady', 'NetworkReady']);
 const createError = { reason: 'CreateContainerError' };
 class NotFoundError extends RuntimeError {}
 class LateError extends RuntimeError {}

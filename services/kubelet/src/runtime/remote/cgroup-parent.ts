@@ -1,0 +1,33 @@
+import { grpcCode, type RemoteChannel, RemoteError } from './channel.adapter.js';
+import { calls, fromPairs } from './messages.js';
+
+/** systemd creates a slice when the first unit names it. */
+const slice = '/kubelab.slice';
+
+/**
+ * Returns the `cgroup_parent` for pods. A runtime that lets systemd make its control groups needs a slice.
+ * Others get '', and use their own default. Rejects with RemoteError.
+ */
+export async function cgroupParentOf(channel: RemoteChannel, timeoutMs: number): Promise<string> {
+  try {
+    const { linux } = await channel.call(calls.runtimeConfig, {}, timeoutMs);
+    return linux?.cgroupDriver === 'SYSTEMD' ? slice : '';
+  } catch (error) {
+    if (!(error instanceof RemoteError && error.code === grpcCode.unimplemented)) throw error;
+  }
+  // containerd 1 lacks that call, but its verbose status has its configuration.
+  const { info } = await channel.call(calls.status, { verbose: true }, timeoutMs);
+  return usesSystemd(fromPairs(info).config) ? slice : '';
+}
+
+interface ContainerdConfig {
+  readonly containerd?: {
+    readonly defaultRuntimeName?: string;
+    readonly runtimes?: Record<string, { readonly options?: { readonly SystemdCgroup?: boolean } | null }>;
+  };
+}
+
+function usesSystemd(config = '{}'): boolean {
+  const { containerd }: ContainerdConfig = JSON.parse(config);
+  return containerd?.runtimes?.[containerd.defaultRuntimeName ?? '']?.options?.SystemdCgroup === true;
+}

@@ -34,10 +34,9 @@ export async function runtimeFor(
   const containers = await machine.containers(chosen);
   if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
   const needs = containers.missing.join('; ');
+  const other = cluster.before === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
-    throw new UsageError(
-      `--runtime namespace needs ${needs}. --runtime process works without it (docs/runtimes.md)`,
-    );
+    throw new UsageError(`--runtime namespace needs ${needs}. ${other} works without it (docs/runtimes.md)`);
   machine.tell(`${note}pods are processes of this machine, because containers need ${needs}`);
   return { runtime: 'process' };
 }

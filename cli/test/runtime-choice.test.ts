@@ -57,6 +57,8 @@ t.test('new clusters have containers where the machine allows them', async (t) =
   for (const before of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
       choose(before === undefined ? { runtime: 'namespace' } : {}, { before }, 'a setting'),
-      /--runtime namespace needs a setting. --runtime process works/,
+      before === undefined
+        ? /needs a setting. --runtime process works/
+        : /needs a setting. A new cluster with --runtime process works/,
     );
 });

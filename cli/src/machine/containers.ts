@@ -16,9 +16,6 @@ export interface Wishes {
   readonly ipv6: boolean;
 }
 
-/** The folder of proofs in a cluster's data directory. */
-export const proofFolderOf = (dataDirectory: string): string => `${dataDirectory}/proof`;
-
 /** Finds out how this machine runs containers, with `prove` for each attempt. */
 export async function findContainers(
   host: CommandHost,
@@ -58,7 +55,7 @@ export async function chooseContainers(
   { dataDirectory, ...wishes }: Wishes & { readonly dataDirectory: string },
 ): Promise<Containers> {
   const { disk } = host.world;
-  const folder = proofFolderOf(dataDirectory);
+  const folder = `${dataDirectory}/proof`;
   const path = `${folder}/outcomes.json`;
   const machine = fingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machine);

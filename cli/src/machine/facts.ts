@@ -8,8 +8,8 @@ import { availableIds, thisUser } from '../rootless/ids.adapter.js';
 import { scopeFor } from '../rootless/scope.adapter.js';
 import { openWayOut } from '../rootless/way-out.adapter.js';
 import { isPortInUse } from '../supervisor/port.adapter.js';
-import type { OciRuntimeName } from '../topology.js';
-import { findContainers, proofFolderOf } from './containers.js';
+import type { ClusterOptions, OciRuntimeName } from '../topology.js';
+import { findContainers } from './containers.js';
 import { prove } from './proof.adapter.js';
 import type { Attempt, Failure, Found, Missing } from './search.js';
 import { hasNodeAddresses, onWindows, withoutNodeAddresses } from './system.js';
@@ -46,10 +46,7 @@ export async function examine(host: CommandHost, dataDirectory: string): Promise
   const cluster = await readCluster(host.world, dataDirectory);
   const before =
     cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
-  const isTemporary = cluster === undefined;
-  const folder = isTemporary
-    ? `${await nearestFolder(host, dataDirectory)}/.kubelab-doctor.${host.pid}`
-    : proofFolderOf(dataDirectory);
+  const folder = `${await nearestFolder(host, dataDirectory)}/.kubelab-doctor.${host.pid}`;
   try {
     await host.world.disk.makeDirectory(folder, { private: true });
   } catch (error) {
@@ -66,22 +63,22 @@ export async function examine(host: CommandHost, dataDirectory: string): Promise
       kubectl: await findOnPath(host, 'kubectl'),
     };
   } finally {
-    if (isTemporary) await host.world.disk.remove(folder);
+    await host.world.disk.remove(folder);
   }
 }
 
 async function examineContainers(
   host: CommandHost,
   folder: string,
-  before: Awaited<ReturnType<typeof readCluster>>,
+  before: ClusterOptions | undefined,
 ): Promise<ContainerFacts | Missing> {
   const { world } = host;
   let abilities: NodeAbilities | undefined;
   let noWayOut: string | undefined;
-  const lookAtNetwork = async (pid: number) => {
-    noWayOut = await openWayOut(pid);
-  };
   const attempt = async (what: Attempt) => {
+    const lookAtNetwork = async (pid: number) => {
+      noWayOut = await openWayOut(pid, what.placement);
+    };
     const extras =
       what.placement === 'machine' ? { terminal: true } : { terminal: true, look: lookAtNetwork };
     const proof = await prove(host, folder, what, abilities === undefined ? extras : {});
@@ -107,7 +104,7 @@ async function examineContainers(
     ...abilities,
     working,
     failures,
-    singleId: placement === 'user-namespace' ? (await availableIds()).single : undefined,
+    singleId: (await availableIds()).single,
     limitsUntil: (await scopeFor(thisUser())).until,
     noWayOut,
     translatesAddresses: translators.some((path) => path !== undefined),

@@ -28,7 +28,7 @@ export async function startInside(
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
   const placement = placementOf(host, cluster);
-  const single = placement === 'user-namespace' ? (await availableIds()).single : undefined;
+  const { single } = await availableIds();
   if (single !== undefined)
     terminal.progress(
       `${note}images that need several users cannot run. For them: ${single}, and start the cluster again`,
@@ -46,7 +46,7 @@ export async function startInside(
   if (unlimitedUntil !== undefined)
     terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);
   const inside = serveInside(child, addressesOf(cluster));
-  const wayOut = inside.started.then(() => openWayOut(inside.pid));
+  const wayOut = inside.started.then(() => openWayOut(inside.pid, placement));
   void wayOut.then((reason) => {
     if (reason !== undefined) terminal.progress(noWayOut(reason));
   });

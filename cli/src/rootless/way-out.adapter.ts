@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Duplex } from 'node:stream';
 import { assetPath } from '../assets.js';
+import type { Placement } from '../placement.js';
 import { systemPath } from './contract.js';
 
 /** A program that has not failed after this time works. slirp4netns reports it earlier. */
@@ -12,29 +13,38 @@ const outputBytesMax = 2_000;
  * in the order of preference. They name the interface as init.sh does. Neither gives the cluster a
  * way to this machine's loopback addresses, where the user's other programs listen.
  */
-const programs: readonly { readonly name: string; args(pid: string): string[] }[] = [
-  {
-    name: 'slirp4netns',
-    args: (pid) => ['--configure', '--mtu=65520', '--disable-host-loopback', '--ready-fd=3', pid, 'tap0'],
-  },
-  {
-    name: 'pasta',
-    args: (pid) => [
-      ...['--foreground', '--quiet', '--config-net', '--ns-ifname', 'tap0', '--no-map-gw'],
+const programs: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
+  slirp4netns: (pid) => [
+    'slirp4netns',
+    '--configure',
+    '--mtu=65520',
+    '--disable-host-loopback',
+    '--ready-fd=3',
+    pid,
+    'tap0',
+  ],
+  pasta: (pid, placement) => {
+    const pasta = [
+      ...['pasta', '--foreground', '--quiet', '--config-net', '--ns-ifname', 'tap0', '--no-map-gw'],
       ...['--address', '10.0.2.100', '--netmask', '24', '--gateway', '10.0.2.2'],
-      ...['-t', 'none', '-u', 'none', '-T', 'none', '-U', 'none', pid],
-    ],
+      ...['-t', 'none', '-u', 'none', '-T', 'none', '-U', 'none'],
+      // Otherwise root's pasta becomes the user nobody, who may not enter the namespaces.
+      ...(process.getuid?.() === 0 ? ['--runas', '0'] : []),
+    ];
+    if (placement === 'user-namespace') return [...pasta, pid];
+    const withFile = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
+    return [...withFile, ...pasta, '--netns-only', '--netns', '/dev/shm/net'];
   },
-];
+};
 
 /**
  * Connects the network namespace of a process with other networks, until this process ends. Returns
  * undefined, or the reason if that is not possible. The reason is '' if no such program is installed.
  */
-export async function openWayOut(pid: number): Promise<string | undefined> {
+export async function openWayOut(pid: number, placement: Placement): Promise<string | undefined> {
   const reasons: string[] = [];
-  for (const { name, args } of programs) {
-    const failed = await start([name, ...args(String(pid))]);
+  for (const [name, command] of Object.entries(programs)) {
+    const failed = await start(command(String(pid), placement));
     if (failed === undefined) return undefined;
     if (!/not found/.test(failed)) reasons.push(`${name}: ${failed}`);
   }

@@ -9,9 +9,9 @@
 if (process.execArgv.some((flag) => flag.startsWith('--max-semi-space-size=')))
   require('node:v8').setFlagsFromString('--max-semi-space-size=0');
 
-const { accessSync, constants: modes, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
+const { accessSync, closeSync, constants: modes, openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
-const { dirname, sep } = require('node:path');
+const { dirname, join, sep } = require('node:path');
 const { pathToFileURL } = require('node:url');
 const { Script, constants } = require('node:vm');
 const { crc32 } = require('node:zlib');
@@ -64,10 +64,10 @@ process.once('exit', () => {
   for (const keepCode of atExit) keepCode();
 });
 
-function compiled(path) {
+/** `text` is the content of the file at `path`. */
+function compiled(path, text) {
   const cache = `${path}.cache`;
   const kept = readIfWhole(cache);
-  const text = readFileSync(path, 'latin1'); // The build escapes all other characters.
   const script = new Script(`(function (exports, require, module, __filename, __dirname) { ${text}\n})`, {
     filename: pathToFileURL(path).href,
     cachedData: kept?.code,
@@ -84,11 +84,34 @@ function compiled(path) {
   return script;
 }
 
+/**
+ * The files of this program, by path: a `module` once it is loaded, and until then a `descriptor`. A new build
+ * deletes the files of a program that still runs, so all are opened at its start.
+ */
+const parts = new Map();
+
+function load(module, path, file) {
+  parts.set(path, { module });
+  const text = readFileSync(file, 'latin1'); // The build escapes all other characters.
+  const run = compiled(path, text).runInThisContext();
+  const requireOther = createRequire(path);
+  const requirePart = (name) => {
+    const partPath = join(dirname(path), name);
+    const part = name.startsWith('./') ? parts.get(partPath) : undefined;
+    if (part === undefined) return requireOther(name);
+    if (part.module === undefined) load({ exports: {} }, partPath, part.descriptor);
+    return parts.get(partPath).module.exports;
+  };
+  if (file !== path) closeSync(file);
+  run.call(module.exports, module.exports, Object.assign(requirePart, requireOther), module, path, dirname(path));
+}
+
 const loadOther = require.extensions['.js'];
 
 require.extensions['.cjs'] = (module, path) => {
   // Other packages hold text beyond Latin-1, and nothing is written beside their files.
   if (!path.startsWith(__dirname + sep)) return loadOther(module, path);
-  const run = compiled(path).runInThisContext();
-  run.call(module.exports, module.exports, createRequire(path), module, path, dirname(path));
+  for (const other of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
+    if (other.endsWith('.cjs') && other !== path) parts.set(other, { descriptor: openSync(other, 'r') });
+  load(module, path, path);
 };

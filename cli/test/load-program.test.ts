@@ -50,6 +50,21 @@ t.test('a program keeps its compiled code for the next start', async (t) => {
   t.same(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
 });
 
+t.test('a running program loads its other files after a new build has deleted them', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  mkdirSync(join(folder, 'program'));
+  writeFileSync(join(folder, 'load-program.cjs'), readFileSync(source));
+  const main = `exports.name = 'main';
+require('node:fs').rmSync(__dirname, { recursive: true });
+console.log(require('./later.cjs').text, require('./later.cjs') === require('./later.cjs'));`;
+  writeFileSync(join(folder, 'program/main.cjs'), main);
+  writeFileSync(join(folder, 'program/later.cjs'), "exports.text = 'after ' + require('./main.cjs').name;");
+  const script = `require('${folder}/load-program.cjs'); require('${folder}/program/main.cjs');`;
+  const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' });
+  t.same([stdout, stderr], ['after main true\n', '']);
+});
+
 t.test('files of other packages are loaded as usual', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));

@@ -5,7 +5,7 @@ import { LogReader, logTail } from '../src/log/reader.js';
 import { logPartBytesMax, logPartsMax } from '../src/log/writer.adapter.js';
 import { endLogWriter, LogWriterProcess, logDrained } from '../src/runtime/log-writer.js';
 import { readRecord } from '../src/runtime/process/files.js';
-import { shimScript } from '../src/runtime/process/shim.js';
+import { shimCommand } from '../src/runtime/shim.js';
 import { freshDirectory, log, world } from './cluster.js';
 
 /** Waits without a limit, because the writer may be slow on a busy machine. */
@@ -28,8 +28,8 @@ async function writerOf(t: Test) {
     count += 1;
     const directory = `${dataDirectory}/pods/p/containers/c_${count}`;
     mkdirSync(directory, { recursive: true });
-    const args = ['-c', shimScript, 'shim', `${directory}/exit`, '', writer.control];
-    const child = spawn('/bin/sh', [...args, '/bin/sh', '-c', script], {
+    const shim = shimCommand({ directory, input: '', logWriter: writer.control }, ['/bin/sh', '-c', script]);
+    const child = spawn(shim.command, shim.args, {
       env,
       detached: true,
       stdio: 'ignore',

@@ -1,14 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { isSingle } from '../src/machine/user-ids.adapter.js';
 import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
+import { privateFiles } from '../src/runtime/namespace/host-layout.js';
 import { chooseManifest, imageTag } from '../src/runtime/namespace/image/oci.js';
-import { capabilitiesOf, privilegeCommand } from '../src/runtime/namespace/launch.js';
-import { copyOfEtc, privateFiles } from '../src/runtime/namespace/private-files.js';
 import { nodeNames } from '../src/runtime/namespace/records.js';
-import { fstabField, quoted } from '../src/runtime/namespace/shell.js';
+import { scriptPath } from '../src/runtime/namespace/shell.js';
 import { identityOf } from '../src/runtime/namespace/user.js';
 import { firstIdOf, refusalOfUserNamespace } from '../src/runtime/namespace/user-namespace.js';
 import { freshDirectory, shellPod, world } from './cluster.js';
@@ -36,27 +35,6 @@ t.test('the privileges of a container have precedence over those of the pod', as
   const { securityContext } = linuxContainer(pod, { ...container, securityContext: { runAsUser: 2 } });
   t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
   t.equal(linuxSandbox(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
-});
-
-t.test('default capabilities, and the effect of add and drop', async (t) => {
-  const of = (add: string[], drop: string[], privileged = false) => {
-    const linux = linuxContainer(shellPod('p', 'true'), {
-      ...container,
-      securityContext: { privileged, capabilities: { add, drop } },
-    });
-    return capabilitiesOf(linux.securityContext);
-  };
-  const usual = of([], []).split(',');
-  t.equal(usual.length, 1 + 13);
-  t.equal(usual[0], '-all');
-  t.notOk(usual.includes('+mknod'), 'no control group bounds devices');
-  t.ok(of(['CAP_SYS_TIME'], []).includes('+sys_time'));
-  t.notOk(of([], ['CHOWN']).includes('+chown'));
-  t.equal(of(['NET_ADMIN'], ['ALL']), '-all,+net_admin');
-  t.equal(of(['NET_ADMIN', 'CHOWN'], ['ALL', 'CHOWN']), '-all,+net_admin');
-  t.equal(of(['ALL'], []), '');
-  t.equal(of(['ALL'], ['NET_RAW', 'CAP_SYS_TIME']), '-net_raw,-sys_time');
-  t.equal(of([], ['ALL'], true), '', 'privileged');
 });
 
 t.test('references select a manifest of an OCI layout', async (t) => {
@@ -87,7 +65,7 @@ t.test('files that other users cannot read are hidden, except those that contain
   for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
     chmodSync(`${top}/${path}`, 0o700);
   const found = await privateFiles(world, {
-    configuration: [`${top}/etc`],
+    configuration: `${top}/etc`,
     programs: [`${top}/opt`, `${top}/missing`],
     needed: [`${top}/opt/node/bin`],
   });
@@ -95,9 +73,7 @@ t.test('files that other users cannot read are hidden, except those that contain
   t.same(found.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
 });
 
-t.test('any texts in shell commands and tables', async (t) => {
-  t.equal(quoted("it's"), "'it'\\''s'");
-  t.equal(fstabField('a b#\\'), 'a\\040b\\043\\134');
+t.test('nodes have names of their own for interfaces and control groups', async (t) => {
   const { bridge, cgroup } = nodeNames('/data/node-1');
   t.ok(bridge.length <= 15 && bridge !== nodeNames('/data/node-2').bridge);
   t.match(cgroup, /^kubelab-[0-9a-f]{8}$/);
@@ -117,33 +93,19 @@ t.test('users of containers by the files of their image', async (t) => {
     );
     return identityOf(world, { context, imageUser, rootfs, container: 'main' });
   };
-  t.match(await of({ supplementalGroups: [9, 103] }), { uid: 101, gid: 102, groups: [9, 103, 104] });
-  t.same((await of({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups, [9]);
+  t.match(await of({ supplementalGroups: [9, 103] }), { uid: 101, gid: 102, groups: [102, 9, 103, 104] });
+  t.same((await of({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups, [102, 9]);
   await t.rejects(of({ runAsNonRoot: true }), /non-numeric user \(nginx\), cannot verify user is non-root/);
   t.match(await of({ runAsNonRoot: true }, '101'), { uid: 101 });
-  t.match(await of({ runAsNonRoot: true, runAsUser: 5 }), { uid: 5, groups: [] });
+  t.match(await of({ runAsNonRoot: true, runAsUser: 5 }), { uid: 5, groups: [0] });
 });
 
-t.test(
-  'a container on a machine with one user id gets a namespace in which that id is its user',
-  async (t) => {
-    const commandOf = (uid: number) =>
-      privilegeCommand({ uid, gid: uid, groups: [7], home: '/', hasSingleId: true }, undefined).join(' ');
-    t.match(commandOf(999), /unshare --user --map-user=999 --map-group=999 --$/);
-    t.notMatch(
-      commandOf(999),
-      /--reuid|--groups|--clear-groups/,
-      'the kernel refuses to change users and groups',
-    );
-    t.notMatch(commandOf(999), /--bounding-set/, 'the map needs a capability');
-    t.notMatch(commandOf(0), /unshare/);
-    t.match(commandOf(0), /--bounding-set/);
-    t.equal(isSingle('         0       1001          1\n'), true);
-    t.equal(isSingle('         0       1001          1\n         1     100000      65536\n'), false);
-    t.equal(isSingle('         0          0 4294967295\n'), false);
-    t.equal(isSingle(''), false, 'not on Linux');
-  },
-);
+t.test('a user namespace with a single id is recognised', async (t) => {
+  t.equal(isSingle('         0       1001          1\n'), true);
+  t.equal(isSingle('         0       1001          1\n         1     100000      65536\n'), false);
+  t.equal(isSingle('         0          0 4294967295\n'), false);
+  t.equal(isSingle(''), false, 'not on Linux');
+});
 
 t.test('a user namespace needs 65,536 ids for each pod, which follow from its address', async (t) => {
   const pod = (more: object): Pod => ({
@@ -164,21 +126,23 @@ t.test('a user namespace needs 65,536 ids for each pod, which follow from its ad
   t.equal(firstIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });
 
-t.test('an ordinary user has a copy of /etc with empty private files', async (t) => {
+t.test('an ordinary user has a copy of /etc without its private files', async (t) => {
   const to = freshDirectory();
   mkdirSync(to);
   t.teardown(() => rmSync(to, { recursive: true, force: true }));
-  const copy = copyOfEtc(to, { files: ['/etc/shadow', '/opt/key'], directories: [] });
+  const copy = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
   const isRoot = process.getuid?.() === 0;
   if (isRoot) chownSync(to, 65_534, 65_534);
   const other = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
   const [program = '', ...words] = [...other, 'unshare', '--user', '--map-root-user', '--', '/bin/sh', '-ec'];
-  const { status, stderr } = spawnSync(program, [...words, `echo made >&2; ${copy}`], { encoding: 'utf8' });
+  const { status, stderr } = spawnSync(program, [...words, `echo made >&2\n${copy}`, 'copy', '/etc', to], {
+    encoding: 'utf8',
+  });
   if (!stderr.includes('made')) {
     t.comment(`user namespaces are not allowed here: ${stderr}`);
     return;
   }
   t.equal(status, 0, stderr);
   t.equal(readFileSync(`${to}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
-  t.equal(readFileSync(`${to}/shadow`, 'utf8'), '');
+  t.notOk(existsSync(`${to}/shadow`));
 });

@@ -1,15 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, rmSync } from 'node:fs';
+import { architectures, compileProfile, type SyscallTable } from '@kubelab/launcher';
 import t from 'tap';
-import { linuxContainer } from '../src/pod/linux-config.js';
-import { compileProfile } from '../src/runtime/namespace/seccomp/bpf.js';
-import { SeccompFilters } from '../src/runtime/namespace/seccomp/filters.js';
-import { defaultProfile, parseProfile } from '../src/runtime/namespace/seccomp/profile.js';
-import { type Architecture, architectures } from '../src/runtime/namespace/seccomp/syscalls.js';
-import { freshDirectory, shellPod, world } from './cluster.js';
+import { defaultProfile, parseProfile } from '../src/runtime/namespace/seccomp.js';
 
-const known = architectures.amd64 ?? [];
-const [x64, x86] = known as [Architecture, Architecture];
+const known = architectures.amd64;
+const [x64, x86] = known as [SyscallTable, SyscallTable];
 const [allow, errno] = [0x7fff0000, 0x00050000];
 
 /** Runs a filter as the kernel does, with arguments of 64 bits. */
@@ -17,7 +12,7 @@ function verdict(
   program: Uint8Array,
   name: string,
   args: readonly bigint[] = [],
-  of: Architecture = x64,
+  of: SyscallTable = x64,
 ): number {
   const number = of.syscalls.get(name) ?? Number(name);
   const data = new DataView(new ArrayBuffer(64));
@@ -44,15 +39,8 @@ function verdict(
 }
 
 t.test('RuntimeDefault refuses what reaches around namespaces, unless a capability allows it', async () => {
-  const names = [...x64.syscalls.keys()];
-  const plain = compileProfile(
-    defaultProfile(names, () => false),
-    known,
-  );
-  const admin = compileProfile(
-    defaultProfile(names, (name) => name === 'sys_admin'),
-    known,
-  );
+  const plain = compileProfile(defaultProfile('amd64', []), known);
+  const admin = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), known);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
     assert.equal(verdict(plain, name), allow, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
@@ -109,30 +97,14 @@ t.test('a wrong profile is refused with its name and the reason', async () => {
   ] as const)
     assert.throws(() => parseProfile('a.json', text), why);
   const notify = parseProfile('a.json', '\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}');
-  assert.throws(() => compileProfile(notify, known), /SCMP_ACT_NOTIFY is not supported/);
+  assert.throws(() => compileProfile(notify, known), {
+    name: 'UnsupportedFeatureError',
+    message: /SCMP_ACT_NOTIFY/,
+  });
 });
 
 t.test('a profile that a program in Go wrote has null for what is absent', async () => {
   const rule = '{"names":["read"],"action":"SCMP_ACT_ERRNO","errnoRet":null,"args":null}';
   const text = `{"defaultAction":"SCMP_ACT_ALLOW","architectures":null,"syscalls":[${rule}]}`;
   assert.equal(verdict(compileProfile(parseProfile('a.json', text), known), 'read'), errno + 1);
-});
-
-t.test('a filter that could not be written is written for the next container', async () => {
-  const directory = freshDirectory();
-  const options = { world, architecture: 'amd64', toolsDirectory: directory, profilesDirectory: directory };
-  const filters = new SeccompFilters(options);
-  const loaderOf = (seccompProfile: { type: string; localhostProfile?: string }) => {
-    const container = { name: 'main', securityContext: { seccompProfile } };
-    return filters.loaderFor(linuxContainer(shellPod('p', 'true'), container).securityContext, '-all');
-  };
-  await assert.rejects(loaderOf({ type: 'RuntimeDefault' }), 'there is no folder');
-  mkdirSync(`${directory}/folder`, { recursive: true });
-  try {
-    assert.match((await loaderOf({ type: 'RuntimeDefault' })) ?? '', /filter-/);
-    const wrong = loaderOf({ type: 'Localhost', localhostProfile: 'folder' });
-    await assert.rejects(wrong, { name: 'RuntimeError', reason: 'CreateContainerError' });
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
 });

@@ -74,7 +74,7 @@ interface Pipe {
  * themselves hold open for reading and writing.
  *
  * When a container's pipes exist, its shim writes the folder's path to `control`
- * (process/shim.ts). A restarted writer searches the folders for earlier containers. The pipes are
+ * (assets/shim.sh). A restarted writer searches the folders for earlier containers. The pipes are
  * deleted when all output has been written.
  */
 export class LogWriter {

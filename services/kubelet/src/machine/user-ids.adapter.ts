@@ -14,6 +14,10 @@ export function hasSingleId(): boolean {
 
 /** Returns how many user ids there are here: 2^32 - 1, or fewer in a user namespace. */
 export const userIdCount = (): number => countOf(readMap());
+export const groupIdCount = (): number => countOf(readMap('gid_map'));
+
+/** Whether this process is root only in a user namespace, as in the cluster of an ordinary user. */
+export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
 
 /**
  * Lines of uid_map have three numbers: the first id inside, the first id outside, and how many follow. Pure.
@@ -28,9 +32,9 @@ function countOf(uidMap: string): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-function readMap(): string {
+function readMap(name = 'uid_map'): string {
   try {
-    return readFileSync('/proc/self/uid_map', 'utf8');
+    return readFileSync(`/proc/self/${name}`, 'utf8');
   } catch {
     return ''; // Not Linux.
   }

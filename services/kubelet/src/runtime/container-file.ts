@@ -14,7 +14,7 @@ export interface ContainerFile {
   readonly finishedAtMs: number;
   /** Undefined while it runs. */
   readonly exitCode: number | undefined;
-  /** The shim process (process/shim.ts). */
+  /** The shim process (shim.ts). */
   readonly process: ProcessReference | undefined;
   /** The runtime's message if the container could not be started. */
   readonly startError?: string;

@@ -107,14 +107,20 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
       conditions: [],
     };
   }
-  const { runtime, unlimited } = await openBoth(options);
+  const { runtime, unlimited, ociRuntime } = await openBoth(options);
   const conditions = [
     limitsCondition(unlimited, options.log),
     policiesCondition(await packetFilterProblem(options.world), options.log),
   ];
   const userNamespaces = hasIdsForPods(userIdCount());
   const containers = ['', name, usualHandler].map((handler) => handlerOf(handler, userNamespaces));
-  return { runtime, handlers: [...containers, handlerOf('process')], version, conditions, podNetwork };
+  return {
+    runtime,
+    handlers: [...containers, handlerOf('process')],
+    version: `${version}+${ociRuntime}`,
+    conditions,
+    podNetwork,
+  };
 }
 
 /** The kubelet asks no runtime for recursively read-only mounts. */
@@ -137,7 +143,7 @@ function openProcesses(
  */
 async function openBoth(
   options: RuntimeOptions,
-): Promise<{ readonly runtime: RuntimeByHandler; readonly unlimited: string | undefined }> {
+): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unlimited' | 'ociRuntime'>> {
   const { architecture, nodePath } = options.machine;
   const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
   const node = { addresses: new PodAddresses(podCidr), logs: new LogWriterProcess({ ...options, nodePath }) };
@@ -159,7 +165,8 @@ async function openBoth(
     [usualHandler, namespace],
     ['process', processes],
   ]);
-  return { runtime: await RuntimeByHandler.open(handlers), unlimited: namespace.unlimited };
+  const { unlimited, ociRuntime } = namespace;
+  return { runtime: await RuntimeByHandler.open(handlers), unlimited, ociRuntime };
 }
 
 /** Reports whether NetworkPolicies apply to connections between pods. kube-proxy reads it. */

@@ -2,6 +2,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { writeAppImage } from './app-image.js';
 import { writeOciLayout } from './oci-layout.js';
 
 const startWaitMs = 30_000;
@@ -42,6 +43,8 @@ export async function startContainerd(directory: string, podCidr: string): Promi
     `version = 2\nroot = "${at('root')}"\nstate = "${at('state')}"`,
     `[grpc]\naddress = "${socket}"`,
     `[${cri}]\nsandbox_image = "docker.io/library/pause:latest"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
+    // The defaults of containerd 2.
+    'enable_unprivileged_ports = true\nenable_unprivileged_icmp = true',
     `[${cri}.cni]\nbin_dir = "${plugins}"\nconf_dir = "${at('cni')}"`,
   ];
   writeFileSync(at('config.toml'), `${config.join('\n')}\n`);
@@ -89,9 +92,12 @@ function importImages(directory: string, socket: string): void {
     greeting: { Env: [...env, 'GREETING=hello'], Entrypoint: ['sh', '-c', 'echo "image: $GREETING $0 $*"'] },
   };
   for (const [name, config] of Object.entries(images)) {
-    const layout = join(directory, 'images', name);
     const layers = [programs, ...(name === 'node' ? [{ programs: [process.execPath] }] : [])];
-    writeOciLayout(layout, { tag: 'latest', config, layers });
+    writeOciLayout(join(directory, 'images', name), { tag: 'latest', config, layers });
+  }
+  writeAppImage(join(directory, 'images', 'app'));
+  for (const name of [...Object.keys(images), 'app']) {
+    const layout = join(directory, 'images', name);
     execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
     const names = ['--base-name', `docker.io/library/${name}`];
     execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...names, `${layout}.tar`]);

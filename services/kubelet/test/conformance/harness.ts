@@ -6,10 +6,12 @@ import { logTail } from '../../src/log/reader.js';
 import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
 import { endLogWriter } from '../../src/runtime/log-writer.js';
 import { endNamespaceNode } from '../../src/runtime/namespace/end-node.js';
+import type { OciRuntimeName } from '../../src/runtime/namespace/oci-runtimes.js';
 import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
 import { freshDirectory, log, PodApi, startKubeletOn, type TestKubelet, world } from '../cluster.js';
+import { writeAppImage } from './app-image.js';
 import { type Containerd, startContainerd } from './containerd.js';
 
 /** The CIDRs of the suite's nodes, which overlap neither with a cluster nor with other test runs. */
@@ -22,7 +24,7 @@ const waitMs = 90_000;
 const restartBackoffMs = 600;
 
 export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
-type Opener = (directory: string, octet: number) => Promise<ContainerRuntime>;
+type Opener = (directory: string, octet: number, ociRuntime?: OciRuntimeName) => Promise<ContainerRuntime>;
 
 const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
   process: (directory, octet) =>
@@ -34,8 +36,9 @@ const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
       nodePath: process.execPath,
       preloadPath: fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url)),
     }),
-  namespace: (directory, octet) =>
+  namespace: (directory, octet, ociRuntime) =>
     NamespaceRuntime.open({
+      ociRuntime,
       ...{ world, log, dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` },
       ...networkOf('namespace', octet),
       ...{ serviceCidr: '', imageStore: `${directory}/store`, registries: undefined },
@@ -70,7 +73,7 @@ export class Node {
     this.#octet = octet;
   }
 
-  static async start(name: RuntimeUnderTest): Promise<Node> {
+  static async start(name: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<Node> {
     const directory = freshDirectory();
     const api = new PodApi();
     for (const [image, entrypoint] of [
@@ -81,8 +84,9 @@ export class Node {
       await world.disk.makeDirectory(`${directory}/images/${image}`);
       await world.disk.writeFileAtomic(`${directory}/images/${image}/image.json`, text);
     }
+    if (name !== 'process') writeAppImage(`${directory}/images/app`);
     const octet = 1 + world.random.int(250);
-    const open = (at: string) => openers[name](at, octet);
+    const open = (at: string) => openers[name](at, octet, ociRuntime);
     const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
     return new Node({ name, directory, api, kubelet }, octet);
   }
@@ -97,6 +101,11 @@ export class Node {
     return runtime instanceof NamespaceRuntime ? runtime.unlimited : undefined;
   }
 
+  get ociRuntime(): OciRuntimeName | undefined {
+    const { runtime } = this.kubelet;
+    return runtime instanceof NamespaceRuntime ? runtime.ociRuntime : undefined;
+  }
+
   /** Returns the same node with a separate list of pods. */
   forOneCase(): Node {
     return new Node(this, this.#octet);
@@ -108,9 +117,9 @@ export class Node {
   }
 
   /** Restarts the kubelet as after the end of its process. */
-  async restart(): Promise<void> {
+  async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const open = (at: string) => openers[this.name](at, this.#octet);
+    const open = (at: string) => openers[this.name](at, this.#octet, ociRuntime);
     this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
   }
 

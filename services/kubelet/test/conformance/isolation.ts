@@ -237,30 +237,23 @@ export const isolation: readonly Behaviour[] = [
     },
   },
   {
-    name: 'device nodes of an image or made by a container cannot be opened',
-    not: {
-      process: 'containers see and change the machine’s files',
-      cri: 'the runtime decides; containerd allows /dev/zero and similar ones',
-    },
+    name: 'a device node that a container makes gives it no access to the machine’s devices',
+    not: { process: 'containers see and change the machine’s files' },
     run: async (node) => {
-      const text = 'mknod /usr/node c 1 5 || echo forbidden; mknod /node c 1 5; head -c 1 /usr/node /node';
-      const mounts =
-        'while read -r id up device root at how rest; do case $at in /|/usr) echo $at $how ;; esac; done </proc/self/mountinfo';
-      const usual = create(node, 'devices', { ...never, containers: [script(`(${text}) 2>&1 | tail -n 1`)] });
-      const able = create(node, 'devices-made', {
+      // This is /dev/kmsg, which anybody may open for writing.
+      const text = `for at in /node /dev/node /data/node; do
+        mknod $at c 1 11 && echo made; (: >$at) 2>/dev/null || echo closed; done; echo >/dev/null`;
+      const pod = create(node, 'devices', {
         ...never,
-        containers: [script(`(${text}) 2>&1`, { securityContext: { capabilities: { add: ['MKNOD'] } } })],
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script(text, {
+            securityContext: { capabilities: { add: ['MKNOD'] } },
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+          }),
+        ],
       });
-      const readOnly = create(node, 'devices-read-only', {
-        ...never,
-        containers: [script(mounts, { securityContext: { readOnlyRootFilesystem: true } })],
-      });
-      assert.match(await usual.output(), /No such file/);
-      assert.match(
-        await able.output(),
-        /^head: .*\/usr\/node.*Permission denied\nhead: .*Permission denied\n$/,
-      );
-      assert.match(await readOnly.output(), /^(\/(usr)? ro\S*,nodev\S*\n){2,}$/);
+      assert.equal(await pod.output(), 'made\nclosed\n'.repeat(3));
     },
   },
   {

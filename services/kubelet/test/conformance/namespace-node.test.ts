@@ -14,13 +14,11 @@ import { promisify } from 'node:util';
 import type { World } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { Cgroups, unlimited } from '../../src/runtime/namespace/cgroup.adapter.js';
-import { keptOptions } from '../../src/runtime/namespace/kept-options.js';
-import { joinScript } from '../../src/runtime/namespace/launch.js';
+import { findOciRuntimes } from '../../src/runtime/namespace/oci-runtimes.js';
 import { attachPod, removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
 import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
-import { runScript } from '../../src/runtime/namespace/shell.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
 import { Node, script, TestPod, world } from './harness.js';
 import { forwardPackets } from './network-lab.js';
@@ -49,7 +47,7 @@ function traces(directory: string) {
     mounts: readFileSync('/proc/self/mountinfo', 'utf8')
       .split('\n')
       .filter((line) => line.includes(directory)),
-    groups: ['memory', 'pids', 'cpu', 'cpuacct', '.'].filter((root) =>
+    groups: [...readdirSync('/sys/fs/cgroup'), '.'].filter((root) =>
       existsSync(`/sys/fs/cgroup/${root}/${cgroup}`),
     ),
   };
@@ -73,7 +71,7 @@ t.test('a node of the namespace runtime', async (t) => {
     t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     return;
   }
-  const node = await Node.start('namespace');
+  const node = await Node.start('namespace', 'built-in');
   t.teardown(() => node.end());
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
 
@@ -226,63 +224,50 @@ t.test('a node of the namespace runtime', async (t) => {
     await root.until('refused', () =>
       root.events().some((event) => event.includes('cannot be mounted at /')),
     );
-    const tools = mounting('at-tools', { mountPath: `${up}/.kubelab/lib` });
-    await tools.until('refused', () => tools.events().some((event) => event.includes('reserves /.kubelab')));
     await node.dropPods();
   });
 
-  await t.test('no volume covers the tools that complete a start as root', async (t) => {
-    // As a container of the pod could do with a volume that others mount, too.
-    const programs = 'for one in ld bin/umount umount; do cp /bin/false /more/$one; done';
-    const links = 'ln -s /.kubelab /data/tools; ln -s /.kubelab/bin /data/programs';
+  await t.test('a link in a volume cannot make a start create anything on the machine', async (t) => {
+    const outside = `${node.directory}/untouched`;
+    mkdirSync(outside);
+    // These are the descriptors and the working directory of the process that makes the mounts.
+    const targets = [
+      'cwd/../../..',
+      '1/root',
+      ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
+    ];
     const data = { name: 'data', mountPath: '/data' };
-    const both = [data, { name: 'more', mountPath: '/more' }];
-    const covering = (
-      name: string,
-      ...volumeMounts: { name: string; mountPath: string; subPath?: string }[]
-    ) =>
-      create(node, name, {
-        ...never,
-        volumes: ['data', 'more'].map((volume) => ({ name: volume, emptyDir: {} })),
-        initContainers: [
-          { ...script(`mkdir /more/bin; ${programs}; ${links}`, { volumeMounts: both }), name: 'first' },
-        ],
-        containers: [script('echo started', { volumeMounts: [data, ...volumeMounts] })],
-      });
-    const programsOnly = covering('at-programs', { name: 'more', mountPath: '/data/programs' });
-    const all = covering(
-      'at-all-tools',
-      { name: 'more', mountPath: '/data/tools' },
-      { name: 'more', mountPath: '/part', subPath: 'bin' },
-    );
-    t.equal(await programsOnly.output(), 'started\n');
-    t.equal(await all.output(), 'started\n');
+    const links = targets.map((target, at) => `ln -s /proc/self/${target}${outside} /data/${at}`);
+    const pod = create(node, 'magic-links', {
+      ...never,
+      hostPID: true,
+      volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
+      initContainers: [
+        { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [data] }), name: 'first' },
+      ],
+      containers: targets.map((_, at) => ({
+        ...script('true', { volumeMounts: [data, { name: 'more', mountPath: `/data/${at}/new` }] }),
+        name: `link-${at}`,
+      })),
+    });
+    for (const at of targets.keys()) await pod.terminated(`link-${at}`);
+    t.same(readdirSync(outside), []);
     await node.dropPods();
   });
 
   await t.test(
-    'an ordinary user can mount folders of a disk with the options nosuid and nodev',
+    'process 1 of a shared pid namespace has no privileges and no files of the machine',
     async (t) => {
-      const disk = `${node.directory}/disk`;
-      mkdirSync(disk);
-      const asUser = `mount -t tmpfs -o nosuid,nodev tmpfs "$0"
-      exec unshare --user --map-root-user --mount -- "$@"`;
-      const there: World = {
-        ...world,
-        processes: {
-          ...world.processes,
-          run: ({ command, args, ...options }) =>
-            world.processes.run({
-              ...options,
-              command: 'unshare',
-              args: ['--mount', 'sh', '-ec', asUser, disk, command, ...args],
-            }),
-        },
-      };
-      const kept = (await keptOptions(there, [`${disk}/gone`, disk])).get(disk) ?? '';
-      t.equal(kept, ',nosuid,nodev');
-      await runScript(there, 'mount --bind -o "$2" "$1" "$1"', [disk, `nodev${kept}`]);
-      t.equal((await keptOptions(world, [disk])).get(disk), '', 'root may change them');
+      const look =
+        'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
+      const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
+      const pod = create(node, 'process-one', {
+        ...never,
+        shareProcessNamespace: true,
+        containers: [script(look, { securityContext })],
+      });
+      t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
+      await node.dropPods();
     },
   );
 
@@ -371,10 +356,7 @@ t.test('a node of the namespace runtime', async (t) => {
     },
   );
 
-  await t.test('a container does not run without its limits, and the error says why', async (t) => {
-    const joined = spawnSync('sh', ['-c', joinScript, 'kubelab', '/no/group', '--', 'echo', 'ran']);
-    t.same([joined.status, String(joined.stdout)], [128, '']);
-    t.match(String(joined.stderr), 'cannot join the control group /no/group');
+  await t.test('the error says why a control group cannot have its limits', async (t) => {
     const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
     if (typeof groups === 'string') return t.comment(`no limits are set here: ${groups}`);
     t.teardown(() => groups.removeAll());
@@ -390,6 +372,29 @@ t.test('a node of the namespace runtime', async (t) => {
     const init = await recordedProcess(world, `${node.directory}/node/pods/uid-first/containers/main_0/init`);
     assert.ok(init);
     t.ok(await killGroup(world, init));
+  });
+
+  await t.test('a container stays with the runtime that started it', async (t) => {
+    const pod = create(node, 'stays', { containers: [script('exec sleep 300')] });
+    await pod.ready();
+    await node.restart((await findOciRuntimes(world))[0]?.name);
+    t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
+    t.equal(pod.status()?.restartCount, 0);
+  });
+
+  await t.test('a pod that a version without bundles left running starts again at once', async (t) => {
+    const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
+    await pod.ready();
+    const folder = `${node.directory}/node/pods/uid-earlier`;
+    const before = await Promise.all(
+      ['pause', 'containers/main_0/init'].map((name) => recordedProcess(world, `${folder}/${name}`)),
+    );
+    for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
+    await node.restart();
+    await pod.until('another run', () => pod.status()?.restartCount === 1 && pod.status()?.ready);
+    for (const process of before) t.ok(process && !(await world.processes.isAlive(process)));
+    t.notOk(pod.events().some((event) => event.startsWith('BackOff')));
+    t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
   });
 
   await t.test('nothing is mounted on the machine, and nothing is left after the end', async (t) => {

@@ -12,7 +12,6 @@ import {
   attachPod,
   type PodNetwork,
   removePodNetwork,
-  routeBridgedPod,
   setUpPodNetwork,
 } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
@@ -250,43 +249,4 @@ t.test('packets between pods', async (t) => {
     await apply(index);
     t.same(await ask(openMs), [true]);
   });
-
-  await t.test(
-    'a pod on the bridge of an earlier version is routed, and keeps its connections',
-    async (t) => {
-      const address = `10.94.${octet}.99`;
-      const { network, ip } = nodeOf(0);
-      const script = `set -e
-ip addr add ${ip}/24 dev ${network.name}
-ip link add klvold type veth peer name eth0 netns $1
-ip link set klvold master ${network.name} up
-nsenter --net=/proc/$1/ns/net ip -batch - <<END
-link set lo up
-addr add ${address}/24 dev eth0
-link set eth0 up
-route add default via ${ip}
-END`;
-      let pid = 0;
-      const child = await startPod(address, async (of) => {
-        pid = of;
-        await runScript(world, script, [String(of)]);
-      });
-      children.push(child);
-      const socket = connect({ host: address, port: 80 });
-      await once(socket, 'connect');
-      await routeBridgedPod(world, network, { pid, address });
-      await routeBridgedPod(world, network, { pid, address });
-      socket.write('echo');
-      t.equal(String(await once(socket, 'data')), 'echo');
-      socket.destroy();
-      for (const { table } of nodes) await nft(`delete table ${table}`);
-      const other = pods[0];
-      assert.ok(other && children[0]);
-      const to = (target: string) =>
-        [{ address: target, port: 80, protocol: 'TCP', waitMs: openMs }] as const;
-      t.same(await probe(child, to(addressOf(other))), [true]);
-      t.same(await probe(children[0], to(address)), [true]);
-      t.notMatch(await runScript(world, 'ip addr show dev "$1"', [network.name]), '/24');
-    },
-  );
 });

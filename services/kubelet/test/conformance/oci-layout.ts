@@ -1,9 +1,19 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { arch, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { type Member, tarArchive } from './tar-archive.js';
 
 interface Layer {
   /** Maps paths in the layer to text. A name that begins with `.wh.` is a whiteout. */
@@ -11,6 +21,8 @@ interface Layer {
   readonly links?: Readonly<Record<string, string>>;
   /** Programs of this machine, which are included with their libraries. */
   readonly programs?: readonly string[];
+  /** The exact entries of the archive, instead of all the above. */
+  readonly members?: readonly Member[];
 }
 
 /**
@@ -46,9 +58,11 @@ export function writeOciLayout(
   writeFileSync(join(directory, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
 }
 
-function packed({ files = {}, links = {}, programs = [] }: Layer): Buffer {
+function packed({ files = {}, links = {}, programs = [], members }: Layer): Buffer {
+  if (members !== undefined) return tarArchive(members);
   const root = mkdtempSync(join(tmpdir(), 'kubelab-layer-'));
   try {
+    chmodSync(root, 0o755);
     const put = (path: string) => {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       return join(root, path);

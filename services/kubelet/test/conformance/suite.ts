@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Test } from 'tap';
+import { findOciRuntimes, type OciRuntimeName } from '../../src/runtime/namespace/oci-runtimes.js';
+import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
 import type { Behaviour } from './behaviour.js';
 import { confinement } from './confinement.js';
 import { files } from './files.js';
-import { Node, type RuntimeUnderTest } from './harness.js';
+import { Node, type RuntimeUnderTest, world } from './harness.js';
+import { imageSettings } from './image-settings.js';
 import { isolation } from './isolation.js';
 import { life } from './life.js';
 import { limits } from './limits.js';
@@ -16,6 +19,7 @@ export const behaviours: readonly Behaviour[] = [
   ...life,
   ...files,
   ...processes,
+  ...imageSettings,
   ...owners,
   ...nodeServices,
   ...settings,
@@ -27,8 +31,12 @@ export const behaviours: readonly Behaviour[] = [
 const together = 6;
 
 /** Tests all behaviours with one runtime on one node, several at a time. */
-export async function runSuite(t: Test, runtime: RuntimeUnderTest): Promise<void> {
-  const node = await Node.start(runtime);
+export async function runSuite(
+  t: Test,
+  runtime: RuntimeUnderTest,
+  ociRuntime?: OciRuntimeName,
+): Promise<void> {
+  const node = await Node.start(runtime, ociRuntime);
   t.teardown(() => node.end());
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
@@ -51,6 +59,17 @@ export async function runSuite(t: Test, runtime: RuntimeUnderTest): Promise<void
     }
   };
   await Promise.all(Array.from({ length: together }, work));
+}
+
+/** If KUBELAB_REQUIRE_NAMESPACES is 1, missing requirements fail the test. Otherwise it only reports them. */
+export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
+  const isInstalled = (await findOciRuntimes(world)).some(({ name }) => name === ociRuntime);
+  const missing = [...(await missingForNamespaces(world)), ...(isInstalled ? [] : [ociRuntime])];
+  if (missing.length === 0) return runSuite(t, 'namespace', ociRuntime);
+  t.notOk(
+    process.env.KUBELAB_REQUIRE_NAMESPACES === '1',
+    `not tested on this machine, which lacks: ${missing.join('; ')}`,
+  );
 }
 
 async function look(behaviour: Behaviour, node: Node): Promise<void> {

@@ -45,6 +45,7 @@ export class Cgroups {
   /** Why CPU limits have no effect. Undefined: they have. */
   readonly withoutCpu: string | undefined;
   readonly #name: string;
+  readonly #parent: string;
   /**
    * For version 1 one directory per controller (`/sys/fs/cgroup/memory`, ...), for version 2 a single one.
    */
@@ -61,6 +62,7 @@ export class Cgroups {
     this.version = version;
     this.#roots = roots;
     this.#name = options.name;
+    this.#parent = options.parent ?? '';
     this.#sleep = options.sleep;
   }
 
@@ -93,6 +95,19 @@ export class Cgroups {
   /** Returns the container's groups. A process joins them by writing its pid into their `cgroup.procs`. */
   directories(pod: string, container: string): string[] {
     return this.#roots.map((root) => `${root}/${this.#name}/${pod}/${container}`);
+  }
+
+  /** Returns the path of the container's groups below their hierarchies: OCI's `cgroupsPath`. */
+  path(pod: string, container: string): string {
+    return `${this.#parent}/${this.#name}/${pod}/${container}`;
+  }
+
+  /** Returns the container's groups by the mount points of their hierarchies. */
+  mounts(pod: string, container: string): Record<string, string> {
+    const path = this.path(pod, container);
+    return Object.fromEntries(
+      this.directories(pod, container).map((folder) => [folder.slice(0, -path.length), folder]),
+    );
   }
 
   /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */
@@ -139,12 +154,22 @@ export class Cgroups {
   /** Removes the group of a pod or container, whose processes must have ended. Idempotent. */
   async remove(pod: string, container?: string): Promise<void> {
     const below = container === undefined ? pod : `${pod}/${container}`;
-    for (const root of this.#roots) await this.#removeTree(`${root}/${this.#name}/${below}`);
+    await this.#removeEverywhere(`${this.#name}/${below}`);
   }
 
   /** Removes all groups of this node. Idempotent. */
   async removeAll(): Promise<void> {
-    for (const root of this.#roots) await this.#removeTree(`${root}/${this.#name}`);
+    await this.#removeEverywhere(this.#name);
+  }
+
+  /** runc makes the groups also in the hierarchies of version 1 that have no limits here. */
+  async #removeEverywhere(group: string): Promise<void> {
+    const entries = this.version === 2 ? [] : await readdir(mountPoint, { withFileTypes: true });
+    const hierarchies = entries
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `${mountPoint}/${name}${this.#parent}`);
+    for (const root of new Set([...this.#roots, ...hierarchies]))
+      if (await exists(`${root}/${group}`)) await this.#removeTree(`${root}/${group}`);
   }
 
   async #removeTree(directory: string): Promise<void> {

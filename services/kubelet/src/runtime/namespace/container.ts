@@ -1,250 +1,197 @@
-import { DiskError, type ProcessReference, type World } from '@kubelab/world';
-import { hasSingleId } from '../../machine/user-ids.adapter.js';
-import type { ContainerFile } from '../container-file.js';
-import { type ContainerConfig, type Mount, RuntimeError } from '../cri.js';
-import { readRecord, writeRecord, writeScratch } from '../process/files.js';
-import { commandOf, type Image } from '../process/images.js';
+import { posix } from 'node:path';
+import { monitorFiles, type Spec } from '@kubelab/launcher';
+import type { ProcessReference, World } from '@kubelab/world';
+import { isWithin, lockedOptions, mountTable } from '../../machine/mount-table.adapter.js';
+import { hasSingleId, isInUserNamespace } from '../../machine/user-ids.adapter.js';
+import { type ContainerConfig, RuntimeError } from '../cri.js';
+import { readJson, readRecord, readText, writeRecord, writeScratch } from '../process/files.js';
+import type { Image } from '../process/images.js';
+import type { Cgroups } from './cgroup.adapter.js';
+import { hostDevices } from './host.adapter.js';
+import type { HostLayout } from './host-layout.js';
 import type { NamespaceImages } from './image/images.js';
-import { assertMountPoints } from './image/within.adapter.js';
-import {
-  capabilitiesOf,
-  forkScript,
-  type Identity,
-  type OwnUsers,
-  privilegeCommand,
-  startScript,
-} from './launch.js';
+import { assertMountPoints, folderWithin, resolvedWithin } from './image/within.adapter.js';
+import { type Bundle, type MonitorParts, runCommand, runtimeStateName } from './monitor.js';
+import type { OciRuntime } from './oci-runtimes.js';
 import type { SandboxFile } from './records.js';
-import { type HostLayout, podFiles, rootfsOf } from './rootfs.js';
-import type { SeccompFilters } from './seccomp/filters.js';
-import { systemPath } from './shell.js';
-import { stagedMounts, stageFolders, stageTable } from './staged-mounts.js';
-import { toolCommand } from './tools.js';
-import { identityOf } from './user.js';
-import { firstIdOf, writeIdMapper } from './user-namespace.js';
+import { rootfsName, rootfsOf } from './rootfs.js';
+import { shmOf } from './sandbox.js';
+import { seccompProfileOf } from './seccomp.js';
+import { runScriptFile } from './shell.js';
+import { capabilitiesOf, needsOwnUser, ociSpec, userNamespacePath } from './spec.js';
+import { assertIdsExist, identityOf } from './user.js';
+import { firstIdOf } from './user-namespace.js';
+import { podFiles, volumeMounts } from './volume-mounts.js';
+
+/** Enough for the largest image on a slow disk. */
+const copyTimeoutMs = 1_800_000;
+/** The files of a start in a container's folder. They are left if a kubelet ended during the start. */
+export const filesOfStart = [...Object.values(monitorFiles), rootfsName, 'layers', 'stage', runtimeStateName];
 
 /** The parts that all containers of a node share. */
-export interface Containment {
-  readonly world: World;
+export interface Containment extends MonitorParts {
   readonly host: HostLayout;
   readonly images: NamespaceImages;
-  readonly toolsDirectory: string;
-  readonly filters: SeccompFilters;
-  /** OCI's name, such as `amd64`. */
-  readonly architecture: string;
-}
-
-/**
- * The content of `filter` in a container's folder. A command that joins the container gets the same filter,
- * also from a kubelet with other tools or another profile: the container still has the tools of its start.
- */
-interface FilterFile {
-  readonly filter: string;
+  readonly ociRuntime: OciRuntime;
+  readonly cgroups: Cgroups | undefined;
+  /** The capabilities that the kubelet can give. */
+  readonly capabilities: readonly string[];
+  /** The folder of localhost seccomp profiles. */
+  readonly profilesDirectory: string;
 }
 
 interface Target {
-  readonly file: ContainerFile;
+  readonly config: ContainerConfig;
   readonly directory: string;
   readonly sandbox: SandboxFile;
   readonly pause: ProcessReference;
+  /** The first process of the container that `pidTarget` names. */
+  readonly targetPid: number | undefined;
 }
 
+/** The content of `runtime.json` beside `config.json`. Later kubelets may prefer another runtime. */
+interface RuntimeFile extends Pick<Bundle, 'runtime' | 'cgroups'> {
+  readonly stopSignal: string;
+}
+
+/** The name of a container's control group below that of its pod. */
+export const cgroupNameOf = ({ name, attempt }: ContainerConfig) => `${name}_${attempt}`;
+
 /**
- * Writes the files from which the container starts (`start.sh`, `fstab`), and returns the command that starts
- * it in its namespaces, and its image with the digest.
+ * Makes the container's folder an OCI bundle. Returns the command that mounts its files and runs it, and its
+ * image with the digest. Rejects with RuntimeError.
  */
 export async function prepareContainer(
-  of: Containment,
+  node: Containment,
   target: Target,
 ): Promise<{ readonly command: string[]; readonly imageRef: string | undefined }> {
-  const { world, host, toolsDirectory } = of;
-  const { file, directory, sandbox, pause } = target;
-  const { config } = file;
-  const image = await imageOf(of, config);
-  const words = commandOf(image, config);
-  const argv = [...words.ofImage, ...words.own];
-  if (argv.length === 0) throw new RuntimeError('no command specified');
-  const context = config.linux?.securityContext;
-  const identity = await identify(of, config, image);
+  const { world, host } = node;
+  const { config, directory, sandbox, pause } = target;
+  const image = await node.images.present(config.image);
+  if (image === undefined) throw new RuntimeError(`image "${config.image}" is gone`);
   if (image.rootfs !== undefined) {
-    await of.images.unpacked.use(image.rootfs, directory);
+    await node.images.unpacked.use(image.rootfs, directory);
     await assertMountPoints(image.rootfs);
   }
-  const users = await ownUsersOf(of, sandbox);
-  const rootfs = rootfsOf({
-    ...{ directory, host, sandboxDirectory: sandbox.directory },
-    image: image.rootfs,
-    privileged: context?.privileged === true,
-    hasOwnUsers: users !== undefined,
-  });
-  const mounts = mountsOf(config, sandbox, rootfs.mounted);
-  const filter = await of.filters.loaderFor(context, capabilitiesOf(context));
-  const script = startScript({
-    ...{ directory, toolsDirectory, rootfs, argv, identity, securityContext: context, tty: config.tty },
-    ...{ mounts, filter, users, sandboxDirectory: sandbox.directory },
-    env: environment(config, { image, identity, sandbox }),
-    workingDirectory: config.workingDir ?? (image.workingDir || '/'),
-    sysctls: sandbox.linux?.sysctls ?? {},
-    sharesPids: (sandbox.linux?.namespaceOptions.pid ?? 'CONTAINER') !== 'CONTAINER',
-  });
+  const firstId = firstIdOf(sandbox);
+  const hasOwnUsers = firstId !== undefined;
+  if (hasOwnUsers && host.overlayOptions === undefined)
+    throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
+  const allowsDevices = config.linux?.securityContext.privileged === true;
+  const rootfs = rootfsOf({ directory, host, image: image.rootfs, allowsDevices, hasOwnUsers });
+  const volumes = await volumesOf(target, image);
+  const bundle = await bundleOf(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
+  const { spec, runtime, cgroups } = bundle;
+  const record: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
-    ...{ directory, toolsDirectory, sandboxDirectory: sandbox.directory },
-    hasOwnUsers: users !== undefined,
+    steps: [...rootfs.steps, ...volumes.steps],
+    users: hasOwnUsers ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
   };
-  const [staged] = stagedMounts(mounts);
-  const table = [...rootfs.table, ...stageTable(staged, stage)];
-  const folders = stageFolders(staged, sandbox.directory).map((name) => `${directory}/${name}`);
+  const command = await runCommand(node, bundle, stage);
   await Promise.all([
-    ...[...folders, ...rootfs.directories].map((path) => world.disk.makeDirectory(path)),
-    writeScratch(world, `${directory}/fstab`, `${table.join('\n')}\n`),
-    writeScratch(world, `${directory}/start.sh`, script),
-    writeRecord(world, `${directory}/image.json`, image),
-    filter === undefined
-      ? undefined
-      : writeRecord(world, `${directory}/filter`, { filter } satisfies FilterFile),
+    writeScratch(world, `${directory}/config.json`, JSON.stringify(spec, undefined, 2)),
+    writeRecord(world, `${directory}/runtime.json`, record),
+    ...rootfs.copies.map((copy) =>
+      runScriptFile(world, 'copy-rootfs.sh', copy, `copying ${copy[0]}`, copyTimeoutMs),
+    ),
   ]);
-  const command = [...enterSandbox(sandbox, pause), '/bin/sh', `${directory}/start.sh`];
   return { command, imageRef: image.imageRef };
 }
 
-/** Rejects with RuntimeError if this machine cannot map the files of images. */
-async function ownUsersOf(of: Containment, sandbox: SandboxFile): Promise<OwnUsers | undefined> {
-  const firstId = firstIdOf(sandbox);
-  if (firstId === undefined) return undefined;
-  if (!of.host.overlay)
-    throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
-  const target = { architecture: of.architecture, directory: of.toolsDirectory };
-  return { firstId, mapper: await writeIdMapper(of.world, target) };
+/** Returns the bundle of a container that was started; undefined if there is none. */
+export async function readBundle(
+  world: World,
+  directory: string,
+): Promise<(Bundle & RuntimeFile) | undefined> {
+  const [spec, record] = await Promise.all([
+    readJson<Spec>(world, `${directory}/config.json`),
+    readRecord<RuntimeFile>(world, `${directory}/runtime.json`),
+  ]);
+  return spec && record && { directory, spec, ...record };
 }
 
-function enterSandbox({ linux, hostNetwork }: SandboxFile, { pid }: ProcessReference): string[] {
-  const { pid: sharing = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
-  return [
-    ...['nsenter', '--target', String(pid), '--mount'],
-    ...(hostNetwork ? [] : ['--net', '--uts']),
-    ...(ipc === 'NODE' ? [] : ['--ipc']),
-    ...(sharing === 'POD' ? [`--pid=/proc/${pid}/ns/pid_for_children`] : []),
-    ...['--', 'unshare', '--mount', '--cgroup'],
-    ...(sharing === 'CONTAINER' ? ['--pid', '--', '/bin/sh', '-c', forkScript, 'kubelab'] : ['--']),
+async function volumesOf(
+  { config, directory, sandbox, pause }: Target,
+  { rootfs = '', volumes = [] }: Image,
+) {
+  const table = await mountTable();
+  const mounts = config.mounts.map(async (mount) => ({
+    locked:
+      mount.readonly === true ? await lockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
+    ...mount,
+  }));
+  const imageVolumes = volumes.map(async (path) => ({ path, content: await folderWithin(rootfs, path) }));
+  const paths = [
+    ...config.mounts.map(({ containerPath }) => containerPath),
+    ...Object.keys(podFiles),
+    ...volumes,
   ];
+  // Of this machine's links, only those in /etc are the same in a container and may lead nowhere there.
+  const linked = paths
+    .map((path) => posix.resolve('/', path))
+    .filter((path) => rootfs !== '' || isWithin(path, '/etc'));
+  const resolved = await Promise.all(
+    linked.map(async (path) => [path, await resolvedWithin(rootfs, path)] as const),
+  );
+  const hasOwnShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
+  return volumeMounts({
+    directory,
+    sandboxDirectory: sandbox.directory,
+    mounts: await Promise.all(mounts),
+    resolved: new Map(resolved),
+    imageVolumes: await Promise.all(imageVolumes),
+    shm: hasOwnShm ? { source: shmOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
+    hasOwnUsers: firstIdOf(sandbox) !== undefined,
+  });
 }
 
-/**
- * Returns the command line and environment that run a command in a running
- * container, whose first process is `pid`.
- */
-export async function execCommand(
-  of: Containment,
-  options: {
-    readonly file: ContainerFile;
-    readonly directory: string;
-    readonly sandbox: SandboxFile;
-    readonly pid: number;
-    readonly command: readonly string[];
-  },
-): Promise<{ readonly argv: string[]; readonly env: Record<string, string> }> {
-  const { file, directory, sandbox, pid, command } = options;
-  const { config } = file;
-  // The name may belong to another image by now, or to none. Containers of
-  // earlier versions have no such record.
-  const image = (await readRecord<Image>(of.world, `${directory}/image.json`)) ?? (await imageOf(of, config));
-  const identity = await identify(of, config, image);
+async function bundleOf(
+  node: Containment,
+  { config, directory, sandbox, pause, targetPid }: Target,
+  files: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
+): Promise<Bundle> {
+  const { world, cgroups } = node;
+  const { user: imageUser = '', rootfs = '' } = files.image;
   const context = config.linux?.securityContext;
-  // Containers of earlier versions have no filter.
-  const { filter } = (await readRecord<FilterFile>(of.world, `${directory}/filter`)) ?? {};
-  const workingDirectory = config.workingDir ?? (image.workingDir || '/');
-  const env = environment(config, { image, identity, sandbox });
-  return {
-    argv: [
-      ...['/usr/bin/env', `PATH=${systemPath}`],
-      ...[
-        'nsenter',
-        '--target',
-        String(pid),
-        '--mount',
-        '--uts',
-        '--ipc',
-        '--net',
-        '--pid',
-        '--cgroup',
-        ...(firstIdOf(sandbox) === undefined ? [] : ['--user']),
-        '--',
-      ],
-      ...privilegeCommand(identity, context, filter),
-      // Only the command gets the container's environment: the programs before it run as root of the machine.
-      ...[...toolCommand('env'), '-i', `--chdir=${workingDirectory}`, '--'],
-      ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
-      ...command,
-    ],
-    env,
-  };
+  const identity = await identityOf(world, { context, imageUser, rootfs, container: config.name });
+  assertIdsExist(identity, sandbox);
+  if (context?.apparmorLocalhost !== undefined && !context.privileged) await assertAppArmor(world);
+  const capabilities = capabilitiesOf(context, node.capabilities);
+  // runc restricts devices by a control group. With version 1 it needs all hierarchies, which only root has.
+  const runcJoins =
+    node.ociRuntime.name === 'runc' &&
+    cgroups !== undefined &&
+    (cgroups.version === 2 || !isInUserNamespace());
+  // Otherwise only `nodev` keeps a container from the devices that it makes, and only the built-in runtime
+  // keeps that option on all mounts.
+  const needsNodev =
+    capabilities.includes('CAP_MKNOD') && context?.privileged !== true && !runcJoins && !isInUserNamespace();
+  // The other runtimes mount from within a user namespace, whose root cannot enter the data directory.
+  const hasUserNamespace = firstIdOf(sandbox) !== undefined || needsOwnUser(identity, hasSingleId());
+  const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
+  const group = [sandbox.id, cgroupNameOf(config)] as const;
+  const spec = ociSpec({
+    config,
+    sandbox,
+    pausePid: pause.pid,
+    targetPid,
+    identity,
+    capabilities,
+    seccomp: await seccompProfileOf(node, context, capabilities),
+    devices: context?.privileged === true ? await hostDevices() : [],
+    cgroups: cgroups?.mounts(...group) ?? {},
+    cgroupsPath: runcJoins && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
+    needsNodev,
+    hasSingleId: hasSingleId(),
+    ...files,
+  });
+  return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
 }
 
-/**
- * Rejects with RuntimeError if the container's file system has no such program. It lists folders
- * instead of following links, because an absolute link would lead to a path of this machine. If a
- * folder cannot be listed, the check passes.
- */
-export async function assertProgram(
-  { disk }: World,
-  of: { readonly pid: number; readonly program: string; readonly path: string },
-): Promise<void> {
-  const { pid, program, path } = of;
-  const slash = program.lastIndexOf('/');
-  // A path relative to the working directory is not checked.
-  if (slash >= 0 && !program.startsWith('/')) return;
-  const folders = slash < 0 ? path.split(':') : [program.slice(0, slash)];
-  const name = program.slice(slash + 1);
-  for (const folder of folders) {
-    try {
-      if ((await disk.list(`/proc/${pid}/root${folder}`)).includes(name)) return;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      if (error.code !== 'notFound') return;
-    }
-  }
-  const why = slash < 0 ? 'executable file not found in $PATH' : `stat ${program}: no such file or directory`;
-  throw new RuntimeError(`exec: "${program}": ${why}: unknown`);
-}
-
-async function imageOf(of: Containment, config: ContainerConfig): Promise<Image> {
-  const image = await of.images.present(config.image);
-  if (image === undefined) throw new RuntimeError(`image "${config.image}" is gone`);
-  return image;
-}
-
-async function identify(of: Containment, config: ContainerConfig, image: Image): Promise<Identity> {
-  const { world } = of;
-  const context = config.linux?.securityContext;
-  const names = { imageUser: image.user ?? '', rootfs: image.rootfs ?? '', container: config.name };
-  return { ...(await identityOf(world, { context, ...names })), hasSingleId: hasSingleId() };
-}
-
-function environment(
-  config: ContainerConfig,
-  parts: { readonly image: Image; readonly identity: Identity; readonly sandbox: SandboxFile },
-): Record<string, string> {
-  const { image, identity, sandbox } = parts;
-  return {
-    PATH: systemPath,
-    HOME: identity.home,
-    ...(config.tty ? { TERM: 'xterm' } : {}),
-    ...(sandbox.hostNetwork ? {} : { HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63) }),
-    ...image.env,
-    POD_IP: sandbox.ip,
-    ...config.envs,
-  };
-}
-
-/**
- * Returns the pod's own files (/etc/hosts, ...) and then the volumes, sorted so that
- * parent directories come first.
- */
-function mountsOf(config: ContainerConfig, { directory }: SandboxFile, mounted: readonly string[]): Mount[] {
-  const own = podFiles
-    .filter(([path]) => !mounted.includes(path))
-    .map(([containerPath, name]) => ({ containerPath, hostPath: `${directory}/${name}` }))
-    .filter(({ containerPath }) => config.mounts.every((mount) => mount.containerPath !== containerPath));
-  const depth = ({ containerPath }: Mount) => containerPath.split('/').filter((part) => part !== '').length;
-  return [...own, ...[...config.mounts].sort((a, b) => depth(a) - depth(b))];
+/** crun ignores a profile on a machine without AppArmor. */
+async function assertAppArmor(world: World): Promise<void> {
+  if ((await readText(world, '/sys/module/apparmor/parameters/enabled'))?.startsWith('Y') === true) return;
+  throw new RuntimeError('Cannot enforce AppArmor: AppArmor is not enabled on the host', {
+    reason: 'CreateContainerError',
+  });
 }

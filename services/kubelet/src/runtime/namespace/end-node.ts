@@ -1,11 +1,11 @@
-import type { ProcessReference, World } from '@kubelab/world';
-import { readRecord, readText } from '../process/files.js';
-import { recordedProcess } from '../recorded.js';
+import type { World } from '@kubelab/world';
+import { readRecord } from '../process/files.js';
 import { readSandbox } from '../sandbox-record.js';
 import { Cgroups } from './cgroup.adapter.js';
 import { removePodNetwork } from './pod-network.js';
 import { type NodeFile, nodeFileName, type SandboxFile } from './records.js';
-import { endPause, killGroup } from './sandbox.js';
+import { endPause } from './sandbox.js';
+import { endRecorded } from './started.js';
 import { killContainerProcesses } from './strays.adapter.js';
 
 /**
@@ -29,18 +29,14 @@ export async function endNamespaceNode(world: World, dataDirectory: string): Pro
   await disk.remove(`${dataDirectory}/${nodeFileName}`);
 }
 
-async function endPod(world: World, directory: string): Promise<void> {
+/** Ends the processes of the pod in this folder, and leaves no exit codes. */
+export async function endPod(world: World, directory: string): Promise<void> {
   const { disk } = world;
   const folder = `${directory}/containers`;
-  for (const name of (await disk.exists(folder)) ? await disk.list(folder) : []) {
-    const container = `${folder}/${name}`;
-    const mounts = await readText(world, `${container}/mount-namespace`);
-    const init = await recordedProcess(world, `${container}/init`);
-    const shim = await recordedProcess(world, `${container}/shim`);
-    if (mounts !== undefined) await killContainerProcesses(mounts.trim(), container);
-    for (const process of [init, shim]) if (process !== undefined) await killGroup(world, process);
-  }
   const sandbox = await readSandbox<SandboxFile>(world, directory);
-  const pause: ProcessReference | undefined = sandbox?.pause;
-  await endPause(world, directory, pause);
+  for (const name of (await disk.exists(folder)) ? await disk.list(folder) : []) {
+    await endRecorded(world, `${folder}/${name}`);
+    if (sandbox?.linux?.namespaceOptions.pid === 'NODE') await killContainerProcesses(`${folder}/${name}`);
+  }
+  await endPause(world, directory, sandbox?.pause);
 }

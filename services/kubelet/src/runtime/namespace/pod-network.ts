@@ -2,7 +2,7 @@ import { filterTableName, serviceTableName } from '@kubelab/network-policy';
 import type { World } from '@kubelab/world';
 import { addressAt } from '../process/network.js';
 import { attachPodIpv6, removeIpv6, setUpIpv6 } from './pod-network-ipv6.js';
-import { runScript, runScriptFile } from './shell.js';
+import { runScriptFile } from './shell.js';
 
 /** Part of a record on disk (NodeFile). */
 export interface PodNetwork {
@@ -17,40 +17,6 @@ export interface PodNetwork {
   /** The range of the pods' IPv6 addresses, in a cluster with both families. */
   readonly ipv6Cidr?: string | undefined;
 }
-
-/** A pod's next hop: the machine's end of each veth pair has this address. */
-const nextHop = '169.254.1.1';
-
-/** Removes the address that the bridge of an earlier version has, if it has no pods any more. */
-const leaveBridge =
-  '[ -n "$(ip -o link show master "$device")" ] || ip addr del "$gateway/$bits" dev "$device" 2>/dev/null || :';
-
-/** Commands of `ip -batch` for the machine's end of a pod's veth pair. */
-const hostEnd = `link set $veth up
-addr replace ${nextHop}/32 dev $veth scope link
-route replace $address/32 dev $veth src $gateway`;
-const podRoutes = `route replace ${nextHop} dev eth0 scope link
-route replace default via ${nextHop}`;
-
-/** Changes a pod that an earlier version connected to the bridge. Its connections continue. */
-const detach = `set -e
-veth=$1 pid=$2 address=$3 gateway=$4 device=$5 bits=$6
-inside() { nsenter --net="/proc/$pid/ns/net" "$@"; }
-number=$(inside ip -o link show dev eth0 | sed -n 's/^[0-9]*: eth0@if\\([0-9]*\\):.*/\\1/p')
-old=$(ip -o link show master "$device" | sed -n "s/^$number: \\([^@:]*\\)[@:].*/\\1/p")
-[ -n "$old" ] || exit 0
-ip -batch - <<END
-link set $old down
-link set $old nomaster
-link set $old name $veth
-${hostEnd}
-END
-inside ip -batch - <<END
-addr add $address/32 dev eth0
-addr del $address/$bits dev eth0
-${podRoutes}
-END
-${leaveBridge}`;
 
 /**
  * Each node of a machine has its own route to the shared Service addresses. Different metrics let one
@@ -121,15 +87,4 @@ export async function attachPod(
       { name, podCidr: ipv6Cidr },
       { veth: vethOf(name, address), pid, address: ipv6 },
     );
-}
-
-/** Takes a pod of an earlier version off the bridge. Does nothing to other pods. */
-export async function routeBridgedPod(
-  world: World,
-  { name, podCidr }: PodNetwork,
-  { pid, address }: { readonly pid: number; readonly address: string },
-): Promise<void> {
-  const bits = podCidr.split('/')[1] ?? '32';
-  const args = [vethOf(name, address), String(pid), address, gatewayOf(podCidr), name, bits];
-  await runScript(world, detach, args, `network of ${address}`);
 }

@@ -1,6 +1,5 @@
-import type { ProcessReference, World } from '@kubelab/world';
+import type { ProcessReference } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
-import { readText } from '../process/files.js';
 import type { PodNetwork } from './pod-network.js';
 
 /** The content of `pods/UID/sandbox.json`. */
@@ -32,5 +31,3 @@ export function nodeNames(dataDirectory: string): { readonly bridge: string; rea
   const text = hash.toString(16).padStart(8, '0');
   return { bridge: `kl-${text}`, cgroup: `kubelab-${text}` };
 }
-
-export const fileExists = async (world: World, path: string) => (await readText(world, path)) !== undefined;

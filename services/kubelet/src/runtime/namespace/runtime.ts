@@ -1,5 +1,6 @@
+import { monitorFiles } from '@kubelab/launcher';
 import type { Logger } from '@kubelab/telemetry';
-import { terminalCommand, type World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import { hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
 import { ContainerEvents } from '../container-events.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
@@ -21,30 +22,33 @@ import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, logDrained, makePipe } from '../log-writer.js';
 import { endOverMemoryLimit } from '../memory-limits.js';
 import { attachTo } from '../process/attach.js';
-import { endExecs, execSync, startExec } from '../process/exec.js';
+import { endExecs } from '../process/exec.js';
 import { readText, writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { processTable } from '../process/proc.adapter.js';
-import { shimScript } from '../process/shim.js';
 import { useOf } from '../process/stats.js';
 import { recordedProcess } from '../recorded.js';
 import { type SecondFamily, secondAddress } from '../second-family.js';
+import { shimCommand } from '../shim.js';
 import { Cgroups, unlimited, unlimitedBy } from './cgroup.adapter.js';
-import { assertProgram, type Containment, execCommand, prepareContainer } from './container.js';
+import { type Containment, cgroupNameOf, filesOfStart, prepareContainer, readBundle } from './container.js';
+import { endPod } from './end-node.js';
+import { execIn, execSyncIn } from './exec.js';
+import { ownCapabilities, resizeTerminal, sendStopSignal } from './host.adapter.js';
+import { hostLayout } from './host-layout.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
-import { joinScript } from './launch.js';
+import { Launcher } from './launcher.js';
 import { Notices } from './notices.js';
-import type { OciRuntimeName } from './oci-runtimes.js';
-import { type PodNetwork, routeBridgedPod, setUpPodNetwork } from './pod-network.js';
+import { chooseOciRuntime, type OciRuntimeName } from './oci-runtimes.js';
+import { type PodNetwork, setUpPodNetwork } from './pod-network.js';
 import { forwardTo } from './port-forward.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
-import { refusalOfContainer, refusalOfSandbox } from './refusals.js';
-import { hostLayout } from './rootfs.js';
-import { endPause, killedWaitMs, startPause } from './sandbox.js';
-import { profilesFolder, SeccompFilters } from './seccomp/filters.js';
+import { refusalOfContainer } from './refusals.js';
+import { endPause, killedWaitMs, pausePlanFile, startPause } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { endRecorded, untilStarted } from './started.js';
 import { killContainerProcesses } from './strays.adapter.js';
+import { refusalOfSysctls } from './sysctls.js';
 import { copyTools } from './tools.js';
 import { singleIdMessage } from './user.js';
 import { refusalOfUserNamespace } from './user-namespace.js';
@@ -79,16 +83,15 @@ export interface NamespaceRuntimeOptions {
 }
 
 /**
- * Runs containers in namespaces of their own, which it creates with the programs of util-linux and
- * iproute2. Only the pause process holds a pod's namespaces, and only a container's first process
- * holds those of the container. Every mount is made in one of these namespaces, and nothing is mounted
- * on the machine itself. When the processes end, everything that was created for them disappears,
- * including veth pairs. `namespace.json` records what belongs to the whole node (an interface, control
- * groups); endNamespaceNode removes it.
+ * Runs containers as OCI bundles, with crun, runc or the built-in runtime (packages/launcher). Only the pause
+ * process holds a pod's namespaces, and only a container's processes hold those of the container. Every mount
+ * is made in one of these namespaces. When the processes end, everything that was created for them
+ * disappears, including veth pairs. `namespace.json` records what belongs to the whole node (an interface,
+ * control groups); endNamespaceNode removes it.
  *
- * The files on disk are those of the process runtime, and in addition `pods/UID/pause` and
- * `containers/NAME_ATTEMPT/{shim,init}`. In these, each process records itself before it does anything else,
- * so a restarted kubelet also finds processes that the previous one did not record.
+ * The files on disk are those of the process runtime, the bundles, and the records `pods/UID/pause` and
+ * `containers/NAME_ATTEMPT/{shim,init}`. By these, a restarted kubelet also finds processes that the previous
+ * one did not record.
  */
 export class NamespaceRuntime implements ContainerRuntime {
   readonly #options: NamespaceRuntimeOptions;
@@ -98,6 +101,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #cgroups: Cgroups | undefined;
   /** Which limits of containers have no effect on this machine, and why. Undefined: all have. */
   readonly unlimited: string | undefined;
+  readonly ociRuntime: OciRuntimeName;
   readonly #known: Inventory<SandboxFile>;
   readonly #events = new ContainerEvents();
   readonly #logs: LogWriterProcess;
@@ -116,7 +120,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     this.#network = parts.network;
     this.#containment = parts.containment;
     this.#images = parts.containment.images;
-    this.#cgroups = typeof parts.cgroups === 'string' ? undefined : parts.cgroups;
+    this.#cgroups = parts.containment.cgroups;
+    this.ociRuntime = parts.containment.ociRuntime.name;
     this.unlimited = unlimitedBy(parts.cgroups);
   }
 
@@ -135,40 +140,40 @@ export class NamespaceRuntime implements ContainerRuntime {
       cgroupRoot,
     });
     const sleep = (ms: number) => world.timers.sleep(ms);
-    const [host, cgroups, toolsDirectory] = await Promise.all([
+    const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
+    const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
+    const [host, cgroups, toolsDirectory, capabilities] = await Promise.all([
       hostLayout(world, {
         scratch: `${dataDirectory}/overlay-probe`,
-        skeleton: `${dataDirectory}/skeleton`,
+        launcher,
         // `/opt/node/bin/node` needs `/opt/node`.
         alsoShared: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
       }),
       Cgroups.open({ name: names.cgroup, parent: cgroupRoot, sleep }),
       copyTools(world, `${dataDirectory}/tools`),
+      ownCapabilities(),
       setUpPodNetwork(world, network),
     ]);
-    const images = new NamespaceImages({ ...options, toolsDirectory });
-    const profilesDirectory = `${dataDirectory}/${profilesFolder}`;
-    const filters = new SeccompFilters({ ...options, toolsDirectory, profilesDirectory });
-    const { architecture } = options;
-    const containment = { world, host, images, toolsDirectory, filters, architecture };
+    const containment = {
+      world,
+      launcher,
+      ociRuntime,
+      host,
+      capabilities,
+      images: new NamespaceImages({ ...options, toolsDirectory }),
+      cgroups: typeof cgroups === 'string' ? undefined : cgroups,
+      profilesDirectory: `${dataDirectory}/seccomp`,
+    };
     const runtime = new NamespaceRuntime(options, { network, cgroups, containment });
     await runtime.#known.takeUp({
-      sandbox: async ({ pause, ip, hostNetwork }) => {
-        if (hostNetwork || pause === undefined || !(await world.processes.isAlive(pause))) return;
-        try {
-          await routeBridgedPod(world, network, { pid: pause.pid, address: ip });
-        } catch (error) {
-          if (!(error instanceof RuntimeError)) throw error;
-          options.log.warn(
-            { address: ip, error },
-            'the network of a pod was not updated; NetworkPolicies ignore it',
-          );
-        }
+      // Pods of earlier versions have no bundles, so they start again, as after a restart of the machine.
+      sandbox: async ({ directory }) => {
+        if (!(await world.disk.exists(`${directory}/${pausePlanFile}`))) await endPod(world, directory);
       },
       container: async ({ startedAtMs }, directory) => {
         // The previous kubelet ended while it started this container, so it is ended and started again.
         if (startedAtMs === 0) await endRecorded(world, directory);
-        await endExecs(world, directory);
+        await endExecs(world, directory, 'SIGTERM');
       },
     });
     // Earlier versions unpacked images here, for each node.
@@ -180,7 +185,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { world, nodeIp, log } = this.#options;
     const known = this.#known.findSandbox(config.uid);
     if (known?.pause !== undefined && (await world.processes.isAlive(known.pause))) return known;
-    const refused = refusalOfSandbox(config) ?? refusalOfUserNamespace(config, userIdCount());
+    const refused = refusalOfSysctls(config) ?? refusalOfUserNamespace(config, userIdCount());
     if (refused !== undefined) throw new RuntimeError(refused);
     const directory = `${this.#known.pods}/${config.uid}`;
     const made = known ?? {
@@ -202,8 +207,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     await world.disk.makeDirectory(`${directory}/containers`);
     await this.#known.saveSandbox({ ...sandbox, pause: undefined });
     await endPause(world, directory, undefined);
-    const { devTemplate } = this.#containment.host;
-    const pause = await startPause(world, sandbox, { network: this.#network, devTemplate });
+    const pause = await startPause(this.#containment, sandbox, this.#network);
     return this.#known.saveSandbox({ ...sandbox, pause });
   }
 
@@ -254,29 +258,40 @@ export class NamespaceRuntime implements ContainerRuntime {
     const directory = this.#known.directory(containerId);
     const sandbox = this.#known.sandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
-    const ofEarlierStart =
-      'state error exit init shim filter mount-namespace root layer work lower stage stdout stderr piped log';
-    const left = [interruptedFile, ...ofEarlierStart.split(' ')];
-    await Promise.all(left.map((name) => world.disk.remove(`${directory}/${name}`)));
-    const { command, imageRef } = await prepareContainer(this.#containment, {
-      file,
+    const { config } = file;
+    const left = [
+      interruptedFile,
+      'exit',
+      'shim',
+      'stdin',
+      'stdout',
+      'stderr',
+      'piped',
+      'log',
+      ...filesOfStart,
+    ];
+    // A kubelet that ended during a start has left these.
+    const found = (await world.disk.list(directory)).filter((name) => left.includes(name));
+    await Promise.all(found.map((name) => world.disk.remove(`${directory}/${name}`)));
+    const target = {
+      config,
       directory,
       sandbox,
       pause: sandbox.pause,
-    });
-    const { tty, stdin } = file.config;
+      targetPid: await this.#targetPid(config),
+    };
+    const { command, imageRef } = await prepareContainer(this.#containment, target);
+    const { tty, stdin } = config;
     // A terminal needs an open input even if nobody types, because a closed input would be taken for ^D.
     const input = stdin || tty ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
     if (input !== '') await makePipe(world, input);
     await this.#logs.ensure();
-    const joined = ['/bin/sh', '-c', joinScript, 'kubelab', ...(await this.#join(file)), '--', ...command];
-    const run = tty ? terminalCommand(joined, { report: `${directory}/tty`, shell: undefined }) : joined;
+    await this.#setLimits(file);
     const notices = new Notices(world, 'ok');
     const child = await world.processes.spawn({
-      command: '/bin/sh',
-      args: ['-c', shimScript, 'kubelab-shim', `${directory}/exit`, input, this.#logs.control, ...run],
-      env: { PATH: systemPath, ...(tty ? { TERM: 'xterm' } : {}) },
+      ...shimCommand({ directory, input, logWriter: this.#logs.control }, command),
+      env: { PATH: systemPath },
       workingDirectory: '/',
       outputPath: `${directory}/shim.err`,
       detached: true,
@@ -294,17 +309,30 @@ export class NamespaceRuntime implements ContainerRuntime {
     if (config.linux === undefined) return; // Created by a version without resource limits.
     const changed = { ...file, config: { ...config, linux: { ...config.linux, resources } } };
     await this.#known.save(containerId, changed);
-    await this.#join(changed);
+    await this.#setLimits(changed);
   }
 
-  /**
-   * Creates the container's control groups with their limits, and returns their paths. Empty if
-   * control groups cannot be used.
-   */
-  async #join({ podSandboxId, config }: ContainerFile): Promise<string[]> {
-    const name = `${config.name}_${config.attempt}`;
-    await this.#cgroups?.create(podSandboxId, name, config.linux?.resources ?? unlimited);
-    return this.#cgroups?.directories(podSandboxId, name) ?? [];
+  /** Creates the container's control groups, if the node has any, or changes their limits. */
+  async #setLimits({ podSandboxId, config }: ContainerFile): Promise<void> {
+    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), config.linux?.resources ?? unlimited);
+  }
+
+  #firstProcess(containerId: string) {
+    return recordedProcess(
+      this.#options.world,
+      `${this.#known.directory(containerId)}/${monitorFiles.record}`,
+    );
+  }
+
+  async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
+    const { pidTarget } = linux?.securityContext ?? {};
+    if (pidTarget === undefined) return undefined;
+    const target = await this.#firstProcess(pidTarget);
+    if (target === undefined)
+      throw new RuntimeError(`target container "${pidTarget}" is not running`, {
+        reason: 'CreateContainerError',
+      });
+    return target.pid;
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
@@ -313,10 +341,11 @@ export class NamespaceRuntime implements ContainerRuntime {
     if (!(await running())) return;
     const directory = this.#known.directory(containerId);
     const untilMs = world.clock.monotonicMs() + timeoutMs;
-    const init = await recordedProcess(world, `${directory}/init`);
+    const { stopSignal = '' } = (timeoutMs > 0 && (await readBundle(world, directory))) || {};
+    const init = await this.#firstProcess(containerId);
     // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it does not
-    // handle SIGTERM, it runs until SIGKILL.
-    if (timeoutMs > 0 && init !== undefined) await world.processes.signal(init, 'SIGTERM');
+    // handle this one, it runs until SIGKILL.
+    if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, stopSignal);
     while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
       if (!(await running())) return;
       await world.timers.sleep(stopPollMs);
@@ -334,7 +363,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const file = this.#known.findContainer(containerId);
     if (file === undefined) return;
     await this.StopContainer(containerId, 0);
-    await this.#cgroups?.remove(file.podSandboxId, `${file.config.name}_${file.config.attempt}`);
+    await this.#cgroups?.remove(file.podSandboxId, cgroupNameOf(file.config));
     await this.#known.removeContainer(containerId);
   }
 
@@ -349,7 +378,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       running.map(async ([id, { config, podSandboxId, process: main }]) => {
         const named = { id, podSandboxId, name: config.name };
         if (this.#cgroups !== undefined)
-          return { ...named, ...(await this.#cgroups.use(podSandboxId, `${config.name}_${config.attempt}`)) };
+          return { ...named, ...(await this.#cgroups.use(podSandboxId, cgroupNameOf(config))) };
         const { cpuNanoSeconds, rssBytes, processes } = useOf(
           table ?? [],
           main === undefined ? [] : [main.pid],
@@ -395,19 +424,19 @@ export class NamespaceRuntime implements ContainerRuntime {
     const text = await readText(world, `${directory}/exit`);
     if (text === undefined && alive) return file;
     // Also kill the container's first process if only a process between it and the shim was killed.
-    await endRecorded(world, directory, text === undefined ? ['init', 'shim'] : ['init']);
+    await endRecorded(world, directory, text === undefined ? undefined : [monitorFiles.record]);
     const { pid = 'CONTAINER' } = this.#known.findSandbox(file.podSandboxId)?.linux?.namespaceOptions ?? {};
     // All processes of a pid namespace end with its first process. If the container shares
     // the namespace, some may remain.
-    if (pid !== 'CONTAINER') await this.#endStrays(directory);
-    await endExecs(world, directory);
+    if (pid !== 'CONTAINER' || file.config.linux?.securityContext.pidTarget !== undefined)
+      await killContainerProcesses(directory);
+    await endExecs(world, directory, 'SIGTERM');
     await logDrained(world, directory);
     const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
     const now = this.#known.findContainer(id) ?? file;
     if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const group = `${file.config.name}_${file.config.attempt}`;
-    const kills = (await this.#cgroups?.oomKills(file.podSandboxId, group)) ?? 0;
+    const kills = (await this.#cgroups?.oomKills(file.podSandboxId, cgroupNameOf(file.config))) ?? 0;
     const oomKilled = exitCode !== 0 && (now.oomKilled === true || kills > 0);
     const ended: ContainerFile = {
       ...now,
@@ -421,57 +450,25 @@ export class NamespaceRuntime implements ContainerRuntime {
     return ended;
   }
 
-  /** Kills the remaining processes of a container, which are identified by their mount namespace. */
-  async #endStrays(directory: string): Promise<void> {
-    const namespace = await readText(this.#options.world, `${directory}/mount-namespace`);
-    if (namespace !== undefined) await killContainerProcesses(namespace.trim(), directory);
+  ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
+    return execSyncIn(this.#containment, this.#known.directory(containerId), { command, timeoutMs });
   }
 
-  async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    const { argv, env } = await this.#exec(containerId, command);
-    return execSync(this.#options.world, { argv, env, workingDirectory: '/', timeoutMs });
-  }
-
-  async Exec(
+  Exec(
     containerId: string,
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    const { argv, env } = await this.#exec(containerId, command);
-    const environment = tty ? { TERM: 'xterm', ...env } : env;
-    const { world } = this.#options;
-    const options = { argv, env: environment, workingDirectory: '/', tty };
-    return startExec(world, this.#known.directory(containerId), options);
-  }
-
-  async #exec(containerId: string, command: readonly string[]) {
-    const file = this.#known.container(containerId);
-    const directory = this.#known.directory(containerId);
-    const init = await recordedProcess(this.#options.world, `${directory}/init`);
-    if (init === undefined) throw new RuntimeError(`container "${containerId}" is not running`);
-    const sandbox = this.#known.sandbox(file.podSandboxId);
-    const { argv, env } = await execCommand(this.#containment, {
-      ...{ file, directory, sandbox, command },
-      pid: init.pid,
-    });
-    await assertProgram(this.#options.world, {
-      pid: init.pid,
-      program: command[0] ?? '',
-      path: env.PATH ?? '',
-    });
-    const groups = await this.#groups(file);
-    return { argv: ['/bin/sh', '-c', joinScript, 'kubelab', ...groups, '--', ...argv], env: {} };
-  }
-
-  async #groups({ podSandboxId, config }: ContainerFile): Promise<string[]> {
-    return this.#cgroups?.directories(podSandboxId, `${config.name}_${config.attempt}`) ?? [];
+    return execIn(this.#containment, this.#known.directory(containerId), { command, tty });
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
+    const directory = this.#known.directory(containerId);
     return attachTo(this.#options.world, {
       file: this.#known.container(containerId),
-      directory: this.#known.directory(containerId),
+      directory,
       status: () => this.ContainerStatus(containerId),
+      resize: (size) => resizeTerminal(`${directory}/${monitorFiles.resize}`, size),
     });
   }
 

@@ -1,66 +1,86 @@
+import { type Architecture, pausePlan } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
+import { groupIdCount } from '../../machine/user-ids.adapter.js';
 import { type PodSandbox, RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
 import { recordedProcess } from '../recorded.js';
+import type { MonitorParts } from './monitor.js';
 import { Notices } from './notices.js';
-import { pauseCommand, pauseScript, recordedScript } from './pause.js';
 import { podFiles } from './pod-files.js';
 import { attachPod, type PodNetwork } from './pod-network.js';
-import { systemPath } from './shell.js';
-import { holderFile } from './user-namespace.js';
+import { sysctlsOf } from './sysctls.js';
+import { firstIdOf, idsPerPod } from './user-namespace.js';
 
+/** Kubernetes' size of /dev/shm. */
+const shmBytes = 64 * 1024 * 1024;
+/** Pods of versions before 0.6 have no such file. */
+export const pausePlanFile = 'pause.plan';
 const startPollMs = 3;
 const startWaitMs = 20_000;
 /** A process that is still there this long after SIGKILL hangs in the kernel. */
 export const killedWaitMs = 10_000;
 
-/**
- * Creates a pod's namespaces and sets its address. If it fails, endPause removes the remains. `devTemplate`
- * is the folder that devTemplateScript created.
- */
+/** The folder at which the pause process has mounted the pod's /dev/shm. */
+export const shmOf = ({ directory }: PodSandbox) => `${directory}/shm`;
+
+/** Creates a pod's namespaces and sets its address. If it fails, endPause removes the remains. */
 export async function startPause(
-  world: World,
+  { world, launcher }: MonitorParts,
   sandbox: PodSandbox,
-  { network, devTemplate }: { readonly network: PodNetwork; readonly devTemplate: string },
+  network: PodNetwork,
 ): Promise<ProcessReference> {
   const { directory, hostNetwork, ip, additionalIps: [ipv6] = [] } = sandbox;
-  const { disk, processes } = world;
-  await disk.makeDirectory(`${directory}/dev`);
-  // The pause script makes them readable for everybody.
-  for (const [name, text] of Object.entries(await podFiles(world, sandbox)))
-    await writeScratch(world, `${directory}/${name}`, text);
-  await disk.remove(`${directory}/ready`);
+  const { disk, processes, clock } = world;
+  const log = `${directory}/pause.log`;
+  const files = Object.entries(await podFiles(world, sandbox));
+  const [[command, ...args]] = await Promise.all([
+    launcher.command(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
+    disk.makeDirectory(shmOf(sandbox)),
+    disk.remove(log),
+    // A file of an earlier start keeps its mode otherwise.
+    ...files.map(([name, text]) =>
+      disk
+        .remove(`${directory}/${name}`)
+        .then(() => writeScratch(world, `${directory}/${name}`, text, 0o644)),
+    ),
+  ]);
   const notices = new Notices(world, 'ready');
-  const command = pauseCommand(sandbox, pauseScript(devTemplate, sandbox));
   const child = await processes.spawn({
-    command: '/bin/sh',
-    args: ['-c', recordedScript, 'kubelab-pause', `${directory}/pause`, ...command],
-    env: { PATH: systemPath },
-    workingDirectory: '/',
-    outputPath: `${directory}/pause.log`,
+    command,
+    args,
+    env: {},
+    workingDirectory: directory,
+    outputPath: log,
     detached: true,
     notice: notices.take,
   });
   const pause = await processes.reference(child.pid);
-  const said = async () => ((await readText(world, `${directory}/pause.log`)) ?? '').trim();
-  const startedMs = world.clock.monotonicMs();
-  const until = async (word: string, isTrue: () => Promise<boolean>) => {
-    while (!(await isTrue())) {
-      if (pause === undefined || !(await processes.isAlive(pause)))
-        throw new RuntimeError(`no namespaces for the pod: ${await said()}`);
-      if (world.clock.monotonicMs() - startedMs > startWaitMs)
-        throw new RuntimeError(`no namespaces for the pod after ${startWaitMs / 1000} s: ${await said()}`);
-      await notices.next(word, child);
-    }
-  };
-  await until('namespaces', async () => notices.has('namespaces'));
-  if (pause === undefined) throw new RuntimeError(`no namespaces for the pod: ${await said()}`);
-  // The pod gets its network while its pause process still mounts /dev.
-  await Promise.all([
-    hostNetwork ? undefined : attachPod(world, network, { pid: pause.pid, address: ip, ipv6 }),
-    until('ready', () => disk.exists(`${directory}/ready`)),
-  ]);
+  const untilMs = clock.monotonicMs() + startWaitMs;
+  for (;;) {
+    await notices.next('ready', child);
+    if (pause !== undefined && notices.has('ready')) break;
+    if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < untilMs) continue;
+    const reason = (await readText(world, log))?.trim() || `no answer within ${startWaitMs / 1000} s`;
+    throw new RuntimeError(`no namespaces for the pod: ${reason}`);
+  }
+  if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });
   return pause;
+}
+
+function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
+  const { hostNetwork, linux, name } = sandbox;
+  const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
+  const firstId = firstIdOf(sandbox);
+  return pausePlan({
+    architecture,
+    planFile: pausePlanFile,
+    record: 'pause',
+    shm: { path: shmOf(sandbox), sizeBytes: shmBytes },
+    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipc === 'POD', pid: pid === 'POD' },
+    users: firstId === undefined ? undefined : { firstId, count: idsPerPod },
+    hostname: linux?.hostname ?? name.slice(0, 63),
+    sysctls: sysctlsOf(sandbox, groupIdCount()),
+  });
 }
 
 /**
@@ -74,16 +94,13 @@ export async function endPause(
 ): Promise<void> {
   const recorded = await recordedProcess(world, `${directory}/pause`);
   for (const pause of [known, recorded]) if (pause !== undefined) await killGroup(world, pause);
-  // It belongs to the pause process's group, but may outlive a pause process that failed.
-  const holder = await recordedProcess(world, `${directory}/${holderFile}`);
-  if (holder !== undefined) await world.processes.signal(holder, 'SIGKILL');
 }
 
 /** Resolves with true when the process has ended, or with false if SIGKILL had no effect. */
 export async function killGroup(world: World, leader: ProcessReference): Promise<boolean> {
   const { processes, clock, timers } = world;
   await processes.signal(leader, 'SIGKILL', { group: true });
-  // A container's first process leads no group: it is in that of its shim.
+  // The process may have left its group.
   await processes.signal(leader, 'SIGKILL');
   const untilMs = clock.monotonicMs() + killedWaitMs;
   while (await processes.isAlive(leader)) {

@@ -7,19 +7,6 @@ export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sb
 const toolTimeoutMs = 60_000;
 const outputBytesMax = 64 * 1024;
 
-/** Quotes any text as one word of a POSIX shell. */
-export function quoted(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`;
-}
-
-/** Escapes a field of fstab(5): separators are written as octal numbers. */
-export function fstabField(text: string): string {
-  return text.replace(
-    /[\\ \t\n#]/g,
-    (separator) => `\\${separator.charCodeAt(0).toString(8).padStart(3, '0')}`,
-  );
-}
-
 /** Returns the path of a script in the kubelet's assets. `name` is the file's name, as `link-layers.sh`. */
 export function scriptPath(name: string): string {
   return fileURLToPath(new URL(`../../../../assets/${name}`, import.meta.url));

@@ -1,10 +1,10 @@
+import { monitorFiles } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
 import { logTail } from '../../log/reader.js';
 import { RuntimeError } from '../cri.js';
 import { logDrained } from '../log-writer.js';
-import { readText } from '../process/files.js';
 import { recordedProcess } from '../recorded.js';
-import { fileExists } from './records.js';
+import { hasStarted, startError } from './monitor.js';
 import { killGroup } from './sandbox.js';
 
 const startWaitMs = 30_000;
@@ -26,33 +26,32 @@ export async function untilStarted(
   const { directory, shim, change } = of;
   const startedMs = world.clock.monotonicMs();
   for (;;) {
-    const over =
-      (await fileExists(world, `${directory}/exit`)) ||
-      shim === undefined ||
-      !(await world.processes.isAlive(shim));
-    if ((await readText(world, `${directory}/state`)) === 'ok\n') return;
-    const late = world.clock.monotonicMs() - startedMs > startWaitMs;
-    if (over || late) {
-      await endRecorded(world, directory);
-      const reason = ((await readText(world, `${directory}/error`)) ?? '').trim();
-      await logDrained(world, directory);
-      const log = reason === '' ? (await logTail(world, `${directory}/log`, logLinesMax)).trim() : reason;
-      throw new RuntimeError(
-        late ? `not started after ${startWaitMs / 1000} s: ${log}` : log || 'it did not start',
-      );
-    }
     await change();
+    const over =
+      shim === undefined ||
+      (await world.disk.exists(`${directory}/exit`)) ||
+      !(await world.processes.isAlive(shim));
+    if (await hasStarted(world, directory)) return;
+    const late = world.clock.monotonicMs() - startedMs > startWaitMs;
+    if (!over && !late) continue;
+    await endRecorded(world, directory);
+    await logDrained(world, directory);
+    const reason =
+      (await startError(world, directory)) || (await logTail(world, `${directory}/log`, logLinesMax)).trim();
+    throw new RuntimeError(
+      late ? `not started after ${startWaitMs / 1000} s: ${reason}` : reason || 'it did not start',
+    );
   }
 }
 
 /**
- * Kills the processes that recorded themselves in the container's folder. For use when
- * the kubelet has no other record.
+ * Kills the processes that are recorded in the container's folder. The shim is the first, so it writes no
+ * exit code.
  */
 export async function endRecorded(
   world: World,
   directory: string,
-  names: readonly string[] = ['init', 'shim'],
+  names: readonly string[] = ['shim', monitorFiles.record],
 ): Promise<void> {
   for (const name of names) {
     const process = await recordedProcess(world, `${directory}/${name}`);

@@ -1,22 +1,21 @@
-import { readdir, readFile, readlink } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { kill } from 'node:process';
+import { rootfsMark } from './rootfs.js';
 
 /** Limit of repeated searches, which find processes that were forked during the previous one. */
 const looksMax = 20;
 
-const mountsOf = (pid: string) => readlink(`/proc/${pid}/ns/mnt`).catch(() => undefined);
-
 /**
- * Kills every process of a container, which is identified by its mount namespace (`mnt:[INODE]`, recorded at
- * its start). The kernel may reuse the inode for another container as soon as the namespace is gone. So a
- * process counts only if its mounts also refer to `directory` (by its last part
- * POD_UID/containers/NAME_ATTEMPT).
+ * Kills every process whose root directory is that of the container in this folder. They can outlive the
+ * first one if the container shares its pid namespace.
  */
-export async function killContainerProcesses(namespace: string, directory: string): Promise<void> {
-  const own = `/${directory.split('/').slice(-3).join('/')}/`;
-  const isOfContainer = async (pid: string) =>
-    (await mountsOf(pid)) === namespace &&
-    (await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '')).includes(own);
+export async function killContainerProcesses(directory: string): Promise<void> {
+  // Without its last part, the mark also fits containers of versions before 0.6.
+  const mark = rootfsMark(directory).replace(/[^/]+$/, '');
+  const isOfContainer = async (pid: string) => {
+    const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+    return mounts.split('\n').some((line) => line.includes(mark) && line.split(' ')[4] === '/');
+  };
   for (let look = 0; look < looksMax; look += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const ours = await Promise.all(pids.map(isOfContainer));

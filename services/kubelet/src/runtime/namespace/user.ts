@@ -1,8 +1,18 @@
 import type { World } from '@kubelab/world';
-import { type ContainerConfig, type LinuxContainerConfig, RuntimeError } from '../cri.js';
+import { groupIdCount, hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
+import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { readText } from '../process/files.js';
 import { textWithin } from './image/within.adapter.js';
-import type { Identity } from './launch.js';
+import { firstIdOf, idsPerPod } from './user-namespace.js';
+
+/** The user and groups of a container's processes. */
+export interface Identity {
+  readonly uid: number;
+  readonly gid: number;
+  /** The supplementary groups, which include `gid`. */
+  readonly groups: readonly number[];
+  readonly home: string;
+}
 
 /** Parses passwd(5) or group(5), with lines of the form `NAME:x:ID:...`. */
 function rows(text: string): string[][] {
@@ -33,12 +43,13 @@ export async function identityOf(
   const read = async (path: string) =>
     rootfs === '' ? ((await readText(world, path)) ?? '') : textWithin(rootfs, path);
   const users = rows(await read('/etc/passwd'));
-  const [userText = '', groupText = ''] = imageUser.split(':');
+  // runAsUser replaces the image's group too.
+  const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
   const named = (text: string) => users.find(([name]) => name === text);
   const uid =
     context?.runAsUser ??
     (userText === '' ? 0 : (numberOf(userText) ?? numberOf(named(userText)?.[2] ?? '')));
-  if (context?.runAsNonRoot === true && context.runAsUser === undefined && /\D/.test(userText))
+  if (context?.runAsNonRoot === true && /\D/.test(userText))
     throw new RuntimeError(
       `container has runAsNonRoot and image has non-numeric user (${userText}), cannot verify user is non-root (container: ${container})`,
       { reason: 'CreateContainerConfigError' },
@@ -61,7 +72,7 @@ export async function identityOf(
   const row = users.find(([, , id]) => id === String(uid));
   const groups = rows(await read('/etc/group'));
   let gid = context?.runAsGroup ?? numberOf(groupText);
-  if (gid === undefined && groupText !== '' && context?.runAsUser === undefined) {
+  if (gid === undefined && groupText !== '') {
     gid = numberOf(groups.find(([name]) => name === groupText)?.[2] ?? '');
     if (gid === undefined)
       throw new RuntimeError(`unable to find group ${groupText}: no matching entries in group file`);
@@ -72,13 +83,39 @@ export async function identityOf(
   const ofImage = groups.flatMap(([, , id = '', members = '']) =>
     isMerged && members.split(',').includes(row[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
   );
+  gid ??= Number(row?.[3] ?? 0);
+  // Containers do not use the home directories of this machine.
+  const home = rootfs === '' ? undefined : row?.[5];
   return {
     uid,
-    gid: gid ?? Number(row?.[3] ?? 0),
-    groups: [...new Set([...(context?.supplementalGroups ?? []), ...ofImage])],
-    // Containers do not use the home directory of this machine's root user.
-    home: uid === 0 ? '/root' : rootfs === '' ? '/' : (row?.[5] ?? '/'),
+    gid,
+    groups: [...new Set([gid, ...(context?.supplementalGroups ?? []), ...ofImage])],
+    home: home || (uid === 0 ? '/root' : '/'),
   };
+}
+
+/** Throws RuntimeError if the container's user namespace, or that of the cluster, lacks one of the ids. */
+export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
+  if (hasSingleId()) return; // The container's own user namespace can map any id.
+  const hasOwnUsers = firstIdOf(sandbox) !== undefined;
+  const wanted = [
+    { kind: 'user', id: uid, count: hasOwnUsers ? idsPerPod : userIdCount(), file: '/etc/subuid' },
+    {
+      kind: 'group',
+      id: Math.max(...groups),
+      count: hasOwnUsers ? idsPerPod : groupIdCount(),
+      file: '/etc/subgid',
+    },
+  ];
+  for (const { kind, id, count, file } of wanted) {
+    if (id < count) continue;
+    const why = hasOwnUsers
+      ? `a pod with hostUsers: false has the ids 0 to ${count - 1}`
+      : `this cluster has the ids 0 to ${count - 1}; give the user who runs kubelab a range of at least ${id} ids in ${file}, and start it again`;
+    throw new RuntimeError(`the container cannot have the ${kind} ${id}: ${why}`, {
+      reason: 'CreateContainerError',
+    });
+  }
 }
 
 /**

@@ -15,6 +15,8 @@ export interface AttachOptions {
   readonly file: ContainerFile;
   readonly directory: string;
   readonly status: () => Promise<ContainerStatus | undefined>;
+  /** Changes the size of the container's terminal. Default: that of `script`. */
+  readonly resize?: CommandStreams['resize'];
 }
 
 /**
@@ -46,7 +48,7 @@ export async function attachTo(world: World, options: AttachOptions): Promise<Co
     write: async (data) => input?.write(data),
     endInput: () => input?.endInput(),
     resize: async (size) => {
-      if (tty) await resize(world, directory, size);
+      if (tty) await (options.resize?.(size) ?? resize(world, directory, size));
     },
     close: () => {
       gone.abort();

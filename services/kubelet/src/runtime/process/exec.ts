@@ -1,10 +1,10 @@
-import { DiskError, type ExitStatus, type ProcessReference, type World } from '@kubelab/world';
+import { DiskError, type ExitStatus, type ProcessReference, type Signal, type World } from '@kubelab/world';
 import { type CommandStreams, type ContainerConfig, type ExecResult, RuntimeError } from '../cri.js';
 import { readRecord, writeRecord } from './files.js';
 import { hostPathOf } from './paths.js';
 
 /** The output limit for commands of probes and hooks. */
-const execOutputBytesMax = 16 * 1024;
+export const execOutputBytesMax = 16 * 1024;
 const signalNumbers: Readonly<Record<string, number>> = {
   SIGHUP: 1,
   SIGINT: 2,
@@ -75,9 +75,11 @@ export async function startExec(
     readonly env: Readonly<Record<string, string>>;
     readonly workingDirectory: string;
     readonly tty: boolean;
+    /** The signal that ends the command at once. Default: SIGKILL. */
+    readonly endSignal?: Signal;
   },
 ): Promise<CommandStreams> {
-  const { argv, env, workingDirectory, tty } = options;
+  const { argv, env, workingDirectory, tty, endSignal = 'SIGKILL' } = options;
   const [command = '', ...args] = argv;
   const child = await world.processes
     .interactive({ command, args, env, workingDirectory, terminal: tty })
@@ -92,7 +94,7 @@ export async function startExec(
       await writeRecord(world, path, reference);
     }
   } catch (error) {
-    child.kill('SIGKILL');
+    child.kill(endSignal);
     throw error;
   }
   const exited = child.exited.then(async (status) => {
@@ -112,19 +114,23 @@ export async function startExec(
     endInput: () => child.endInput(),
     resize: (size) => child.resize(size),
     close: () => {
-      child.kill('SIGKILL');
+      child.kill(endSignal);
       child.release();
     },
   };
 }
 
 /** Ends the commands that were started in a container, after the container itself has ended. */
-export async function endExecs(world: World, directory: string): Promise<void> {
+export async function endExecs(
+  world: World,
+  directory: string,
+  endSignal: Signal = 'SIGKILL',
+): Promise<void> {
   const folder = `${directory}/execs`;
   if (!(await world.disk.exists(folder))) return;
   for (const name of await world.disk.list(folder)) {
     const reference = await readRecord<ProcessReference>(world, `${folder}/${name}`);
-    if (reference !== undefined) await world.processes.signal(reference, 'SIGKILL', { group: true });
+    if (reference !== undefined) await world.processes.signal(reference, endSignal, { group: true });
     await world.disk.remove(`${folder}/${name}`);
   }
 }

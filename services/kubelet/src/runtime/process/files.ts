@@ -60,10 +60,15 @@ export async function writeRecord({ disk, random }: World, path: string, value: 
  * Writes a file that is created again whenever it is needed, without waiting for the disk. By default only
  * its owner can read it, because it may contain secrets.
  */
-export async function writeScratch({ disk }: World, path: string, text: string, mode = 0o600): Promise<void> {
+export async function writeScratch(
+  { disk }: World,
+  path: string,
+  content: string | Uint8Array,
+  mode = 0o600,
+): Promise<void> {
   const file = await disk.open(path, { create: true, truncate: true, mode });
   try {
-    await file.write(0, [new TextEncoder().encode(text)]);
+    await file.write(0, [typeof content === 'string' ? new TextEncoder().encode(content) : content]);
   } finally {
     await file.close();
   }

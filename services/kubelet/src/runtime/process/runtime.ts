@@ -25,6 +25,7 @@ import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, logDrained, makePipe } from '../log-writer.js';
 import { endOverMemoryLimit } from '../memory-limits.js';
 import { recordedProcess } from '../recorded.js';
+import { shimCommand } from '../shim.js';
 import { attachTo } from './attach.js';
 import { endExecs, execArgv, execSync, startExec } from './exec.js';
 import { readText } from './files.js';
@@ -34,7 +35,6 @@ import { addPodAddress, deviceOf, type NetworkMode, removePodAddress } from './n
 import { hostPathOf, terminationLogIn } from './paths.js';
 import { processTable } from './proc.adapter.js';
 import { refusalOfContainer, refusalOfSandbox } from './refusals.js';
-import { shimScript } from './shim.js';
 import { useOf } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
 
@@ -189,8 +189,7 @@ export class ProcessRuntime implements ContainerRuntime {
     await world.disk.remove(`${directory}/${interruptedFile}`);
     await this.#logs.ensure();
     const child = await world.processes.spawn({
-      command: '/bin/sh',
-      args: ['-c', shimScript, 'kubelab-shim', `${directory}/exit`, input, this.#logs.control, ...command],
+      ...shimCommand({ directory, input, logWriter: this.#logs.control }, command),
       env,
       workingDirectory,
       outputPath: `${directory}/shim.err`,

@@ -1,7 +1,6 @@
 import { constants } from 'node:fs';
 import { lstat, open, readlink } from 'node:fs/promises';
 import { RuntimeError } from '../../cri.js';
-import { toolsMountPoint } from '../tools.js';
 
 /** The same limit as in the kernel (path_resolution(7)). */
 const linksMax = 40;
@@ -44,6 +43,23 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
   return bytesOf([top, ...found].join('/'));
 }
 
+/** Returns the path to which the links of an image lead in the container. The root '' is the machine's. */
+export async function resolvedWithin(root: string, path: string): Promise<string> {
+  const found = await pathWithin(root, Buffer.from(path).toString('latin1')).catch((error) => {
+    if (Reflect.get(Object(error), 'code') !== 'EACCES') throw error;
+  });
+  return found?.toString().slice(root.length) || path;
+}
+
+/** Like resolvedWithin, but returns undefined if the image has no folder there. */
+export async function folderWithin(root: string, path: string): Promise<string | undefined> {
+  const resolved = await resolvedWithin(root, path);
+  const found = await lstat(`${root}${resolved}`).catch((error) => {
+    if (!absent(error)) throw error;
+  });
+  return found?.isDirectory() === true ? resolved : undefined;
+}
+
 async function linkTarget(path: string): Promise<string | undefined> {
   try {
     const bytes = bytesOf(path);
@@ -78,11 +94,10 @@ export async function textWithin(root: string, path: string): Promise<string> {
 
 /**
  * Rejects with RuntimeError if the image has anything but a folder at the mount points of the
- * kernel's file systems, like runc. The machine's own `mount` mounts them, and would follow an
- * image's link to files of the machine.
+ * kernel's file systems, like runc.
  */
 export async function assertMountPoints(root: string): Promise<void> {
-  for (const path of ['/proc', '/sys', '/dev', toolsMountPoint]) {
+  for (const path of ['/proc', '/sys', '/dev']) {
     try {
       if (!(await lstat(`${root}${path}`)).isDirectory())
         throw new RuntimeError(`the image's ${path} must be an ordinary directory`);

@@ -1,3 +1,5 @@
+import type { Architecture } from './executable.js';
+
 /**
  * The system calls of Linux 6.1 by architecture, in the order of their numbers (the kernel's `asm/unistd.h`).
  * A number in the list is that of the next name.
@@ -136,7 +138,7 @@ function parse(list: string): ReadonlyMap<string, number> {
   return numbers;
 }
 
-export interface Architecture {
+export interface SyscallTable {
   /** The name in profiles. */
   readonly name: string;
   /** AUDIT_ARCH_* of the kernel's `linux/audit.h`. */
@@ -149,7 +151,7 @@ const i386 = { name: 'SCMP_ARCH_X86', audit: 0x40000003, syscalls: parse(x86) };
 const aarch64 = { name: 'SCMP_ARCH_AARCH64', audit: 0xc00000b7, syscalls: parse(arm64) };
 
 /** By the machine's architecture in OCI's words: its own system calls, then those of 32-bit programs. */
-export const architectures: Readonly<Record<string, readonly Architecture[]>> = {
+export const architectures: Readonly<Record<Architecture, readonly [SyscallTable, ...SyscallTable[]]>> = {
   amd64: [x86_64, i386],
   arm64: [aarch64],
 };

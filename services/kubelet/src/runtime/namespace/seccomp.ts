@@ -1,28 +1,8 @@
-import { RuntimeError } from '../../cri.js';
-
-/** The part `linux.seccomp` of an OCI runtime configuration, which localhost profiles consist of. */
-export interface SeccompProfile {
-  readonly defaultAction: string;
-  readonly defaultErrnoRet?: number;
-  readonly architectures?: readonly string[];
-  readonly syscalls?: readonly SyscallRule[];
-}
-
-export interface SyscallRule {
-  readonly names: readonly string[];
-  readonly action: string;
-  readonly errnoRet?: number;
-  /** All must hold. */
-  readonly args?: readonly ArgumentRule[];
-}
-
-export interface ArgumentRule {
-  readonly index: number;
-  /** SCMP_CMP_MASKED_EQ compares `argument & value` with `valueTwo`. */
-  readonly value: number;
-  readonly valueTwo?: number;
-  readonly op: string;
-}
+import { type Architecture, architectures, type SeccompProfile, type SyscallRule } from '@kubelab/launcher';
+import { DiskError } from '@kubelab/world';
+import { type LinuxContainerConfig, RuntimeError } from '../cri.js';
+import { readText } from '../process/files.js';
+import type { MonitorParts } from './monitor.js';
 
 const errnoNoSuchCall = 38;
 const allow = 'SCMP_ACT_ALLOW';
@@ -60,13 +40,42 @@ const vsockFamily = 40;
 const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
 /**
- * Returns the profile RuntimeDefault, which allows what containerd's allows: all of `known`, except what lets
- * a container reach around its namespaces. `has` tells whether it has a capability, named in lower case.
+ * Returns the container's profile; undefined if it wants none. Rejects with RuntimeError for a missing or
+ * wrong localhost profile.
  */
-export function defaultProfile(
-  known: Iterable<string>,
-  has: (capability: string) => boolean,
-): SeccompProfile {
+export async function seccompProfileOf(
+  { world, launcher, profilesDirectory }: MonitorParts & { readonly profilesDirectory: string },
+  context: LinuxContainerConfig['securityContext'] | undefined,
+  capabilities: readonly string[],
+): Promise<SeccompProfile | undefined> {
+  if (context === undefined || context.privileged) return undefined;
+  const { seccompDefault, seccompLocalhost: name } = context;
+  if (name === undefined)
+    return seccompDefault === true ? defaultProfile(launcher.architecture, capabilities) : undefined;
+  const path = `${profilesDirectory}/${name}`;
+  const text = name.split('/').includes('..')
+    ? undefined
+    : await readText(world, path).catch((error) => {
+        throw error instanceof DiskError ? unloadable(path, error.message, error) : error;
+      });
+  if (text === undefined) throw unloadable(path, 'no such file or directory');
+  return parseProfile(path, text);
+}
+
+const unloadable = (name: string, why: string, cause?: unknown) =>
+  new RuntimeError(`cannot load seccomp profile "${name}": ${why}`, {
+    cause,
+    reason: 'CreateContainerError',
+  });
+
+/**
+ * Returns the profile RuntimeDefault, which allows what containerd's allows: all system calls, except those
+ * that let a container reach around its namespaces.
+ */
+export function defaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
+  const tables = architectures[architecture];
+  const known = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
+  const has = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
   const off = new Set(refused.flatMap(([, names]) => split(names)));
   for (const [capability, names] of refused)
@@ -74,11 +83,13 @@ export function defaultProfile(
   const isAdmin = has('sys_admin');
   const limited = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
   const rule = (name: string, op: string, value: number, valueTwo = 0): SyscallRule => ({
-    ...{ names: [name], action: allow },
+    names: [name],
+    action: allow,
     args: [{ index: 0, op, value, valueTwo }],
   });
   return {
     defaultAction: 'SCMP_ACT_ERRNO',
+    architectures: tables.map(({ name }) => name),
     syscalls: [
       { names: [...known].filter((name) => !off.has(name) && !limited.includes(name)), action: allow },
       rule('socket', 'SCMP_CMP_NE', vsockFamily),
@@ -96,11 +107,7 @@ export function defaultProfile(
 
 /** Reads a localhost profile. Throws RuntimeError if the text is not one. */
 export function parseProfile(name: string, text: string): SeccompProfile {
-  const fail = (why: string, cause?: unknown) =>
-    new RuntimeError(`cannot load seccomp profile "${name}": ${why}`, {
-      cause,
-      reason: 'CreateContainerError',
-    });
+  const fail = (why: string, cause?: unknown) => unloadable(name, why, cause);
   let value: unknown;
   try {
     // Programs in Go write `null` for what is absent.
@@ -113,7 +120,7 @@ export function parseProfile(name: string, text: string): SeccompProfile {
   if (!Array.isArray(syscalls)) throw fail('syscalls is not a list');
   if (!Array.isArray(architectures)) throw fail('architectures is not a list');
   for (const { names, action, args = [] } of [...syscalls].map(
-    (one) => Object(one) as Partial<SyscallRule>,
+    (rule) => Object(rule) as Partial<SyscallRule>,
   )) {
     if (!Array.isArray(names) || typeof action !== 'string')
       throw fail('each entry of syscalls needs names and an action');

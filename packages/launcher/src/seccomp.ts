@@ -1,6 +1,11 @@
-import { RuntimeError } from '../../cri.js';
-import type { ArgumentRule, SeccompProfile, SyscallRule } from './profile.js';
-import type { Architecture } from './syscalls.js';
+import {
+  type ArgumentRule,
+  InvalidBundleError,
+  type SeccompProfile,
+  type SyscallRule,
+  UnsupportedFeatureError,
+} from './spec.js';
+import type { SyscallTable } from './syscalls.js';
 
 /** An instruction of classic BPF (`linux/filter.h`): code, jumps if true and if false, operand. */
 type Instruction = readonly [code: number, ifTrue: number, ifFalse: number, operand: number];
@@ -28,8 +33,7 @@ const results: Readonly<Record<string, number>> = {
 
 function resultOf(action: string, errno = errnoNotPermitted): number {
   const result = results[action];
-  if (result === undefined)
-    throw new RuntimeError(`seccomp action ${action} is not supported`, { reason: 'CreateContainerError' });
+  if (result === undefined) throw new UnsupportedFeatureError(`the seccomp action ${action}`);
   return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? result + (errno & 0xffff) : result;
 }
 
@@ -107,7 +111,7 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, beyond: numbe
         ] as const),
       ];
     default:
-      throw new RuntimeError(`seccomp operator ${op} is not supported`, { reason: 'CreateContainerError' });
+      throw new InvalidBundleError(`seccomp operator ${op} is not supported`);
   }
 }
 
@@ -151,7 +155,7 @@ function search(runs: readonly Run[]): Instruction[] {
   return [[code.atLeast, 0, 1, runs[middle]?.from ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
 }
 
-function ofArchitecture({ syscalls }: Architecture, profile: SeccompProfile): Instruction[] {
+function ofArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
   const rules = new Map<number, SyscallRule[]>();
   for (const rule of profile.syscalls ?? [])
     for (const name of rule.names) {
@@ -176,9 +180,9 @@ function ofArchitecture({ syscalls }: Architecture, profile: SeccompProfile): In
 /**
  * Compiles a profile to the program that seccomp(2) takes, for the machine's own system calls and those of
  * the other architectures that the profile names, or for all of `known` if it names none. Programs of other
- * architectures get ENOSYS. Pure. Throws RuntimeError.
+ * architectures get ENOSYS. Pure. Throws InvalidBundleError or UnsupportedFeatureError.
  */
-export function compileProfile(profile: SeccompProfile, known: readonly Architecture[]): Uint8Array {
+export function compileProfile(profile: SeccompProfile, known: readonly SyscallTable[]): Uint8Array {
   const { architectures: named = [] } = profile;
   const used = known.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
   const program: Instruction[] = [[code.load, 0, 0, at.architecture]];
@@ -188,9 +192,7 @@ export function compileProfile(profile: SeccompProfile, known: readonly Architec
   }
   program.push(...give(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   if (program.length > instructionsMax)
-    throw new RuntimeError(`the seccomp profile is too long: ${program.length} instructions of BPF`, {
-      reason: 'CreateContainerError',
-    });
+    throw new InvalidBundleError(`the seccomp profile is too long: ${program.length} instructions of BPF`);
   const bytes = new DataView(new ArrayBuffer(8 * program.length));
   program.forEach(([operation, ifTrue, ifFalse, operand], index) => {
     bytes.setUint16(8 * index, operation, true);

@@ -1,0 +1,122 @@
+import { AT, MS, O, openFlags, PR, SIG } from './linux.js';
+import type { Plan, Value, Variable } from './plan.js';
+
+/** Sequences of system calls that several plans need. Descriptors are closed by execve. */
+
+export function open(plan: Plan, path: string, flags: number): Variable {
+  return plan.call(`open ${path}`, 'openat', AT.FDCWD, path, flags | O.CLOEXEC, 0o600);
+}
+
+export function writeFile(plan: Plan, path: string, text: string, flags = 0): void {
+  const file = open(plan, path, O.WRONLY | flags);
+  plan.check(`write ${path}`, plan.print(file, text));
+  plan.attempt('close', file);
+}
+
+/** Runs `folder` if the path leads to one, and `otherwise` if not. */
+export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwise: () => void): void {
+  const opened = plan.attempt('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
+  plan.attempt('close', opened);
+  plan.when(opened, 'succeeded', folder, otherwise);
+}
+
+/** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
+export function renumber(plan: Plan, descriptor: Variable, number: number): void {
+  plan.call('dup3', 'dup3', descriptor, number, O.CLOEXEC);
+  plan.attempt('close', descriptor);
+}
+
+/** Returns the child's pid. The steps of `child` must end with execve or exit. */
+export function fork(plan: Plan, child: () => void, flags = 0): Variable {
+  const pid = plan.call('fork', 'clone', SIG.CHLD | flags);
+  plan.when(pid, 'zero', child);
+  return pid;
+}
+
+export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: Variable } {
+  const both = plan.variable();
+  plan.call('pipe', 'pipe2', both.address, O.CLOEXEC);
+  return { reader: plan.compute('and', both, 0xffffffff), writer: plan.compute('divide', both, 2 ** 32) };
+}
+
+export const endWithParent = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
+
+/** Closes the descriptors from `first` on. Before Linux 5.9 they stay, but the kubelet passes on none. */
+export const closeFrom = (plan: Plan, first: number) => plan.attempt('close_range', first, 0xffffffff);
+
+/** Adds flags to a mount. It keeps its others, which a user namespace may not drop (mount_namespaces(7)). */
+export function restrictMount(plan: Plan, path: string, flags: number): void {
+  const statfs = plan.memory(new Uint8Array(120));
+  plan.call(`statfs ${path}`, 'statfs', path, statfs);
+  // The lowest bits of `f_flags` have the values of these flags of mount(2).
+  const kept = plan.compute(
+    'and',
+    { address: statfs + 80 },
+    (MS.RDONLY | MS.NOSUID | MS.NODEV | MS.NOEXEC) & ~flags,
+  );
+  plan.call(`remount ${path}`, 'mount', 0, path, 0, plan.compute('add', kept, MS.REMOUNT | MS.BIND | flags));
+}
+
+/** Tries to make a mount and all below it read-only. */
+export const makeAllReadOnly = (plan: Plan, path: string): Variable =>
+  plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.words(MS.RDONLY, 0, 0, 0), 32);
+
+/** Makes a folder without content the only thing that can be seen at the path. */
+export function hideFolder(plan: Plan, path: string): void {
+  plan.call(`hide ${path}`, 'mount', 'tmpfs', path, 'tmpfs', MS.RDONLY, 'size=4k');
+}
+
+/** Mounts and unmounts of the machine still arrive in this mount namespace, but none leaves it. */
+export function detachMounts(plan: Plan): void {
+  plan.call('make mounts slaves', 'mount', 0, '/', 0, MS.REC | MS.SLAVE);
+}
+
+/** Makes the working directory the root of the mount namespace, and unmounts all else (pivot_root(2)). */
+export function pivotRoot(plan: Plan): void {
+  const detach = 2;
+  plan.call('pivot_root', 'pivot_root', '.', '.');
+  plan.call('unmount the old root', 'umount2', '.', detach);
+  plan.call('chdir /', 'chdir', '/');
+}
+
+/**
+ * Writes the process's /proc/PID/stat and the machine's boot id to a file. By them, a kubelet that did not
+ * start the process can tell it from later ones with the same pid.
+ */
+export function recordProcess(plan: Plan, pid: Variable, path: string): void {
+  const bytesMax = 2_048;
+  const buffer = plan.memory(new Uint8Array(bytesMax));
+  const proc = open(plan, '/proc', O.PATH);
+  const folder = plan.call('find the process', 'openat', proc, plan.decimal(pid).text, O.PATH | O.CLOEXEC);
+  const stat = plan.call('find the process', 'openat', folder, 'stat', O.CLOEXEC);
+  const boot = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
+  const record = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
+  for (const source of [stat, boot])
+    plan.call(`write ${path}`, 'write', record, buffer, plan.call('read', 'read', source, buffer, bytesMax));
+  for (const descriptor of [proc, folder, stat, boot, record]) plan.attempt('close', descriptor);
+}
+
+/**
+ * Starts the launcher again, with these arguments, from a sealed copy in memory. A process that containers
+ * can see needs that, because they could otherwise change its file through /proc/PID/exe (CVE-2019-5736).
+ * Where the kernel forbids such copies (vm.memfd_noexec), the plan goes on from the file, which cannot be
+ * written while any pod runs.
+ */
+export function sealExecutable(plan: Plan, args: readonly string[]): void {
+  const [addSeals, getSeals, allSeals, closeOnExecAndSealable] = [1033, 1034, 0xf, 3];
+  const own = open(plan, '/proc/self/exe', O.RDONLY);
+  const seals = plan.attempt('fcntl', own, getSeals);
+  plan.block((leave) => {
+    plan.when(seals, 'succeeded', () =>
+      plan.whenEqual(plan.compute('and', seals, allSeals), allSeals, leave),
+    );
+    const copy = plan.attempt('memfd_create', 'kubelab-launcher', closeOnExecAndSealable);
+    plan.when(copy, 'failed', leave);
+    plan.call('copy the launcher', 'sendfile', copy, own, 0, 2 ** 20);
+    plan.call('seal the launcher', 'fcntl', copy, addSeals, allSeals);
+    plan.attempt('execveat', copy, '', plan.words(...args, 0), plan.words(0), AT.EMPTY_PATH);
+    plan.attempt('close', copy);
+  });
+  plan.attempt('close', own);
+  plan.attempt('prctl', PR.SET_DUMPABLE, 0);
+}

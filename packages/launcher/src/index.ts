@@ -1,0 +1,11 @@
+export { type Architecture, isArchitecture, launcherExecutable } from './executable.js';
+export { monitorFiles } from './files.js';
+export { capabilityNames } from './linux.js';
+export { monitorPlan } from './monitor.js';
+export { defaultDevices } from './mounts.js';
+export { pausePlan, userNamespaceDescriptor } from './pause.js';
+export { execPlan, runPlan } from './runtime.js';
+export { compileProfile } from './seccomp.js';
+export * from './spec.js';
+export { type Stage, type StageStep, stagePlan } from './stage.js';
+export { architectures, type SyscallTable } from './syscalls.js';

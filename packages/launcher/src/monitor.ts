@@ -1,0 +1,125 @@
+import { closeFrom, fork, open, recordProcess, writeFile } from './calls.js';
+import type { Architecture } from './executable.js';
+import { monitorFiles } from './files.js';
+import { AT, O, PR, SIG } from './linux.js';
+import { Plan, type Variable } from './plan.js';
+import { prepareStage, type Stage } from './stage.js';
+import { listenForTerminal, relayTerminal } from './terminal.js';
+
+export interface MonitorOptions {
+  readonly architecture: Architecture;
+  /** The working directory, which gets the monitorFiles. */
+  readonly directory: string;
+  readonly stage: Stage;
+  /** The folders of control groups that the runtime joins before it starts. */
+  readonly cgroups: readonly string[];
+  /** The runtime's command, which starts one process, writes its pid and exits. The path is absolute. */
+  readonly command: readonly string[];
+  readonly env: readonly string[];
+  readonly terminal: boolean;
+  /** Also write `ok` to descriptor 3 when the process runs. */
+  readonly notifies: boolean;
+}
+
+const signalSet = (...signals: readonly number[]) =>
+  signals.reduce((set, signal) => set + 2 ** (signal - 1), 0);
+
+/**
+ * Returns the plan of a monitor, which has the job of containerd's shim: it mounts the stage, lets a runtime
+ * start a process, adopts that process and exits with its exit code, or with 128 plus its signal. SIGTERM
+ * makes the monitor kill the process and its group. If the process does not start, the exit code is 128.
+ */
+export function monitorPlan(options: MonitorOptions): Uint8Array {
+  const { directory, command, notifies } = options;
+  const [setDescriptorFlags, setSignalMask, joinKeyring] = [2, 2, 1];
+  const plan = new Plan(options.architecture);
+  closeFrom(plan, notifies ? 4 : 3);
+  if (notifies) plan.attempt('fcntl', 3, setDescriptorFlags, 1);
+  plan.attempt('prctl', PR.SET_NAME, 'kubelab-monitor');
+  plan.call(`chdir ${directory}`, 'chdir', directory);
+  plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
+  plan.attempt('umask', 0o022);
+  // A shell ignores some signals in the commands that it runs in the background.
+  for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
+    plan.attempt('rt_sigaction', signal, plan.words(0, 0, 0, 0), 0, 8);
+  // Containers must not have the keys of the user's session. Not every kernel has keyrings.
+  if (notifies) plan.attempt('keyctl', joinKeyring, 0);
+  // The stage may make control groups read-only, so they are opened first.
+  const groups = options.cgroups.map((folder) => {
+    const what = `cannot join the control group ${folder}`;
+    return {
+      what,
+      file: plan.call(what, 'openat', AT.FDCWD, `${folder}/cgroup.procs`, O.WRONLY | O.CLOEXEC),
+    };
+  });
+  prepareStage(plan, options.stage, directory);
+  const listener = options.terminal ? listenForTerminal(plan) : undefined;
+  plan.call('become a subreaper', 'prctl', PR.SET_CHILD_SUBREAPER, 1);
+  const awaited = plan.words(signalSet(SIG.CHLD, SIG.TERM));
+  plan.attempt('rt_sigprocmask', setSignalMask, awaited, 0, 8);
+  const runtime = fork(plan, () => {
+    plan.attempt('rt_sigprocmask', setSignalMask, plan.words(0), 0, 8);
+    for (const { what, file } of groups) plan.check(what, plan.print(file, '0'));
+    const [program = ''] = command;
+    plan.call(`exec ${program}`, 'execve', program, plan.words(...command, 0), plan.words(...options.env, 0));
+  });
+  const status = plan.variable();
+  plan.call('wait for the runtime', 'wait4', runtime, status.address);
+  plan.when(plan.compute('and', status, 0x7f), 'nonzero', () =>
+    plan.fail('the runtime was killed; is the memory limit too low?'),
+  );
+  plan.when(status, 'nonzero', () => plan.exit(128));
+  const pid = readPid(plan);
+  recordProcess(plan, pid, monitorFiles.record);
+  const drainTerminal = listener && relayTerminal(plan, listener);
+  writeFile(plan, monitorFiles.state, 'ok\n', O.CREAT);
+  if (notifies) notify(plan);
+  const exitCode = waitFor(plan, pid, awaited);
+  drainTerminal?.();
+  plan.exit(exitCode);
+  return plan.encode();
+}
+
+/** Descriptor 3 is a socket of the kubelet, which may have ended. That must not cause SIGPIPE. */
+function notify(plan: Plan): void {
+  const noSignal = 0x4000;
+  plan.attempt('sendto', 3, 'ok\n', 3, noSignal);
+  plan.attempt('close', 3);
+}
+
+function readPid(plan: Plan): Variable {
+  const [pid, character] = [plan.variable(), plan.variable()];
+  const file = open(plan, monitorFiles.pid, O.RDONLY);
+  plan.loop((leave) => {
+    plan.when(plan.call('read the pid', 'read', file, character.address, 1), 'zero', leave);
+    const digit = plan.compute('add', character, -48);
+    plan.when(digit, 'failed', leave); // A line break.
+    plan.set(pid, plan.compute('add', plan.compute('multiply', pid, 10), digit));
+  });
+  plan.attempt('close', file);
+  return pid;
+}
+
+/** Reaps all children until `pid` has ended, and returns its exit code. The `awaited` signals are blocked. */
+function waitFor(plan: Plan, pid: Variable, awaited: number): Variable {
+  const noHang = 1;
+  const [status, exitCode] = [plan.variable(), plan.variable()];
+  plan.loop((leave) => {
+    const ended = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
+    plan.whenEqual(ended, pid, leave);
+    plan.when(ended, 'zero', () =>
+      plan.whenEqual(plan.attempt('rt_sigtimedwait', awaited, 0, 0, 8), SIG.TERM, () => {
+        plan.attempt('kill', plan.compute('multiply', pid, -1), SIG.KILL);
+        plan.attempt('kill', pid, SIG.KILL);
+      }),
+    );
+  });
+  const signal = plan.compute('and', status, 0x7f);
+  plan.when(
+    signal,
+    'zero',
+    () => plan.set(exitCode, plan.compute('divide', status, 256)),
+    () => plan.set(exitCode, plan.compute('add', signal, 128)),
+  );
+  return exitCode;
+}

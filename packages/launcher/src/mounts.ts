@@ -1,0 +1,153 @@
+import {
+  hideFolder,
+  makeAllReadOnly,
+  open,
+  pivotRoot,
+  renumber,
+  restrictMount,
+  whenFolder,
+} from './calls.js';
+import { AT, errno, MS, O } from './linux.js';
+import type { Plan } from './plan.js';
+import { type Mount, type Spec, UnsupportedFeatureError } from './spec.js';
+
+/** The devices and links that every container has (runtime-spec, config-linux.md and runtime-linux.md). */
+export const defaultDevices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'].map(
+  (name) => `/dev/${name}`,
+);
+const defaultLinks = {
+  '/dev/ptmx': 'pts/ptmx',
+  '/dev/fd': '/proc/self/fd',
+  '/dev/stdin': '/proc/self/fd/0',
+  '/dev/stdout': '/proc/self/fd/1',
+  '/dev/stderr': '/proc/self/fd/2',
+};
+const mountFlags: Readonly<Record<string, number>> = {
+  rw: 0,
+  ro: MS.RDONLY,
+  nosuid: MS.NOSUID,
+  nodev: MS.NODEV,
+  noexec: MS.NOEXEC,
+  strictatime: MS.STRICTATIME,
+};
+const bindOptions = ['rbind', 'rprivate', 'rslave', 'rro'];
+/** The sources of bind mounts are opened as the descriptors from this one on. */
+const firstSource = 100;
+
+/**
+ * Makes the mounts of a bundle, and its root filesystem the root of this process. The mount namespace must be
+ * new. `ownFiles` runs after the machine's files were opened, and before the first file is created.
+ *
+ * Other containers of the pod may replace folders in its volumes by links at any time. So the kernel
+ * resolves each destination with the container as the root directory, and /proc, whose links could lead out
+ * of it, is mounted when nothing is left to create. Sources are descriptors, named by their numbers in the
+ * working directory, which is the machine's /proc/self/fd.
+ */
+export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void {
+  const { root, linux } = spec;
+  const { terminal, cwd } = spec.process;
+  const hasOwnDev = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
+  const devices = defaultDevices.map((path) => ({
+    type: 'bind',
+    source: path,
+    destination: path,
+    options: [],
+  }));
+  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(hasOwnDev ? devices : [])];
+  const inProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
+  if (inProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${inProc.destination}`);
+
+  plan.call(`mount ${root.path}`, 'mount', root.path, root.path, 0, MS.BIND | MS.REC);
+  const sources = [
+    ...new Set(['/dev/null', ...mounts.flatMap(({ type, source }) => (type === 'bind' ? [source] : []))]),
+  ];
+  for (const [index, source] of sources.entries())
+    renumber(plan, open(plan, source, O.PATH), firstSource + index);
+  const nameOf = (source: string) => String(firstSource + sources.indexOf(source));
+  const [machine, container] = [open(plan, '/', O.PATH), open(plan, root.path, O.PATH)];
+  const descriptors = open(plan, '/proc/self/fd', O.PATH);
+  plan.call('chroot', 'chroot', root.path);
+  plan.call('chdir', 'fchdir', descriptors);
+  ownFiles();
+
+  const create = (path: string, type: 'folder' | 'file') => createPath(plan, path, type);
+  for (const entry of mounts) {
+    const { type, source, destination } = entry;
+    const createFolder = () => create(destination, 'folder');
+    if (type === 'bind') whenFolder(plan, nameOf(source), createFolder, () => create(destination, 'file'));
+    else createFolder();
+    mount(plan, entry, type === 'bind' ? nameOf(source) : source);
+  }
+  if (hasOwnDev) {
+    for (const [path, target] of Object.entries(defaultLinks))
+      plan.attempt('symlinkat', target, AT.FDCWD, path);
+    if (terminal) create('/dev/console', 'file');
+  }
+  const procs = spec.mounts.filter(({ type }) => type === 'proc');
+  for (const path of [cwd, ...procs.map(({ destination }) => destination)]) create(path, 'folder');
+  for (const entry of procs) mount(plan, entry, entry.source);
+  for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
+  for (const path of linux.maskedPaths) mask(plan, path, nameOf('/dev/null'));
+
+  plan.call('chdir', 'fchdir', machine);
+  plan.call('chroot', 'chroot', '.');
+  plan.call('chdir', 'fchdir', container);
+  pivotRoot(plan);
+  // The working directory and the program could be named through these (CVE-2024-21626).
+  for (const descriptor of [
+    machine,
+    container,
+    descriptors,
+    ...sources.map((_, index) => firstSource + index),
+  ])
+    plan.attempt('close', descriptor);
+  if (root.readonly) restrictMount(plan, '/', MS.RDONLY);
+}
+
+/** If the path cannot be created, its use fails with the reason. */
+function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
+  const names = path.split('/').slice(1);
+  for (const index of names.keys()) {
+    const isFile = type === 'file' && index === names.length - 1;
+    const part = `/${names.slice(0, index + 1).join('/')}`;
+    plan.attempt(isFile ? 'mknodat' : 'mkdirat', AT.FDCWD, part, isFile ? 0o644 : 0o755);
+  }
+}
+
+function mount(plan: Plan, { type, source, destination, options }: Mount, from: string): void {
+  const what = `error mounting "${source}" to rootfs at "${destination}"`;
+  const flags = options.reduce((sum, option) => sum | (mountFlags[option] ?? 0), 0);
+  const others = options.filter((option) => mountFlags[option] === undefined);
+  if (type !== 'bind') {
+    plan.call(what, 'mount', from, destination, type, flags, others.join(','));
+    return;
+  }
+  const unknown = others.find((option) => !bindOptions.includes(option));
+  if (unknown !== undefined) throw new UnsupportedFeatureError(`the mount option ${unknown}`);
+  plan.call(what, 'mount', from, destination, 0, MS.BIND | MS.REC);
+  if (options.includes('rprivate')) plan.call(what, 'mount', 0, destination, 0, MS.PRIVATE | MS.REC);
+  if (flags !== 0) restrictMount(plan, destination, flags);
+  if (options.includes('rro')) plan.check(what, makeAllReadOnly(plan, destination));
+}
+
+function makeReadOnly(plan: Plan, path: string): void {
+  plan.block((missing) => {
+    const bound = plan.attempt('mount', path, path, 0, MS.BIND | MS.REC);
+    plan.whenEqual(bound, -errno.NOENT, missing);
+    plan.check(`make ${path} read-only`, bound);
+    restrictMount(plan, path, MS.RDONLY);
+  });
+}
+
+function mask(plan: Plan, path: string, devNull: string): void {
+  plan.block((done) => {
+    const bound = plan.attempt('mount', devNull, path, 0, MS.BIND);
+    plan.whenEqual(bound, -errno.NOENT, done);
+    plan.whenEqual(
+      bound,
+      -errno.NOTDIR,
+      () => hideFolder(plan, path),
+      () => plan.check(`hide ${path}`, bound),
+    );
+  });
+}

@@ -1,0 +1,144 @@
+import {
+  closeFrom,
+  detachMounts,
+  endWithParent,
+  fork,
+  hideFolder,
+  open,
+  pipe,
+  pivotRoot,
+  recordProcess,
+  renumber,
+  sealExecutable,
+  writeFile,
+} from './calls.js';
+import type { Architecture } from './executable.js';
+import { MS, NEW, O, PR, SIG } from './linux.js';
+import { Plan } from './plan.js';
+import { setCapabilities } from './process.js';
+
+export interface PauseOptions {
+  readonly architecture: Architecture;
+  /** The name of this plan's file in the working directory. */
+  readonly planFile: string;
+  /** The file in which the process records itself, like a monitor's `record`. */
+  readonly record: string;
+  /** An empty folder. It gets the pod's shared memory, in the mount namespace of the pause process. */
+  readonly shm: { readonly path: string; readonly sizeBytes: number };
+  /** The pod's own namespaces besides that of mounts. */
+  readonly namespaces: Readonly<Record<'network' | 'uts' | 'ipc' | 'pid', boolean>>;
+  /** The machine's ids for a user namespace, which then owns the network, uts and ipc namespaces. */
+  readonly users: { readonly firstId: number; readonly count: number } | undefined;
+  /** Only for a pod with its own uts namespace. */
+  readonly hostname: string;
+  /** Paths below /proc/sys with their values, in the order in which they are written. */
+  readonly sysctls: readonly (readonly [path: string, value: string])[];
+}
+
+/** The pause process holds the pod's user namespace open as this descriptor, without being in it. */
+export const userNamespaceDescriptor = 10;
+
+/**
+ * Returns the plan of the process that holds a pod's namespaces. It writes `ready` to descriptor 3 when they
+ * exist, and errors to descriptor 2. A pid namespace is its `pid_for_children`.
+ */
+export function pausePlan(options: PauseOptions): Uint8Array {
+  const { shm, namespaces, users, hostname } = options;
+  const plan = new Plan(options.architecture);
+  closeFrom(plan, 4);
+  if (namespaces.pid) sealExecutable(plan, ['/pause', options.planFile]);
+  plan.attempt('prctl', PR.SET_NAME, 'pause');
+  recordProcess(plan, plan.attempt('getpid'), options.record);
+  const flags = (['network', 'uts', 'ipc'] as const).reduce(
+    (sum, type) => sum | (namespaces[type] ? NEW[type] : 0),
+    0,
+  );
+  if (users === undefined) plan.call('make namespaces', 'unshare', flags);
+  else makeUserNamespace(plan, users, flags);
+  plan.call('make a mount namespace', 'unshare', NEW.mount);
+  detachMounts(plan);
+  const owner = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
+  const shmOptions = `mode=1777,size=${shm.sizeBytes}${owner}`;
+  plan.call(
+    'mount /dev/shm',
+    'mount',
+    'shm',
+    shm.path,
+    'tmpfs',
+    MS.NOSUID | MS.NODEV | MS.NOEXEC,
+    shmOptions,
+  );
+  if (namespaces.uts) plan.call('sethostname', 'sethostname', hostname, Buffer.byteLength(hostname));
+  // In a container of Docker, /proc/sys is read-only.
+  plan.attempt('mount', 'proc', '/proc', 'proc', MS.NOSUID | MS.NODEV | MS.NOEXEC);
+  for (const [path, value] of options.sysctls) {
+    // Only the root of the user namespace that owns an ipc namespace may change its settings.
+    const writer = path.startsWith('net/') ? undefined : users?.firstId;
+    if (writer !== undefined) plan.call('seteuid', 'setresuid', -1, writer, -1);
+    writeFile(plan, `/proc/sys/${path}`, value);
+    if (writer !== undefined) plan.call('seteuid', 'setresuid', -1, 0, -1);
+  }
+  plan.call('chdir /', 'chdir', '/');
+  if (namespaces.pid) startProcessOne(plan, shm.path);
+  plan.print(3, 'ready\n');
+  plan.attempt('close', 3);
+  // The pod is broken without its process 1, so this process ends with it.
+  if (namespaces.pid) plan.attempt('wait4', -1);
+  else sleep(plan);
+  plan.exit(0);
+  return plan.encode();
+}
+
+const sleep = (plan: Plan) => plan.loop(() => plan.attempt('ppoll'));
+
+/** A child makes the namespaces, and stops. This process maps its ids, takes the namespaces and kills it. */
+function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, flags: number): void {
+  const untilStopped = 2;
+  const stop = () => {
+    endWithParent(plan);
+    plan.attempt('kill', plan.attempt('getpid'), SIG.STOP);
+    plan.exit(0);
+  };
+  const child = fork(plan, stop, NEW.user | flags);
+  plan.call('wait for the user namespace', 'wait4', child, 0, untilStopped);
+  plan.call('chdir /proc', 'chdir', '/proc');
+  plan.call('find the user namespace', 'chdir', plan.decimal(child).text);
+  for (const map of ['uid_map', 'gid_map']) writeFile(plan, map, `0 ${users.firstId} ${users.count}`);
+  renumber(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
+  for (const name of ['net', 'uts', 'ipc']) {
+    const namespace = open(plan, `ns/${name}`, O.RDONLY);
+    plan.call(`enter the ${name} namespace`, 'setns', namespace);
+    plan.attempt('close', namespace);
+  }
+  plan.attempt('kill', child, SIG.KILL);
+  plan.attempt('wait4', child);
+}
+
+/**
+ * Starts process 1 of a shared pid namespace, which only reaps orphans. Containers can see and trace it, so
+ * it keeps neither files of the machine nor privileges.
+ */
+function startProcessOne(plan: Plan, emptyFolder: string): void {
+  const [ignore, nobody] = [1, 65_535];
+  plan.call('make a pid namespace', 'unshare', NEW.pid);
+  const confined = pipe(plan);
+  fork(plan, () => {
+    plan.attempt('rt_sigaction', SIG.CHLD, plan.words(ignore, 0, 0, 0), 0, 8);
+    plan.call('make a mount namespace', 'unshare', NEW.mount);
+    hideFolder(plan, emptyFolder);
+    plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
+    pivotRoot(plan);
+    // Both fail where the kubelet has a single id.
+    plan.attempt('setresgid', nobody, nobody, nobody);
+    plan.attempt('setresuid', nobody, nobody, nobody);
+    setCapabilities(plan, { effective: [], permitted: [] });
+    plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
+    endWithParent(plan);
+    plan.print(confined.writer, '+');
+    for (let descriptor = 0; descriptor <= userNamespaceDescriptor; descriptor += 1)
+      plan.attempt('close', descriptor);
+    sleep(plan);
+  });
+  plan.attempt('close', confined.writer);
+  plan.when(plan.attempt('read', confined.reader, plan.words(0), 1), 'zero', () => plan.exit(1));
+}

@@ -1,0 +1,234 @@
+import type { Architecture } from './executable.js';
+import { errorTexts } from './linux.js';
+import { InvalidBundleError } from './spec.js';
+import { architectures } from './syscalls.js';
+
+/** The launcher maps a plan at this address. */
+const base = 0x10000000;
+const stepBytes = 44;
+const operations = { add: -1, multiply: -2, divide: -3, and: -4 };
+/** The exit code of a plan that failed, as containerd reports it for a container that did not start. */
+const failureCode = 128;
+
+/** Eight bytes of the plan's memory, whose value is known only when the plan runs. */
+export interface Variable {
+  readonly address: number;
+}
+
+/** A string stands for its address, with a zero byte at its end. */
+export type Value = number | string | Variable;
+
+/** The sign of a value. System calls return the negated errno when they fail. */
+export type Condition = 'failed' | 'succeeded' | 'zero' | 'nonzero' | 'positive';
+const signs: Readonly<Record<Condition, readonly [negative: boolean, zero: boolean, positive: boolean]>> = {
+  failed: [true, false, false],
+  succeeded: [false, true, true],
+  zero: [false, true, false],
+  nonzero: [true, false, true],
+  positive: [false, false, true],
+};
+
+interface Label {
+  step: number;
+}
+
+interface Step {
+  readonly operation: number;
+  /** The addresses of six operands and of the result. */
+  readonly addresses: readonly number[];
+  /** The next step after a negative, zero or positive result. Absent: the step that follows. */
+  readonly next: readonly Label[];
+}
+
+/**
+ * Builds a list of system calls for the launcher (../README.md). The methods only append steps, so a callback
+ * runs once, while the plan is built. For example, this plan prints its own pid:
+ *
+ *     plan.writeNumber(1, plan.attempt('getpid'));
+ *     plan.exit(0);
+ */
+export class Plan {
+  readonly architecture: Architecture;
+  /** The descriptor that gets the message of a failure. At first it is 2. */
+  readonly errorOutput: Variable;
+  readonly #data: Uint8Array[] = [];
+  /** The first eight bytes hold the address of the first step. */
+  #dataBytes = 8;
+  readonly #constants = new Map<number | string, number>();
+  readonly #steps: Step[] = [];
+  readonly #errno: Variable;
+  readonly #explainErrno: Label = { step: 0 };
+
+  constructor(architecture: Architecture) {
+    this.architecture = architecture;
+    this.errorOutput = this.variable(2);
+    this.#errno = this.variable();
+  }
+
+  /** Adds memory with this content, and returns its address. */
+  memory(content: Uint8Array): number {
+    const address = base + this.#dataBytes;
+    const padded = new Uint8Array(Math.ceil(content.length / 8) * 8);
+    padded.set(content);
+    this.#data.push(padded);
+    this.#dataBytes += padded.length;
+    return address;
+  }
+
+  /** Adds a structure of 64-bit fields, and returns its address. */
+  words(...fields: readonly (number | string)[]): number {
+    const values = fields.map((field) => (typeof field === 'string' ? this.#text(field) : field));
+    return this.memory(new Uint8Array(BigInt64Array.from(values, BigInt).buffer));
+  }
+
+  variable(initial: number | string = 0): Variable {
+    return { address: this.words(initial) };
+  }
+
+  /** Makes a system call, and goes on also if it fails. */
+  attempt(name: string, ...args: readonly Value[]): Variable {
+    const number = architectures[this.architecture][0].syscalls.get(name);
+    if (number === undefined) throw new Error(`${this.architecture} has no system call ${name}`);
+    return this.#step(number, args, this.variable());
+  }
+
+  /** Makes a system call. If it fails, the process prints `WHAT: REASON` and exits. */
+  call(what: string, name: string, ...args: readonly Value[]): Variable {
+    return this.check(what, this.attempt(name, ...args));
+  }
+
+  /** Like call(), for the result of an earlier attempt. */
+  check(what: string, result: Variable): Variable {
+    this.when(result, 'failed', () => {
+      this.set(this.#errno, result);
+      this.print(this.errorOutput, `${what}: `);
+      this.#goTo(this.#explainErrno);
+    });
+    return result;
+  }
+
+  /** Prints the message and exits. */
+  fail(message: string): void {
+    this.print(this.errorOutput, `${message}\n`);
+    this.exit(failureCode);
+  }
+
+  exit(code: Value): void {
+    this.attempt('exit_group', code);
+  }
+
+  /** Division is that of unsigned numbers. */
+  compute(operation: keyof typeof operations, left: Value, right: Value): Variable {
+    return this.#step(operations[operation], [left, right], this.variable());
+  }
+
+  set(variable: Variable, value: Value): void {
+    this.#step(operations.add, [value, 0], variable);
+  }
+
+  when(value: Variable, condition: Condition, then: () => void, otherwise?: () => void): void {
+    const [yes, no, end] = [{ step: 0 }, { step: 0 }, { step: 0 }];
+    const next = signs[condition].map((holds) => (holds ? yes : no));
+    this.#step(operations.add, [value, 0], value, next);
+    yes.step = this.#steps.length;
+    then();
+    if (otherwise !== undefined) this.#goTo(end);
+    no.step = this.#steps.length;
+    otherwise?.();
+    end.step = this.#steps.length;
+  }
+
+  whenEqual(left: Variable, right: number | Variable, then: () => void, otherwise?: () => void): void {
+    const negated = typeof right === 'number' ? -right : this.compute('multiply', right, -1);
+    this.when(this.compute('add', left, negated), 'zero', then, otherwise);
+  }
+
+  /** Runs the steps of `body` once. `leave` skips the rest of them. */
+  block(body: (leave: () => void) => void): void {
+    const end = { step: 0 };
+    body(() => this.#goTo(end));
+    end.step = this.#steps.length;
+  }
+
+  /** Repeats the steps of `body` until they reach `leave`. */
+  loop(body: (leave: () => void) => void): void {
+    const start = { step: this.#steps.length };
+    this.block((leave) => {
+      body(leave);
+      this.#goTo(start);
+    });
+  }
+
+  print(descriptor: Value, text: string): Variable {
+    return this.attempt('write', descriptor, text, Buffer.byteLength(text));
+  }
+
+  /** Writes a number of at most seven digits, such as a pid. */
+  writeNumber(descriptor: Value, number: Variable): Variable {
+    const { text, length } = this.decimal(number);
+    return this.attempt('write', descriptor, text, length);
+  }
+
+  /** Formats a number of at most seven digits. `text` is an address. */
+  decimal(number: Variable): { readonly text: number; readonly length: Variable } {
+    const [rest, digits, length] = [this.variable(), this.variable(), this.variable()];
+    this.set(rest, number);
+    this.set(digits, 0);
+    this.set(length, 0);
+    this.loop((leave) => {
+      const tens = this.compute('divide', rest, 10);
+      const digit = this.compute('add', rest, this.compute('multiply', tens, -10));
+      // Memory is little endian, so the digit that is added last comes first.
+      this.set(
+        digits,
+        this.compute('add', this.compute('multiply', digits, 256), this.compute('add', digit, 48)),
+      );
+      this.set(length, this.compute('add', length, 1));
+      this.set(rest, tens);
+      this.when(rest, 'zero', leave);
+    });
+    return { text: digits.address, length };
+  }
+
+  /** Returns the file for the launcher. No step may be added afterwards. */
+  encode(): Uint8Array {
+    this.fail('the plan has no end');
+    this.#explainErrno.step = this.#steps.length;
+    for (const [number, text] of errorTexts) this.whenEqual(this.#errno, -number, () => this.fail(text));
+    this.print(this.errorOutput, 'errno ');
+    this.writeNumber(this.errorOutput, this.compute('multiply', this.#errno, -1));
+    this.fail('');
+    const addressOf = (step: number) => base + this.#dataBytes + step * stepBytes;
+    const steps = this.#steps.flatMap(({ operation, addresses, next }, index) => [
+      operation,
+      ...addresses,
+      ...[0, 1, 2].map((sign) => addressOf(next[sign]?.step ?? index + 1)),
+    ]);
+    const bytesOf = (numbers: readonly number[]) => new Uint8Array(Int32Array.from(numbers).buffer);
+    return Buffer.concat([bytesOf([addressOf(0), 0]), ...this.#data, bytesOf(steps)]);
+  }
+
+  #goTo(label: Label): void {
+    this.#step(operations.add, [this.#errno, 0], this.#errno, [label, label, label]);
+  }
+
+  #step(operation: number, args: readonly Value[], result: Variable, next: readonly Label[] = []): Variable {
+    const operands = [0, 1, 2, 3, 4, 5].map((index) => this.#addressOf(args[index] ?? 0));
+    this.#steps.push({ operation, addresses: [...operands, result.address], next });
+    return result;
+  }
+
+  #addressOf(value: Value): number {
+    if (typeof value === 'object') return value.address;
+    const address = this.#constants.get(value) ?? this.words(value);
+    this.#constants.set(value, address);
+    return address;
+  }
+
+  #text(text: string): number {
+    // The text is not shown, because it may be a secret.
+    if (text.includes('\0'))
+      throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
+    return this.memory(Buffer.from(`${text}\0`));
+  }
+}

@@ -1,0 +1,101 @@
+import { posix } from 'node:path';
+import { whenFolder } from './calls.js';
+import { AT, capabilityNames, PR } from './linux.js';
+import type { Plan, Variable } from './plan.js';
+import { compileProfile } from './seccomp.js';
+import { type Process, type SeccompProfile, UnsupportedFeatureError } from './spec.js';
+import { architectures } from './syscalls.js';
+
+/** Every kernel that Node.js runs on knows this many capabilities. */
+const commonCapabilities = 38;
+const seccompFlags: Readonly<Record<string, number>> = {
+  SECCOMP_FILTER_FLAG_TSYNC: 1,
+  SECCOMP_FILTER_FLAG_LOG: 2,
+  SECCOMP_FILTER_FLAG_SPEC_ALLOW: 4,
+};
+
+/**
+ * Turns a process that is in the container into the container's `process`, in runc's order. It writes one
+ * byte to `ready` when only execve is left. Later errors go to the process's own stderr.
+ */
+export function becomeProcess(
+  plan: Plan,
+  process: Process,
+  { seccomp, ready }: { readonly seccomp: SeccompProfile | undefined; readonly ready: Variable },
+): void {
+  const { user, capabilities, noNewPrivileges, apparmorProfile, cwd, args, env } = process;
+  if (apparmorProfile !== undefined) throw new UnsupportedFeatureError('AppArmor profiles');
+  const chdir = plan.attempt('chdir', cwd);
+  if (noNewPrivileges) plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
+  for (let number = 0; number < 64; number += 1) {
+    if (capabilities.bounding.includes(capabilityNames[number] ?? '')) continue;
+    const dropped = plan.attempt('prctl', PR.CAPBSET_DROP, number);
+    if (number < commonCapabilities) plan.check('drop capabilities', dropped);
+  }
+  // Without no_new_privs, only a privileged process may set a filter. With it, the filter comes last, so
+  // that a profile need not allow the calls before it.
+  if (seccomp !== undefined && !noNewPrivileges) setFilter(plan, seccomp);
+  plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
+  const groups = plan.memory(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
+  const grouped = plan.attempt('setgroups', user.additionalGids.length, groups);
+  // A user namespace with a single id forbids the call.
+  if (user.additionalGids.length > 0) plan.check('setgroups', grouped);
+  plan.call('setgid', 'setresgid', user.gid, user.gid, user.gid);
+  plan.call('setuid', 'setresuid', user.uid, user.uid, user.uid);
+  setCapabilities(plan, capabilities);
+  // On some file systems, the user may enter a folder that root may not.
+  plan.when(chdir, 'failed', () =>
+    plan.call(`chdir to cwd ("${cwd}") set in config.json failed`, 'chdir', cwd),
+  );
+  const program = findProgram(plan, process);
+  plan.print(ready, '+');
+  plan.set(plan.errorOutput, 2);
+  if (seccomp !== undefined && noNewPrivileges) setFilter(plan, seccomp);
+  plan.call(`exec ${args[0]}`, 'execve', program, plan.words(...args, 0), plan.words(...env, 0));
+}
+
+export function setCapabilities(
+  plan: Plan,
+  sets: Pick<Process['capabilities'], 'effective' | 'permitted'>,
+): void {
+  const version3 = 0x20080522;
+  const half = (names: readonly string[], first: number) =>
+    capabilityNames
+      .slice(first, first + 32)
+      .reduce((bits, name, bit) => bits + (names.includes(name) ? 2 ** bit : 0), 0);
+  const data = [0, 32].flatMap((first) => [half(sets.effective, first), half(sets.permitted, first), 0]);
+  const address = plan.memory(new Uint8Array(Uint32Array.from(data).buffer));
+  plan.call('set capabilities', 'capset', plan.words(version3), address);
+}
+
+function setFilter(plan: Plan, profile: SeccompProfile): void {
+  const setModeFilter = 1;
+  let flags = 0;
+  for (const name of profile.flags ?? []) {
+    const flag = seccompFlags[name];
+    if (flag === undefined) throw new UnsupportedFeatureError(`the seccomp flag ${name}`);
+    flags |= flag;
+  }
+  const filter = compileProfile(profile, architectures[plan.architecture]);
+  const program = plan.words(filter.length / 8, plan.memory(filter));
+  plan.call('set the seccomp filter', 'seccomp', setModeFilter, flags, program);
+}
+
+/** Returns the path of the program. The messages are those of Go's exec.LookPath, which runc uses. */
+function findProgram(plan: Plan, { args: [name = ''], env }: Process): Variable {
+  const [exists, executable] = [0, 1];
+  const program = plan.variable();
+  const folders = env.findLast((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
+  const isPath = name.includes('/');
+  const candidates = isPath ? [name] : folders.split(':').map((folder) => posix.join(folder || '.', name));
+  plan.block((found) => {
+    if (isPath) plan.call(`exec: "${name}": stat ${name}`, 'faccessat', AT.FDCWD, name, exists);
+    for (const path of candidates) {
+      plan.set(program, path);
+      const allowed = plan.attempt('faccessat', AT.FDCWD, path, executable);
+      plan.when(allowed, 'succeeded', () => whenFolder(plan, path, () => undefined, found));
+    }
+    plan.fail(`exec: "${name}": ${isPath ? 'permission denied' : 'executable file not found in $PATH'}`);
+  });
+  return program;
+}

@@ -1,0 +1,144 @@
+import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './calls.js';
+import type { Architecture } from './executable.js';
+import { monitorFiles } from './files.js';
+import { MS, NEW, O, PR } from './linux.js';
+import { enterRootfs } from './mounts.js';
+import { Plan, type Variable } from './plan.js';
+import { becomeProcess } from './process.js';
+import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFeatureError } from './spec.js';
+import { connectToMonitor, openTerminal } from './terminal.js';
+
+/**
+ * The built-in OCI runtime. Its plans run in a monitor's folder and behave like `runc run --detach` and
+ * `runc exec --detach`, with the monitorFiles as pid file, log and console socket. They have no state, and
+ * leave control groups to the monitor. Both functions throw InvalidBundleError or UnsupportedFeatureError.
+ */
+
+export interface RuntimeOptions {
+  readonly architecture: Architecture;
+  /** The name of the plan's own file in the working directory. */
+  readonly planFile: string;
+}
+
+const namesInProc = { network: 'net', mount: 'mnt' };
+
+/** Returns the plan that starts the container of the bundle in the working directory. */
+export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
+  const { namespaces, uidMappings, gidMappings, cgroupsPath, resources } = spec.linux;
+  if (cgroupsPath !== undefined || resources !== undefined)
+    throw new UnsupportedFeatureError('control groups that the runtime manages');
+  const inChild = namespaces.filter(
+    ({ type, path }) => path === undefined && type !== 'pid' && type !== 'user',
+  );
+  return startProcess(spec, spec.process, namespaces, options, (plan) => {
+    plan.call(
+      'make namespaces',
+      'unshare',
+      inChild.reduce((flags, { type }) => flags | NEW[type], NEW.mount),
+    );
+    detachMounts(plan);
+    enterRootfs(plan, spec, () => {
+      const [uid, gid] = [machineId(uidMappings, 0), machineId(gidMappings, 0)];
+      if (uid === 0) return;
+      // The container's root owns what is created. The flag keeps the capabilities of this process.
+      const noSetuidFixup = 4;
+      plan.call('keep capabilities', 'prctl', PR.SET_SECUREBITS, noSetuidFixup);
+      plan.attempt('setfsgid', gid);
+      plan.attempt('setfsuid', uid);
+    });
+  });
+}
+
+/** Returns the plan that starts a process in the running container whose first process is `pid`. */
+export function execPlan(
+  spec: Spec,
+  process: Process,
+  options: RuntimeOptions & { readonly pid: number },
+): Uint8Array {
+  const namespaces = spec.linux.namespaces.map(({ type }) => {
+    const name = type === 'network' || type === 'mount' ? namesInProc[type] : type;
+    return { type, path: `/proc/${options.pid}/ns/${name}` };
+  });
+  return startProcess(spec, process, namespaces, options, undefined);
+}
+
+/** `makeContainer` is undefined if the container exists. */
+function startProcess(
+  { linux }: Spec,
+  process: Process,
+  namespaces: readonly Namespace[],
+  { architecture, planFile }: RuntimeOptions,
+  makeContainer: ((plan: Plan) => void) | undefined,
+): Uint8Array {
+  const { terminal, user } = process;
+  const plan = new Plan(architecture);
+  sealExecutable(plan, ['kubelab-launcher', planFile]);
+  plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
+  const pidFile = open(plan, monitorFiles.pid, O.WRONLY | O.CREAT | O.TRUNC);
+  const monitor = terminal ? connectToMonitor(plan) : undefined;
+  // All are opened first, because another mount namespace has another /proc.
+  const opened = namespaces.map(({ type, path }) => ({
+    type,
+    file: path === undefined ? undefined : open(plan, path, O.RDONLY),
+  }));
+  for (const { type, file } of opened) {
+    if (file !== undefined && type !== 'user')
+      plan.call(`enter the ${type} namespace`, 'setns', file, NEW[type]);
+    if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', NEW.pid);
+  }
+  const ready = pipe(plan);
+  const child = fork(plan, () => {
+    plan.attempt('close', pidFile);
+    plan.call('setsid', 'setsid');
+    makeContainer?.(plan);
+    const owner = machineId(linux.uidMappings, user.uid);
+    if (monitor === undefined) givePipes(plan, owner);
+    else openTerminal(plan, monitor, owner);
+    // If /dev is a volume, it may have no such file.
+    if (monitor !== undefined && makeContainer !== undefined)
+      plan.attempt('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
+    const users = opened.find(({ type }) => type === 'user');
+    if (users !== undefined) enterUserNamespace(plan, users.file, linux);
+    becomeProcess(plan, process, { seccomp: linux.seccomp, ready: ready.writer });
+  });
+  plan.attempt('close', ready.writer);
+  plan.when(plan.attempt('read', ready.reader, plan.words(0), 1), 'zero', () => {
+    plan.attempt('wait4', child);
+    plan.exit(1);
+  });
+  plan.check('write the pid', plan.writeNumber(pidFile, child));
+  plan.exit(0);
+  return plan.encode();
+}
+
+function machineId(mappings: readonly IdMapping[] | undefined, id: number): number {
+  if (mappings === undefined) return id;
+  const found = mappings.find(({ containerID, size }) => id >= containerID && id < containerID + size);
+  return found === undefined ? 0 : found.hostID + id - found.containerID;
+}
+
+/** Lets the process open its standard streams again by their names, such as /dev/stderr. */
+function givePipes(plan: Plan, owner: number): void {
+  const getPipeSize = 1032;
+  for (const stream of [0, 1, 2])
+    plan.when(plan.attempt('fcntl', stream, getPipeSize), 'succeeded', () =>
+      plan.call('chown a pipe', 'fchown', stream, owner, -1),
+    );
+}
+
+/** This comes after the mounts, so a container in a user namespace cannot change or remove them. */
+function enterUserNamespace(plan: Plan, file: Variable | undefined, linux: Spec['linux']): void {
+  if (file !== undefined) {
+    plan.call('enter the user namespace', 'setns', file, NEW.user);
+    return;
+  }
+  const maps = { uid_map: linux.uidMappings ?? [], gid_map: linux.gidMappings ?? [] };
+  // From within, a process can map only its own id (user_namespaces(7)).
+  if (Object.values(maps).some((mappings) => mappings.length !== 1 || mappings[0]?.size !== 1))
+    throw new UnsupportedFeatureError('a new user namespace with several ids');
+  plan.call('make a user namespace', 'unshare', NEW.user);
+  writeFile(plan, '/proc/self/setgroups', 'deny');
+  for (const [name, mappings] of Object.entries(maps))
+    for (const { containerID, hostID } of mappings)
+      writeFile(plan, `/proc/self/${name}`, `${containerID} ${hostID} 1`);
+}

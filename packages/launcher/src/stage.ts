@@ -1,0 +1,178 @@
+import {
+  detachMounts,
+  hideFolder,
+  makeAllReadOnly,
+  open,
+  renumber,
+  restrictMount,
+  whenFolder,
+} from './calls.js';
+import type { Architecture } from './executable.js';
+import { AT, errno, MS, NEW, O, openFlags } from './linux.js';
+import { Plan, type Variable } from './plan.js';
+
+/**
+ * The files and mounts that a bundle refers to, above all its root filesystem. They are made before the
+ * runtime starts, in a mount namespace that ends with the monitor and the container. Relative paths begin in
+ * the monitor's folder.
+ */
+export interface Stage {
+  readonly steps: readonly StageStep[];
+  /** The pod's user namespace: its file, and the machine's id of its root, who owns new folders. */
+  readonly users?: { readonly namespace: string; readonly firstId: number } | undefined;
+}
+
+export type StageStep =
+  | { readonly type: 'folder'; readonly at: string; readonly mode?: number | undefined }
+  | { readonly type: 'link'; readonly at: string; readonly target: string }
+  /** Creates the mount point if it is missing. */
+  | {
+      readonly type: 'bind';
+      readonly at: string;
+      readonly source: string;
+      /** A path in the source. It must not lead through a link, which another container may have made. */
+      readonly subPath?: string | undefined;
+      /** Shows the files with the ids that they have on disk also in the pod's user namespace. */
+      readonly mapsIds?: boolean;
+    }
+  /** Binds a folder of another mount namespace. */
+  | { readonly type: 'borrow'; readonly at: string; readonly source: string; readonly namespace: string }
+  | {
+      readonly type: 'overlay';
+      readonly at: string;
+      readonly lower: string;
+      /** Relative paths without commas, like `work`. */
+      readonly upper: string;
+      readonly work: string;
+      /** Further options, each with a comma before it. */
+      readonly options: string;
+      /** The source that the mount has in /proc/PID/mountinfo. */
+      readonly name: string;
+      readonly allowsDevices: boolean;
+    }
+  | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
+
+const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
+/** A descriptor that paths can name. */
+const pinned = 100;
+const pinnedPath = `/proc/self/fd/${pinned}`;
+
+/** Returns a plan that only prepares the stage, to find out whether the kernel allows it. */
+export function stagePlan(architecture: Architecture, stage: Stage, directory: string): Uint8Array {
+  const plan = new Plan(architecture);
+  prepareStage(plan, stage, directory);
+  plan.exit(0);
+  return plan.encode();
+}
+
+export function prepareStage(plan: Plan, { steps, users }: Stage, directory: string): void {
+  if (steps.length === 0) return;
+  plan.call('make a mount namespace', 'unshare', NEW.mount);
+  detachMounts(plan);
+  const own = (at: string) =>
+    users &&
+    plan.call(`chown ${at}`, 'fchownat', AT.FDCWD, at, users.firstId, users.firstId, AT.SYMLINK_NOFOLLOW);
+  for (const step of steps) {
+    const { at } = step;
+    switch (step.type) {
+      case 'folder': {
+        const made = plan.attempt('mkdirat', AT.FDCWD, at, 0o755);
+        plan.whenEqual(made, -errno.EXIST, () => plan.set(made, 0));
+        plan.check(`mkdir ${at}`, made);
+        own(at);
+        if (step.mode !== undefined) plan.call(`chmod ${at}`, 'fchmodat', AT.FDCWD, at, step.mode);
+        break;
+      }
+      case 'link':
+        plan.call(`symlink ${at}`, 'symlinkat', step.target, AT.FDCWD, at);
+        own(at);
+        break;
+      case 'bind':
+        bind(plan, step, step.mapsIds === true ? users?.namespace : undefined);
+        break;
+      case 'borrow':
+        borrow(plan, step, directory);
+        break;
+      case 'overlay': {
+        // The options cannot contain every path.
+        renumber(plan, open(plan, step.lower, O.PATH), pinned);
+        const options = `lowerdir=${pinnedPath},upperdir=${step.upper},workdir=${step.work}${step.options}`;
+        const flags = step.allowsDevices ? 0 : MS.NODEV;
+        plan.call(`mount an overlay of ${step.lower}`, 'mount', step.name, at, 'overlay', flags, options);
+        break;
+      }
+      case 'readOnly':
+        // Before Linux 5.12, mounts below the path stay as they are.
+        plan.when(makeAllReadOnly(plan, at), 'failed', () => restrictMount(plan, at, MS.RDONLY));
+        break;
+      case 'noDevices':
+        restrictMount(plan, at, MS.NODEV);
+        break;
+      case 'hideFolder':
+        hideFolder(plan, at);
+        break;
+      default:
+        step satisfies never;
+    }
+  }
+  plan.attempt('close', pinned);
+}
+
+function bind(
+  plan: Plan,
+  step: StageStep & { readonly type: 'bind' },
+  userNamespace: string | undefined,
+): void {
+  const { source, subPath = '', at } = step;
+  const what = subPath === '' ? source : `${source}/${subPath}`;
+  let found = open(plan, source, O.PATH);
+  for (const name of subPath.split('/').filter((part) => part !== '')) {
+    const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
+    const inner = plan.call(`open ${what}`, 'openat', found, name, flags);
+    const target = plan.attempt('readlinkat', inner, '', plan.words(0), 1);
+    plan.when(target, 'succeeded', () => plan.fail(`open ${what}: a part of the subPath has become a link`));
+    plan.attempt('close', found);
+    found = inner;
+  }
+  renumber(plan, found, pinned);
+  whenFolder(
+    plan,
+    pinnedPath,
+    () => plan.attempt('mkdirat', AT.FDCWD, at, 0o755),
+    () => plan.attempt('mknodat', AT.FDCWD, at, 0o644),
+  );
+  if (userNamespace === undefined) {
+    plan.call(`mount ${what}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
+    return;
+  }
+  const why = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${what} does not support`;
+  const tree = plan.call(why, 'open_tree', pinned, '', openTreeClone | O.CLOEXEC | AT.EMPTY_PATH);
+  const namespace = open(plan, userNamespace, O.RDONLY);
+  const attributes = plan.words(idMap, 0, 0, 0);
+  plan.set({ address: attributes + 24 }, namespace);
+  plan.call(why, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
+  plan.attempt('close', namespace);
+  attach(plan, tree, at);
+}
+
+function borrow(plan: Plan, step: StageStep & { readonly type: 'borrow' }, directory: string): void {
+  const [own, other] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
+  plan.call(`enter ${step.namespace}`, 'setns', other, NEW.mount);
+  const tree = plan.call(
+    `clone ${step.source}`,
+    'open_tree',
+    AT.FDCWD,
+    step.source,
+    openTreeClone | O.CLOEXEC,
+  );
+  plan.call('return to the own mounts', 'setns', own, NEW.mount);
+  plan.call(`chdir ${directory}`, 'chdir', directory);
+  for (const namespace of [own, other]) plan.attempt('close', namespace);
+  plan.attempt('mkdirat', AT.FDCWD, step.at, 0o755);
+  attach(plan, tree, step.at);
+}
+
+function attach(plan: Plan, tree: Variable, at: string): void {
+  plan.call(`mount ${at}`, 'move_mount', tree, '', AT.FDCWD, at, emptySource);
+  plan.attempt('close', tree);
+}

@@ -1,0 +1,115 @@
+import { endWithParent, fork, open, pipe } from './calls.js';
+import { monitorFiles } from './files.js';
+import { AT, O } from './linux.js';
+import type { Plan, Value, Variable } from './plan.js';
+
+/**
+ * Both ends of OCI's console socket: a runtime opens a terminal inside the container, and sends its master
+ * to the monitor, which copies between it and its own standard streams.
+ */
+
+const TIOC = { SCTTY: 0x540e, SWINSZ: 0x5414, GPTPEER: 0x5441, SPTLCK: 0x40045431 };
+const copyBytes = 4_096;
+const addressBytes = 2 + monitorFiles.console.length;
+
+const unixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
+const socketAddress = (plan: Plan) => plan.memory(Buffer.from(`\x01\0${monitorFiles.console}`));
+
+/** Returns a `struct msghdr` with a name and one descriptor (SCM_RIGHTS), and that descriptor's place. */
+function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
+  const name = plan.words('/dev/ptmx', 9);
+  const control = plan.words(20, 1 + 2 ** 32, 0);
+  return { header: plan.words(0, 0, name, 1, control, 24, 0), descriptor: { address: control + 16 } };
+}
+
+export function listenForTerminal(plan: Plan): Variable {
+  const socket = unixSocket(plan);
+  plan.call('bind the console socket', 'bind', socket, socketAddress(plan), addressBytes);
+  plan.call('listen', 'listen', socket, 1);
+  return socket;
+}
+
+export function connectToMonitor(plan: Plan): Variable {
+  const socket = unixSocket(plan);
+  plan.call('connect to the console socket', 'connect', socket, socketAddress(plan), addressBytes);
+  return socket;
+}
+
+/** Gives this process, which leads a session, a new terminal of the container as its standard streams. */
+export function openTerminal(plan: Plan, socket: Variable, owner: number): void {
+  const flags = O.RDWR | O.NOCTTY | O.CLOEXEC;
+  const master = open(plan, '/dev/ptmx', flags);
+  plan.call('unlock the terminal', 'ioctl', master, TIOC.SPTLCK, plan.words(0));
+  const terminal = plan.call('open the terminal', 'ioctl', master, TIOC.GPTPEER, flags);
+  plan.call('chown the terminal', 'fchown', terminal, owner, -1);
+  const message = descriptorMessage(plan);
+  plan.set(message.descriptor, master);
+  plan.call('send the terminal', 'sendmsg', socket, message.header);
+  plan.call('control the terminal', 'ioctl', terminal, TIOC.SCTTY);
+  for (const stream of [0, 1, 2]) plan.call('dup3', 'dup3', terminal, stream);
+}
+
+/**
+ * Takes the terminal that the runtime has sent, and starts three processes that pass on input, sizes and
+ * output. The returned function waits until the output that the terminal holds has been passed on.
+ */
+export function relayTerminal(plan: Plan, listener: Variable): () => void {
+  const [setFlags, namedPipe, readable] = [4, 0o10600, 2 ** 32];
+  const message = descriptorMessage(plan);
+  // The runtime has ended, so waiting for it would never end.
+  plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
+  const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
+  const name = plan.words(plan.memory(new Uint8Array(copyBytes)), copyBytes);
+  plan.set({ address: message.header + 16 }, name);
+  plan.call('receive the terminal', 'recvmsg', socket, message.header);
+  const master = plan.compute('and', message.descriptor, 0xffffffff);
+  plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));
+  plan.attempt('fcntl', master, setFlags, 0);
+  plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, namedPipe);
+  const sizes = open(plan, monitorFiles.resize, O.RDWR);
+
+  const buffer = plan.memory(new Uint8Array(copyBytes));
+  const copy = (from: Value, to: Value, leave: () => void) => {
+    const bytes = plan.attempt('read', from, buffer, copyBytes);
+    plan.when(
+      bytes,
+      'positive',
+      () => plan.when(plan.attempt('write', to, buffer, bytes), 'failed', leave),
+      leave,
+    );
+  };
+  const inChild = (steps: () => void) =>
+    fork(plan, () => {
+      endWithParent(plan);
+      steps();
+      plan.exit(0);
+    });
+  inChild(() => {
+    plan.loop((leave) => copy(0, master, leave));
+    plan.print(master, '\x04'); // A terminal shows the end of its input as Ctrl-D.
+  });
+  inChild(() =>
+    plan.loop(() => {
+      plan.call('read a size', 'read', sizes, buffer, 8);
+      plan.attempt('ioctl', master, TIOC.SWINSZ, buffer);
+    }),
+  );
+  // The monitor closes this pipe when the process has ended. Others may still hold the terminal open.
+  const running = pipe(plan);
+  const output = inChild(() => {
+    plan.attempt('close', running.writer);
+    // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the answer from bit 48 on.
+    const polled = plan.words(0, 0);
+    plan.set({ address: polled }, plan.compute('add', master, readable));
+    plan.set({ address: polled + 8 }, plan.compute('add', running.reader, readable));
+    plan.loop((leave) => {
+      plan.call('poll', 'ppoll', polled, 2);
+      plan.when(plan.compute('divide', { address: polled }, 2 ** 48), 'zero', leave);
+      copy(master, 1, leave);
+    });
+  });
+  return () => {
+    plan.attempt('close', running.writer);
+    plan.attempt('wait4', output);
+  };
+}

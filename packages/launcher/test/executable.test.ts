@@ -1,0 +1,84 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import { fork, pipe } from '../src/calls.js';
+import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
+import { Plan } from '../src/plan.js';
+
+/** CI has the assemblers and the emulator. Elsewhere, the checks for which a program is missing say so. */
+const isRequired = process.env.KUBELAB_REQUIRE_NAMESPACES === '1';
+const has = (program: string) => spawnSync(program, ['--version']).status === 0;
+const machines = [
+  { architecture: 'amd64', gnu: 'x86_64', node: 'x64' },
+  { architecture: 'arm64', gnu: 'aarch64', node: 'arm64' },
+] as const;
+
+/** Uses each operation and each kind of branch, and ends with an error that has no text. */
+function samplePlan(architecture: Architecture): Uint8Array {
+  const plan = new Plan(architecture);
+  const show = (number: Parameters<Plan['writeNumber']>[1]) => {
+    plan.writeNumber(1, number);
+    plan.print(1, ' ');
+  };
+  show(plan.variable(0));
+  show(plan.compute('multiply', -2048, -2048));
+  show(plan.compute('divide', 2 ** 40 + 5, 2 ** 30));
+  show(plan.compute('and', 0xff, -16));
+  for (const value of [-1, 0, 2 ** 32])
+    for (const condition of ['failed', 'succeeded', 'zero', 'nonzero', 'positive'] as const)
+      plan.when(
+        plan.variable(value),
+        condition,
+        () => plan.print(1, 'y'),
+        () => plan.print(1, '-'),
+      );
+  // mmap takes all six arguments.
+  plan.whenEqual(plan.attempt('mmap', 0x20000000, 4096, 3, 0x32, -1, 0), 0x20000000, () =>
+    plan.print(1, ' mapped '),
+  );
+  const { reader, writer } = pipe(plan);
+  fork(plan, () => {
+    plan.print(writer, 'é');
+    plan.exit(0);
+  });
+  const buffer = plan.words(0);
+  plan.attempt('write', 1, buffer, plan.attempt('read', reader, buffer, 8));
+  plan.call('close nothing', 'close', 999);
+  return plan.encode();
+}
+
+for (const { architecture, gnu, node } of machines) {
+  t.test(`the machine code for ${architecture} is that of its assembler source`, async (t) => {
+    const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
+    if (!has(assembler)) return void t.notOk(isRequired, `not compared: ${assembler} is missing`);
+    const folder = t.testdir();
+    const source = fileURLToPath(new URL(`../../assembler/${architecture}.s`, import.meta.url));
+    execFileSync(assembler, ['-o', `${folder}/object`, source]);
+    execFileSync(objcopy, ['-O', 'binary', '-j', '.text', `${folder}/object`, `${folder}/code`]);
+    t.equal(machineCode[architecture], readFileSync(`${folder}/code`, 'hex'));
+  });
+
+  t.test(`the launcher for ${architecture} runs a plan`, async (t) => {
+    const emulator = process.arch === node ? [] : [`qemu-${gnu}-static`];
+    if (process.platform !== 'linux' || !emulator.every(has))
+      return void t.notOk(isRequired, `not run: it needs Linux and ${emulator}`);
+    const folder = t.testdir();
+    writeFileSync(`${folder}/launcher`, launcherExecutable(architecture), { mode: 0o755 });
+    writeFileSync(`${folder}/plan`, samplePlan(architecture));
+    const run = (plan: string) => {
+      const [program = '', ...args] = [...emulator, `${folder}/launcher`, `${folder}/${plan}`];
+      const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
+      return [status, stdout, stderr];
+    };
+    t.same(run('plan'), [128, '0 4194304 1024 240 y--y--yy---y-yy mapped é', 'close nothing: errno 9\n']);
+    t.same(run('missing'), [127, '', '']);
+  });
+}
+
+t.test('a text with a zero byte is refused, and not shown', async (t) => {
+  t.throws(() => new Plan('amd64').words('secret\0'), {
+    name: 'InvalidBundleError',
+    message: /^(?!.*secret)/,
+  });
+});

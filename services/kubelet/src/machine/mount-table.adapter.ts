@@ -1,0 +1,37 @@
+import { readFile, realpath } from 'node:fs/promises';
+
+/** A line of /proc/PID/mountinfo. */
+export interface MountEntry {
+  readonly path: string;
+  /** The options of the mount itself, such as `ro` and `nosuid`. */
+  readonly options: readonly string[];
+}
+
+/** Returns the mounts that this process sees. Of several at one path, the last one is on top. */
+export async function mountTable(): Promise<MountEntry[]> {
+  const lines = (await readFile('/proc/self/mountinfo', 'utf8')).trim().split('\n');
+  return lines.map((line) => {
+    const [path = '', options = ''] = line.split(' ').slice(4);
+    // Blanks and the like are written as octal numbers (proc_pid_mountinfo(5)).
+    const plain = path.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
+    return { path: plain, options: options.split(',') };
+  });
+}
+
+/** Whether `path` is `folder` or something in it. Both are absolute and normalized. */
+export const isWithin = (path: string, folder: string): boolean =>
+  folder === '/' || `${path}/`.startsWith(`${folder}/`);
+
+/**
+ * Returns the options that a read-only bind mount of the path has to repeat, because a user namespace may not
+ * drop them (mount_namespaces(7)). A missing path has none.
+ */
+export async function lockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
+  const real = await realpath(path).catch((error) => {
+    if (Reflect.get(Object(error), 'code') !== 'ENOENT') throw error;
+  });
+  if (real === undefined) return [];
+  const above = table.filter((mount) => isWithin(real, mount.path));
+  const { options = [] } = above.sort((a, b) => a.path.length - b.path.length).at(-1) ?? {};
+  return options.filter((option) => ['nosuid', 'nodev', 'noexec'].includes(option));
+}

@@ -1,0 +1,99 @@
+import { monitorFiles } from '@kubelab/launcher';
+import { DiskError, type World } from '@kubelab/world';
+import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
+import { execOutputBytesMax, startExec } from '../process/exec.js';
+import { recordedProcess } from '../recorded.js';
+import { readBundle } from './container.js';
+import { resizeTerminal } from './host.adapter.js';
+import { execCommand, hasStarted, type MonitorParts, startError } from './monitor.js';
+
+const startPollMs = 2;
+const startWaitMs = 30_000;
+/** The time for the rest of the output, if processes that a command left behind keep it open. */
+const drainMs = 500;
+
+/**
+ * Starts a command in the running container of this folder, with the user, environment and confinement of
+ * the container's own process. Rejects with RuntimeError if it does not start.
+ */
+export async function execIn(
+  parts: MonitorParts,
+  container: string,
+  { command, tty }: { readonly command: readonly string[]; readonly tty: boolean },
+): Promise<CommandStreams> {
+  const { world } = parts;
+  const [bundle, init] = await Promise.all([
+    readBundle(world, container),
+    recordedProcess(world, `${container}/${monitorFiles.record}`),
+  ]);
+  if (bundle === undefined || init === undefined) throw new RuntimeError('the container is not running');
+  const { env } = bundle.spec.process;
+  const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
+  const process = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
+  const directory = `${container}/commands/${world.random.id(8)}`;
+  await world.disk.makeDirectory(directory);
+  try {
+    const argv = await execCommand(parts, bundle, { directory, process, pid: init.pid });
+    // The pod's environment is in the files. It must not reach the programs that run outside the container.
+    const options = { argv, env: {}, workingDirectory: '/', tty: false, endSignal: 'SIGTERM' } as const;
+    const streams = await startExec(world, container, options);
+    await untilRunning(world, directory, streams);
+    return {
+      ...streams,
+      exited: streams.exited.finally(() => removeFolder(world, directory)),
+      resize: (size) => resizeTerminal(`${directory}/${monitorFiles.resize}`, size),
+    };
+  } catch (error) {
+    await removeFolder(world, directory);
+    throw error;
+  }
+}
+
+/** If it fails, the folder is removed with the container's. */
+async function removeFolder({ disk }: World, directory: string): Promise<void> {
+  await disk.remove(directory).catch((error) => {
+    if (!(error instanceof DiskError)) throw error;
+  });
+}
+
+async function untilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
+  const untilMs = world.clock.monotonicMs() + startWaitMs;
+  const ended = streams.exited.then(() => true);
+  for (;;) {
+    const isOver = await Promise.race([ended, world.timers.sleep(startPollMs)]);
+    if (await hasStarted(world, directory)) return;
+    if (isOver !== true && world.clock.monotonicMs() < untilMs) continue;
+    streams.close();
+    throw new RuntimeError((await startError(world, directory)) || 'the command did not start');
+  }
+}
+
+/** Runs the command of a probe or hook until it ends. The time limit begins when it has started. */
+export async function execSyncIn(
+  parts: MonitorParts,
+  container: string,
+  { command, timeoutMs }: { readonly command: readonly string[]; readonly timeoutMs: number },
+): Promise<ExecResult> {
+  const { timers } = parts.world;
+  const streams = await execIn(parts, container, { command, tty: false });
+  streams.endInput();
+  const outputs = Promise.all([beginningOf(streams.stdout), beginningOf(streams.stderr)]);
+  let timedOut = false;
+  const limit = timers.setTimeout(() => {
+    timedOut = true;
+    streams.close();
+  }, timeoutMs);
+  const exitCode = await streams.exited.finally(() => limit.cancel());
+  const drain = timers.setTimeout(() => streams.close(), drainMs);
+  const texts = await outputs.finally(() => drain.cancel());
+  streams.close();
+  return { exitCode, output: texts.join(''), timedOut };
+}
+
+/** Reads the whole stream, and keeps as much as a probe may report. */
+async function beginningOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+  let kept = Buffer.alloc(0);
+  for await (const chunk of stream)
+    if (kept.length < execOutputBytesMax) kept = Buffer.concat([kept, chunk]).subarray(0, execOutputBytesMax);
+  return kept.toString();
+}

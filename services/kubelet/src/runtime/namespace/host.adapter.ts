@@ -1,0 +1,74 @@
+import { constants } from 'node:fs';
+import { open, readdir, readFile, readlink } from 'node:fs/promises';
+import { constants as system } from 'node:os';
+import { kill } from 'node:process';
+import { capabilityNames, defaultDevices } from '@kubelab/launcher';
+import type { TerminalSize } from '@kubelab/world';
+
+/** The things that containers need of this machine and that World does not offer. */
+
+const codeOf = (error: unknown) => String(Reflect.get(Object(error), 'code'));
+
+/** Returns the capabilities that this process can pass on. */
+export async function ownCapabilities(): Promise<string[]> {
+  const [, bits = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
+  return capabilityNames.filter((_, number) => ((BigInt(`0x${bits}`) >> BigInt(number)) & 1n) === 1n);
+}
+
+export interface FolderEntry {
+  readonly path: string;
+  readonly type: 'folder' | 'link' | 'other';
+  /** Only for links. */
+  readonly target: string;
+}
+
+export async function entriesOf(folder: string): Promise<FolderEntry[]> {
+  const entries = await readdir(folder, { withFileTypes: true });
+  return Promise.all(
+    entries.map(async (entry): Promise<FolderEntry> => {
+      const path = `${folder === '/' ? '' : folder}/${entry.name}`;
+      if (entry.isSymbolicLink()) return { path, type: 'link', target: await readlink(path) };
+      return { path, type: entry.isDirectory() ? 'folder' : 'other', target: '' };
+    }),
+  );
+}
+
+/** Each container has its own of these. */
+const ownInDev = [...defaultDevices, '/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'];
+
+/** Returns the paths of the machine's other devices, for privileged containers. */
+export async function hostDevices(folder = '/dev'): Promise<string[]> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch((error) => {
+    if (!['EACCES', 'ENOENT'].includes(codeOf(error))) throw error;
+    return [];
+  });
+  const found = entries.map(async (entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (ownInDev.includes(path)) return [];
+    if (entry.isDirectory()) return hostDevices(path);
+    return entry.isBlockDevice() || entry.isCharacterDevice() ? [path] : [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Sends a signal as images name it: `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Other texts mean SIGTERM. */
+export function sendStopSignal(pid: number, name: string): void {
+  const [, base = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
+  const known: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
+  const number = (known[`SIG${base}`] ?? Number(base)) + Number(offset);
+  try {
+    kill(pid, number >= 1 && number <= 64 ? number : 'SIGTERM');
+  } catch (error) {
+    if (codeOf(error) !== 'ESRCH') throw error;
+  }
+}
+
+/** Writes a `struct winsize` to a monitor's pipe. Does nothing if no monitor reads it. */
+export async function resizeTerminal(pipe: string, { rows, columns }: TerminalSize): Promise<void> {
+  try {
+    const file = await open(pipe, constants.O_WRONLY | constants.O_NONBLOCK);
+    await file.write(new Uint8Array(Uint16Array.of(rows, columns, 0, 0).buffer)).finally(() => file.close());
+  } catch (error) {
+    if (!['ENOENT', 'ENXIO', 'EPIPE', 'EAGAIN'].includes(codeOf(error))) throw error;
+  }
+}

@@ -1,0 +1,219 @@
+import {
+  execPlan,
+  InvalidBundleError,
+  monitorFiles,
+  monitorPlan,
+  type Process,
+  runPlan,
+  type Spec,
+  type Stage,
+  type StageStep,
+  UnsupportedFeatureError,
+} from '@kubelab/launcher';
+import type { World } from '@kubelab/world';
+import { mountTable } from '../../machine/mount-table.adapter.js';
+import { RuntimeError } from '../cri.js';
+import { readText, writeScratch } from '../process/files.js';
+import type { Launcher } from './launcher.js';
+import { installOciRuntime, type OciRuntime } from './oci-runtimes.js';
+import { systemPath } from './shell.js';
+
+/**
+ * Makes the commands of monitors (packages/launcher), which let an OCI runtime start a container, or a
+ * process in one.
+ */
+
+/** A container's bundle, and how it is run. */
+export interface Bundle {
+  readonly directory: string;
+  readonly spec: Spec;
+  readonly runtime: OciRuntime;
+  /** The folders of the container's control groups. */
+  readonly cgroups: readonly string[];
+}
+
+export interface MonitorParts {
+  readonly world: World;
+  readonly launcher: Launcher;
+}
+
+/** Each container has its own folder for the runtime's state, so nothing is left when that is removed. */
+export const runtimeStateName = 'runtime-state';
+const containerName = 'container';
+const processFile = 'exec.json';
+const planFile = 'runtime.plan';
+const cgroupMountPoint = '/sys/fs/cgroup';
+
+/** Returns the command that mounts the stage and runs the container. Rejects with RuntimeError. */
+export function runCommand(parts: MonitorParts, bundle: Bundle, stage: Stage): Promise<string[]> {
+  const { launcher } = parts;
+  const { directory, spec, runtime } = bundle;
+  return explained(spec, async () => {
+    assertNoZeroBytes(spec.process);
+    const command =
+      runtime.name === 'built-in'
+        ? await launcher.command(
+            `${directory}/${planFile}`,
+            runPlan(spec, { architecture: launcher.architecture, planFile }),
+          )
+        : // The monitor has made a keyring. Those of the runtimes count against the user's quota by name.
+          commandLine(bundle, runtime.path, spec.process, ['run', '--no-new-keyring', '--bundle', directory]);
+    return monitored(parts, bundle, {
+      directory,
+      stage,
+      command,
+      terminal: spec.process.terminal,
+      notifies: true,
+    });
+  });
+}
+
+/**
+ * Returns the command that runs a process in the container whose first process is `pid`. `directory` is an
+ * empty folder. Rejects with RuntimeError.
+ */
+export function execCommand(
+  parts: MonitorParts,
+  bundle: Bundle,
+  {
+    directory,
+    process,
+    pid,
+  }: { readonly directory: string; readonly process: Process; readonly pid: number },
+): Promise<string[]> {
+  const { world, launcher } = parts;
+  const { spec, runtime } = bundle;
+  const { terminal } = process;
+  const commandOf = async () => {
+    if (runtime.name === 'built-in')
+      return launcher.command(
+        `${directory}/${planFile}`,
+        execPlan(spec, process, { architecture: launcher.architecture, planFile, pid }),
+      );
+    await writeScratch(world, `${directory}/${processFile}`, JSON.stringify(process));
+    return commandLine(bundle, runtime.path, process, ['exec', '--process', processFile]);
+  };
+  return explained(spec, async () => {
+    assertNoZeroBytes(process);
+    const command = await commandOf();
+    return monitored(parts, bundle, {
+      directory,
+      stage: { steps: [] },
+      command,
+      terminal,
+      notifies: false,
+    });
+  });
+}
+
+function commandLine(
+  { directory, runtime, spec }: Bundle,
+  program: string,
+  { terminal }: Process,
+  words: readonly string[],
+): string[] {
+  // With --rootless, runc goes on if it cannot write to control groups.
+  const withoutCgroups = runtime.name === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true';
+  return [
+    program,
+    `--root=${directory}/${runtimeStateName}`,
+    `--log=${monitorFiles.error}`,
+    '--log-format=json',
+    ...(spec.linux.cgroupsPath === undefined ? [withoutCgroups] : []),
+    ...words,
+    '--detach',
+    `--pid-file=${monitorFiles.pid}`,
+    ...(terminal ? [`--console-socket=${monitorFiles.console}`] : []),
+    containerName,
+  ];
+}
+
+/** crun would cut such a text off without a word. */
+function assertNoZeroBytes({ args, env, cwd }: Process): void {
+  if ([...args, ...env, cwd].some((text) => text.includes('\0')))
+    throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
+}
+
+async function monitored(
+  { launcher }: MonitorParts,
+  bundle: Bundle,
+  options: Pick<
+    Parameters<typeof monitorPlan>[0],
+    'directory' | 'stage' | 'command' | 'terminal' | 'notifies'
+  >,
+): Promise<string[]> {
+  const { directory, stage } = options;
+  const plan = monitorPlan({
+    ...options,
+    architecture: launcher.architecture,
+    stage: { ...stage, steps: [...stage.steps, ...(await cgroupSteps(bundle))] },
+    cgroups: bundle.spec.linux.cgroupsPath === undefined ? bundle.cgroups : [],
+    env: [`PATH=${systemPath}`],
+  });
+  return launcher.command(`${directory}/monitor.plan`, plan);
+}
+
+/** Prepares the runtime's view of control groups. */
+async function cgroupSteps({ runtime, spec }: Bundle): Promise<StageStep[]> {
+  const steps: Record<typeof runtime.name, StageStep | undefined> = {
+    // crun refuses machines that have both versions of control groups.
+    crun: { type: 'hideFolder', at: `${cgroupMountPoint}/unified` },
+    // Without a path, runc would make groups of its own wherever it can.
+    runc: spec.linux.cgroupsPath === undefined ? { type: 'readOnly', at: cgroupMountPoint } : undefined,
+    'built-in': undefined,
+  };
+  const step = steps[runtime.name];
+  return step !== undefined && (await mountTable()).some(({ path }) => path === step.at) ? [step] : [];
+}
+
+async function explained<T>({ linux }: Spec, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const options = { cause: error, reason: 'CreateContainerError' };
+    if (error instanceof InvalidBundleError) throw new RuntimeError(error.message, options);
+    if (!(error instanceof UnsupportedFeatureError)) throw error;
+    const advice =
+      linux.uidMappings === undefined
+        ? installOciRuntime
+        : 'it runs all containers that have a user namespace';
+    throw new RuntimeError(`the built-in runtime does not support ${error.message}; ${advice}`, options);
+  }
+}
+
+export async function hasStarted(world: World, directory: string): Promise<boolean> {
+  return (await readText(world, `${directory}/${monitorFiles.state}`)) === 'ok\n';
+}
+
+/** Returns why the process of the monitor in this folder did not start, or '' if nothing tells it. */
+export async function startError(world: World, directory: string): Promise<string> {
+  return errorOfLog((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
+}
+
+/** Returns the last error of a runtime's log. A program that cannot run is reported in runc's words. Pure. */
+export function errorOfLog(log: string): string {
+  const text = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine).at(-1) : log;
+  const message = (text ?? '')
+    .trim()
+    .replace(
+      /^(runc run|exec) failed: unable to start container process: (error during container init: )?/,
+      '',
+    )
+    .replace(/^executable file `(.*\/.*)` not found.*/s, 'exec: "$1": stat $1: no such file or directory')
+    .replace(/^executable file `(.*)` not found.*/s, 'exec: "$1": executable file not found in $$PATH')
+    .replace(
+      /^open executable: Operation not permitted$/,
+      'exec: the command is not executable: permission denied',
+    );
+  // containerd adds the kind of the error.
+  return message.startsWith('exec: ') ? `${message}: unknown` : message;
+}
+
+function errorOfLine(line: string): string[] {
+  try {
+    const { level, msg } = JSON.parse(line);
+    return level === 'error' ? [String(msg)] : [];
+  } catch {
+    return line === '' ? [] : [line]; // The monitor writes plain text.
+  }
+}

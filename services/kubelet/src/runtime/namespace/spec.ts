@@ -1,0 +1,224 @@
+import { posix } from 'node:path';
+import type { Mount, Namespace, Process, SeccompProfile, Spec } from '@kubelab/launcher';
+import { userNamespaceDescriptor } from '@kubelab/launcher';
+import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
+import { commandOf, type Image } from '../process/images.js';
+import { rootfsName } from './rootfs.js';
+import { systemPath } from './shell.js';
+import type { Identity } from './user.js';
+import { firstIdOf, idsPerPod } from './user-namespace.js';
+
+/**
+ * Describes a container as an OCI bundle's `config.json`, in the way of containerd's CRI plugin
+ * (internal/cri/server/container_create.go). Limits are not in it, because the kubelet sets them itself.
+ */
+
+type SecurityContext = LinuxContainerConfig['securityContext'];
+
+/**
+ * The capabilities of root in a container: those of Docker and containerd without MKNOD. They restrict it by
+ * a control group for devices, which not every node here can have.
+ */
+const defaultCapabilities =
+  `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE NET_RAW SETFCAP
+SETGID SETPCAP SETUID SYS_CHROOT`
+    .split(/\s/)
+    .map((name) => `CAP_${name}`);
+
+/** Kubernetes' defaults, which keep containers from what the whole machine shares. */
+const maskedPaths = `/proc/asound /proc/acpi /proc/interrupts /proc/kcore /proc/keys /proc/latency_stats
+/proc/timer_list /proc/timer_stats /proc/sched_debug /proc/scsi /sys/firmware /sys/devices/virtual/powercap`.split(
+  /\s/,
+);
+const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
+const cgroupMountPoint = '/sys/fs/cgroup';
+const restricted = ['nosuid', 'noexec', 'nodev'];
+const terminalGroup = 5;
+
+export interface SpecInput {
+  readonly config: ContainerConfig;
+  readonly image: Image;
+  readonly sandbox: PodSandbox;
+  readonly pausePid: number;
+  /** The first process of the container whose pid namespace this one joins. */
+  readonly targetPid: number | undefined;
+  readonly identity: Identity;
+  /** The result of capabilitiesOf(). */
+  readonly capabilities: readonly string[];
+  readonly seccomp: SeccompProfile | undefined;
+  /** The result of volumeMounts(). */
+  readonly volumes: readonly Mount[];
+  /** Folders with a writable layer of their own, besides the root directory. */
+  readonly layered: readonly string[];
+  /** The machine's devices that the container gets. */
+  readonly devices: readonly string[];
+  /** The folders of the container's control groups, by the path at which it sees them. */
+  readonly cgroups: Readonly<Record<string, string>>;
+  /** Set if the runtime puts the container into these groups. Otherwise the monitor does. */
+  readonly cgroupsPath: string | undefined;
+  /** No mount may let the container open a device node that it has made. */
+  readonly needsNodev: boolean;
+  /** The kubelet has one id only (machine/user-ids.adapter.ts). */
+  readonly hasSingleId: boolean;
+}
+
+/** Pure. Throws RuntimeError if the container has no command. */
+export function ociSpec(input: SpecInput): Spec {
+  const { config, sandbox, seccomp, volumes, cgroupsPath } = input;
+  const context = config.linux?.securityContext;
+  const privileged = context?.privileged === true;
+  const isMasked = !privileged && context?.unmaskedProc !== true;
+  const readonly = context?.readonlyRootfs === true;
+  const isVolume = (path: string) => volumes.some(({ destination }) => destination === path);
+  const isReplaced = ({ destination }: Mount) =>
+    isVolume(destination) || (isVolume('/dev') && destination.startsWith('/dev/'));
+  const mounts = [...kernelMounts(input, privileged).filter((mount) => !isReplaced(mount)), ...volumes];
+  const { user, ...mappings } = usersOf(input);
+  return {
+    ociVersion: '1.0.2',
+    root: { path: rootfsName, readonly },
+    process: processOf(input),
+    mounts: input.needsNodev ? mounts.map(withNodev) : mounts,
+    annotations: {
+      'io.kubernetes.cri.container-name': config.name,
+      'io.kubernetes.cri.image-name': config.image,
+      'io.kubernetes.cri.sandbox-name': sandbox.name,
+      'io.kubernetes.cri.sandbox-namespace': sandbox.namespace,
+      'io.kubernetes.cri.sandbox-uid': sandbox.uid,
+    },
+    linux: {
+      namespaces: [...namespacesOf(input), ...(user === undefined ? [] : [user])],
+      ...mappings,
+      rootfsPropagation: 'rslave',
+      maskedPaths: isMasked ? maskedPaths : [],
+      readonlyPaths: [
+        ...(isMasked ? readonlyPaths : []),
+        ...(readonly ? input.layered.filter((path) => !isVolume(path)) : []),
+      ],
+      ...(seccomp === undefined ? {} : { seccomp }),
+      ...(cgroupsPath === undefined
+        ? {}
+        : { cgroupsPath, resources: { devices: [{ allow: privileged, access: 'rwm' }] } }),
+    },
+  };
+}
+
+/**
+ * Returns a container's capabilities, in containerd's order: add ALL, drop ALL, add single ones, drop single
+ * ones. Names that are unknown, or that the kubelet itself lacks, are ignored. Pure.
+ */
+export function capabilitiesOf(context: SecurityContext | undefined, available: readonly string[]): string[] {
+  if (context?.privileged === true) return [...available];
+  const names = (given: readonly string[] = []) =>
+    given.map((name) => name.toUpperCase().replace(/^(CAP_)?/, 'CAP_'));
+  const [add, drop] = [names(context?.addCapabilities), names(context?.dropCapabilities)];
+  const start = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
+  return available.filter((name) => (start.includes(name) || add.includes(name)) && !drop.includes(name));
+}
+
+/** A user namespace with a single id makes the kubelet's id that of a container with another user. */
+export const needsOwnUser = ({ uid, gid }: Identity, hasSingleId: boolean) =>
+  hasSingleId && (uid !== 0 || gid !== 0);
+
+/** Terminals and the devices that a pod mounts from the machine stay usable. */
+function withNodev(mount: Mount): Mount {
+  const isOfDevices = mount.type === 'devpts' || /^\/dev(\/(?!shm)|$)/.test(mount.source);
+  return isOfDevices ? mount : { ...mount, options: [...mount.options, 'nodev'] };
+}
+
+function processOf({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
+  const { ofImage, own } = commandOf(image, config);
+  const args = [...ofImage, ...own];
+  if (args.length === 0) throw new RuntimeError('no command specified');
+  const env = {
+    PATH: systemPath,
+    HOME: identity.home,
+    ...(config.tty ? { TERM: 'xterm' } : {}),
+    ...(sandbox.hostNetwork ? {} : { HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63) }),
+    ...image.env,
+    POD_IP: sandbox.ip,
+    ...config.envs,
+  };
+  const { noNewPrivs = false, apparmorLocalhost, privileged } = config.linux?.securityContext ?? {};
+  return {
+    terminal: config.tty,
+    user: { uid: identity.uid, gid: identity.gid, additionalGids: hasSingleId ? [] : identity.groups },
+    args,
+    env: Object.entries(env).map(([name, value]) => `${name}=${value}`),
+    cwd: posix.resolve('/', config.workingDir || image.workingDir),
+    capabilities: { bounding: capabilities, effective: capabilities, permitted: capabilities },
+    noNewPrivileges: noNewPrivs,
+    ...(apparmorLocalhost === undefined || privileged === true ? {} : { apparmorProfile: apparmorLocalhost }),
+  };
+}
+
+function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] {
+  const { pid = 'CONTAINER', ipc = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
+  const ofPod = (type: Namespace['type'], name: string): Namespace => ({
+    type,
+    path: `/proc/${pausePid}/ns/${name}`,
+  });
+  const pids: Record<typeof pid, Namespace[]> = {
+    CONTAINER: [
+      targetPid === undefined ? { type: 'pid' } : { type: 'pid', path: `/proc/${targetPid}/ns/pid` },
+    ],
+    POD: [ofPod('pid', 'pid_for_children')],
+    NODE: [],
+  };
+  return [
+    { type: 'mount' },
+    { type: 'cgroup' },
+    ...pids[pid],
+    ...(sandbox.hostNetwork ? [] : [ofPod('network', 'net'), ofPod('uts', 'uts')]),
+    ...(ipc === 'NODE' ? [] : [ofPod('ipc', 'ipc')]),
+  ];
+}
+
+function usersOf(
+  input: SpecInput,
+): Pick<Spec['linux'], 'uidMappings' | 'gidMappings'> & { readonly user?: Namespace } {
+  const { sandbox, pausePid, identity, hasSingleId } = input;
+  const firstId = firstIdOf(sandbox);
+  if (firstId !== undefined) {
+    const mappings = [{ containerID: 0, hostID: firstId, size: idsPerPod }];
+    return {
+      user: { type: 'user', path: userNamespacePath(pausePid) },
+      uidMappings: mappings,
+      gidMappings: mappings,
+    };
+  }
+  if (!needsOwnUser(identity, hasSingleId)) return {};
+  const only = (containerID: number) => [{ containerID, hostID: 0, size: 1 }];
+  return { user: { type: 'user' }, uidMappings: only(identity.uid), gidMappings: only(identity.gid) };
+}
+
+export const userNamespacePath = (pausePid: number) => `/proc/${pausePid}/fd/${userNamespaceDescriptor}`;
+
+function kernelMounts({ sandbox, devices, cgroups, hasSingleId }: SpecInput, privileged: boolean): Mount[] {
+  const of = (type: string, destination: string, ...options: string[]) => ({
+    destination,
+    type,
+    source: type,
+    options,
+  });
+  const bind = (source: string, destination: string, ...options: string[]) => ({
+    destination,
+    type: 'bind',
+    source,
+    options: ['rbind', 'rprivate', ...options],
+  });
+  const access = privileged ? 'rw' : 'ro';
+  const terminals = hasSingleId ? [] : [`gid=${(firstIdOf(sandbox) ?? 0) + terminalGroup}`];
+  const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
+  return [
+    of('proc', '/proc', ...restricted),
+    of('tmpfs', '/dev', 'nosuid', 'strictatime', 'mode=755', 'size=65536k'),
+    of('devpts', '/dev/pts', 'nosuid', 'noexec', 'newinstance', 'ptmxmode=0666', 'mode=0620', ...terminals),
+    // An ordinary user cannot mount the queues of the machine.
+    ...(sandbox.linux?.namespaceOptions.ipc === 'NODE' ? [] : [of('mqueue', '/dev/mqueue', ...restricted)]),
+    ...devices.map((path) => bind(path, path)),
+    of('sysfs', '/sys', ...restricted, access),
+    ...(hasHierarchies ? [of('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
+    ...Object.entries(cgroups).map(([path, folder]) => bind(folder, path, ...restricted, access)),
+  ];
+}

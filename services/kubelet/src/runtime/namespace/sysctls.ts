@@ -1,0 +1,38 @@
+import type { PodSandboxConfig } from '../cri.js';
+
+/** Kubernetes' safe sysctls ("Using sysctls in a Kubernetes Cluster"), as paths below /proc/sys. */
+const safe = [
+  'kernel/shm_rmid_forced',
+  ...`ip_local_port_range tcp_syncookies ping_group_range ip_unprivileged_port_start ip_local_reserved_ports
+tcp_keepalive_time tcp_fin_timeout tcp_keepalive_intvl tcp_keepalive_probes tcp_rmem tcp_wmem`
+    .split(/\s/)
+    .map((name) => `net/ipv4/${name}`),
+];
+
+/** A name has dots or slashes between its parts. No safe name has both. */
+const pathOf = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
+
+/** Returns why the pod cannot have its sysctls, or undefined. Pure. */
+export function refusalOfSysctls({ linux, hostNetwork }: PodSandboxConfig): string | undefined {
+  const isOfMachine = (path: string) =>
+    path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
+  const unsafe = Object.keys(linux?.sysctls ?? {}).find(
+    (name) => !safe.includes(pathOf(name)) || isOfMachine(pathOf(name)),
+  );
+  return unsafe === undefined
+    ? undefined
+    : `forbidden sysctl: "${unsafe}" is not of the pod's own namespaces, or not on the list of safe sysctls`;
+}
+
+/**
+ * Returns the settings of a pod's namespaces by their paths below /proc/sys. As with containerd 2, every user
+ * may listen on low ports and ping. `groupCount` is the number of group ids that exist here. Pure.
+ */
+export function sysctlsOf({ linux, hostNetwork }: PodSandboxConfig, groupCount: number): [string, string][] {
+  const defaults = {
+    'net/ipv4/ip_unprivileged_port_start': '0',
+    'net/ipv4/ping_group_range': `0 ${Math.min(groupCount, 2 ** 31) - 1}`,
+  };
+  const own = Object.entries(linux?.sysctls ?? {}).map(([name, value]) => [pathOf(name), value] as const);
+  return Object.entries({ ...(hostNetwork ? {} : defaults), ...Object.fromEntries(own) });
+}

@@ -1,0 +1,97 @@
+import { posix } from 'node:path';
+import type { Mount as OciMount, StageStep } from '@kubelab/launcher';
+import { isWithin } from '../../machine/mount-table.adapter.js';
+import type { Mount } from '../cri.js';
+import { rootfsName } from './rootfs.js';
+
+/** Files in /etc that belong to the pod, with their names in its sandbox's folder. */
+export const podFiles = {
+  '/etc/hosts': 'etc-hosts',
+  '/etc/hostname': 'etc-hostname',
+  '/etc/resolv.conf': 'resolv.conf',
+};
+const stageName = 'stage';
+
+export interface VolumeMountsOptions {
+  /** The container's folder. */
+  readonly directory: string;
+  readonly sandboxDirectory: string;
+  /** Each with the result of lockedOptions(), if it is read-only. */
+  readonly mounts: readonly (Mount & { readonly locked: readonly string[] })[];
+  /** The paths to which the image's links lead. Not every runtime creates the missing target of a link. */
+  readonly resolved: ReadonlyMap<string, string>;
+  /** The image's VOLUMEs. `content` is the folder's path without links; undefined if the image has none. */
+  readonly imageVolumes: readonly { readonly path: string; readonly content: string | undefined }[];
+  /** The pod's shared memory, in the mount namespace of its pause process. Undefined: that of the machine. */
+  readonly shm: { readonly source: string; readonly namespace: string } | undefined;
+  readonly hasOwnUsers: boolean;
+}
+
+/**
+ * Returns the bind mounts of a container, parent folders first, and the steps that prepare their sources.
+ * A source is bound to `stage/N` first if a runtime cannot be trusted with its path or cannot map its ids.
+ * The pod's mounts replace those that a container has by default. Pure.
+ */
+export function volumeMounts(options: VolumeMountsOptions): {
+  readonly mounts: readonly OciMount[];
+  readonly steps: readonly StageStep[];
+} {
+  const { directory, sandboxDirectory, shm, hasOwnUsers: mapsIds } = options;
+  const steps: StageStep[] = [{ type: 'folder', at: stageName }];
+  const staged = (step: (at: string) => StageStep): string => {
+    const at = `${stageName}/${steps.length}`;
+    steps.push(step(at));
+    return `${directory}/${at}`;
+  };
+  const sourceOf = ({ hostPath, subPath }: Pick<Mount, 'hostPath' | 'subPath'>) =>
+    subPath === undefined && !mapsIds
+      ? hostPath
+      : staged((at) => ({
+          type: 'bind',
+          at,
+          source: subPath?.volume ?? hostPath,
+          subPath: subPath?.path,
+          mapsIds,
+        }));
+  const mounts = new Map<string, OciMount>();
+  const add = (path: string, source: () => string, how: readonly string[] = ['rprivate', 'rw']) => {
+    const destination = posix.resolve('/', path);
+    if (!mounts.has(destination))
+      mounts.set(destination, { destination, type: 'bind', source: source(), options: ['rbind', ...how] });
+  };
+  for (const mount of options.mounts) add(mount.containerPath, () => sourceOf(mount), optionsOf(mount));
+  for (const [path, name] of Object.entries(podFiles))
+    add(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
+  if (!mounts.has('/dev'))
+    add('/dev/shm', () =>
+      shm === undefined ? '/dev/shm' : staged((at) => ({ type: 'borrow', at, ...shm })),
+    );
+  // containerd copies the image's files to such a volume. The container's own layer over them does the same.
+  for (const { path, content } of options.imageVolumes)
+    add(path, () =>
+      staged((at) =>
+        content === undefined
+          ? { type: 'folder', at }
+          : { type: 'bind', at, source: rootfsName, subPath: content },
+      ),
+    );
+  const placed = [...mounts.values()].map((mount) => {
+    // Within a volume, the image's links are covered.
+    const [outer = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
+    const destination = `${options.resolved.get(outer) ?? outer}${mount.destination.slice(outer.length)}`;
+    return { ...mount, destination };
+  });
+  const depth = ({ destination }: OciMount) => destination.split('/').length;
+  return { mounts: placed.sort((a, b) => depth(a) - depth(b)), steps };
+}
+
+function optionsOf({
+  propagation,
+  readonly,
+  recursiveReadOnly,
+  locked,
+}: VolumeMountsOptions['mounts'][number]): string[] {
+  const access =
+    readonly === true ? ['ro', ...locked, ...(recursiveReadOnly === true ? ['rro'] : [])] : ['rw'];
+  return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...access];
+}

@@ -78,10 +78,12 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
       leave,
     );
   };
+  const monitor = plan.attempt('getpid');
   const inChild = (steps: () => void) =>
     fork(plan, () => {
       endWithParent(plan);
-      steps();
+      // The monitor of a short command may have ended before that.
+      plan.whenEqual(plan.attempt('getppid'), monitor, steps);
       plan.exit(0);
     });
   inChild(() => {

@@ -1,7 +1,16 @@
 // `up` and `doctor` on machines that lack something. Each is a mount and network namespace of this one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingFor, nodeNames } from '@kubelab/kubelet';
@@ -93,6 +102,23 @@ test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => 
   for (const command of ['status', 'images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
     t.equal((await kubelab(...command.split(' '))).code, 0, command);
   t.notOk(existsSync(data));
+});
+
+test('a runtime that fails is passed over, with its reason', async (t) => {
+  const { directory, inside, kubelab, stored } = await machine(t);
+  const bin = join(directory, 'bin');
+  mkdirSync(bin);
+  writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
+  await inside('mount', '--bind', bin, '/usr/local/sbin');
+  const named = await kubelab('up', ...flags, '--oci-runtime', 'crun');
+  t.match(named.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
+  t.equal(named.code, 1);
+  const started = await kubelab('up', ...flags);
+  t.match(
+    started.stderr,
+    /^note: containers run with (runc|built-in), because crun failed \(.*this crun is broken/m,
+  );
+  t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });
 });
 
 test('doctor answers where control groups are not mounted, and leaves no file', async (t) => {

@@ -68,6 +68,8 @@ export async function chooseContainers(
     if (kept !== undefined && wishes.ociRuntime === undefined) return kept;
     const proof = await prove(host, folder, attempt);
     const failure = 'failure' in proof ? proof.failure : undefined;
+    // The machine may only have been busy.
+    if ('timedOut' in proof) return failure;
     outcomes.set(key, failure ?? '');
     isChanged = true;
     return failure;

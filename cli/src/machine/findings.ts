@@ -120,7 +120,7 @@ function nodeFindings({ conditions, limitsUntil, terminalProblem }: ContainerFac
       : no(
           'terminals',
           `kubectl exec -it fails: ${terminalProblem}`,
-          'install the program script (Debian, Ubuntu: bsdutils; Fedora: util-linux-script)',
+          'try another runtime: kubelab up --oci-runtime NAME',
         ),
   ];
 }

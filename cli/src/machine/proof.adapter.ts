@@ -15,7 +15,9 @@ const reasonCharactersMax = 400;
 const lockWaitMs = 60_000;
 
 /** The result of a proof: the reason in one line if it failed. */
-export type Proof = { readonly failure: string } | { readonly abilities: NodeAbilities };
+export type Proof =
+  | { readonly failure: string; readonly timedOut?: true }
+  | { readonly abilities: NodeAbilities };
 
 /** Further checks, for `kubelab doctor`. */
 export interface Extras {
@@ -86,7 +88,10 @@ async function proveIn(
 
 function answerOf(child: ChildProcess): Promise<Proof> {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve({ failure: `no result within ${timeoutMs / 1000} s` }), timeoutMs);
+    const timer = setTimeout(
+      () => resolve({ failure: `no result within ${timeoutMs / 1000} s`, timedOut: true }),
+      timeoutMs,
+    );
     child.once('exit', () => clearTimeout(timer));
     child.once('message', (message) => resolve(message as Proof));
   });

@@ -109,19 +109,11 @@ async function requireExec(runtime: ContainerRuntime, id: string): Promise<void>
 async function tryTerminal(runtime: ContainerRuntime, id: string): Promise<string | undefined> {
   try {
     const streams = await runtime.Exec(id, ['test', '-t', '0'], { tty: true });
-    const outputs = await Promise.all([textOf(streams.stdout), textOf(streams.stderr)]);
     const exitCode = await streams.exited;
     streams.close();
-    return exitCode === 0 ? undefined : outputs.join('').trim() || `exit code ${exitCode}`;
+    return exitCode === 0 ? undefined : `exit code ${exitCode}`;
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     return error.message;
   }
-}
-
-async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = '';
-  for await (const chunk of stream) text += decoder.decode(chunk, { stream: true });
-  return text;
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { ProcessReference } from '@kubelab/world';
 import t from 'tap';
 import { stopAllPods } from '../src/cleanup.js';
@@ -109,6 +110,10 @@ t.test('after its node ended, a pod runs its init containers again, also in a mo
   t.equal(await filesAt(2), 'filled\n');
   t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
   t.notOk(await world.disk.exists(first), 'nothing is written to the old place');
+  await kubelet.stop();
+  api.remove('pods', `default/${name}`);
+  kubelet = await startKubelet(second, api);
+  await eventually('the next kubelet releases its memory', () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
 });
 
 t.test('a sandbox with a new pause process has the next attempt', async (t) => {

@@ -9,6 +9,7 @@ import { openRuntime, type RuntimeName } from '../src/runtime/open.js';
 import { recordedProcess } from '../src/runtime/recorded.js';
 import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubeletOn, world } from './cluster.js';
 
+const machine = { ...readMachine(), kernelVersion: '5.12.0' };
 const octet = 1 + world.random.int(250);
 
 /** Opens the runtimes of a node like the kubelet. */
@@ -16,13 +17,17 @@ const open = (runtime: RuntimeName) => async (directory: string) => {
   const network = runtime === 'process' ? '127.94' : '10.94';
   const node = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
   const opened = await openRuntime({
-    ...{ world, log, machine: readMachine(), runtime, ...node, network: 'loopback', serviceCidr: '' },
+    ...{ world, log, machine, runtime, ...node, network: 'loopback', serviceCidr: '' },
     ...{ podCidr: `${network}.${octet}.0/24`, nodeIp: `${network}.${octet}.1` },
   });
   handlers = opened.handlers.map(({ name = '' }) => name);
+  recursiveHandlers = opened.handlers.flatMap(({ name = '', features }) =>
+    features?.recursiveReadOnlyMounts ? [name] : [],
+  );
   return opened.runtime;
 };
 let handlers: readonly string[] = [];
+let recursiveHandlers: readonly string[] = [];
 
 /** An API with RuntimeClasses of these names, whose handlers have the same names. */
 function apiWith(...names: readonly string[]): PodApi {
@@ -93,6 +98,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
     await world.disk.remove(directory);
   });
   t.same(handlers, ['', 'namespace', 'runc', 'process']);
+  t.same(recursiveHandlers, ['', 'namespace', 'runc']);
   const names = ['default', 'namespace', 'process'];
   for (const name of names) {
     const spec = name === 'default' ? {} : { runtimeClassName: name };

@@ -16,6 +16,7 @@ import type { Container, Pod, Volume } from '@kubelab/api';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { EnvSources } from '../src/pod/env.js';
+import { NodeLogs } from '../src/pod/node-logs.adapter.js';
 import { mountsOf } from '../src/pod/spec.js';
 import { setUpVolumes } from '../src/pod/volumes.js';
 import { grpcProbe } from '../src/probes/grpc.adapter.js';
@@ -329,6 +330,24 @@ t.test('claims of the local provisioner follow a moved or copied data folder', a
   t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
   t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
   t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
+});
+
+t.test('links in the node’s /var/log follow a rotation, and go with the last collector', async (t) => {
+  const { directory, sandbox: plain } = await setUp(t);
+  const sandbox = { ...plain, directory: `${directory}/pods/u` };
+  const logPath = `${sandbox.directory}/log`;
+  await mkdir(logPath, { recursive: true });
+  const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
+  const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
+  const logs = new NodeLogs();
+  for (const part of ['9', '10']) {
+    await writeFile(`${logPath}/${part}`, part);
+    await logs.update([collector], [sandbox], [run]);
+    t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), part);
+  }
+  t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
+  await new NodeLogs().update([], [sandbox], [run]);
+  t.same((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
 });
 
 t.test('modes of volumes do not depend on the umask', async (t) => {

@@ -13,6 +13,8 @@ import { codeOf, makeFolder } from './volume-owner.adapter.js';
  *     containers/POD_NAMESPACE_CONTAINER-ID.log
  */
 
+type LoggedRun = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
+
 const varLog = '/var/log';
 const ownFolders = ['pods', 'containers'];
 
@@ -66,7 +68,7 @@ export class NodeLogs {
   async update(
     pods: readonly Pod[],
     sandboxes: readonly PodSandbox[],
-    containers: readonly ContainerStatus[],
+    containers: readonly LoggedRun[],
   ): Promise<void> {
     const [anySandbox] = sandboxes;
     if (anySandbox !== undefined) this.#root ??= varLogOf(anySandbox);
@@ -89,10 +91,7 @@ export class NodeLogs {
   }
 }
 
-function linksOf(
-  { namespace, name: pod, uid }: PodSandbox,
-  { id, name, attempt }: ContainerStatus,
-): string[] {
+function linksOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
   // Collectors expect an id of 64 hexadecimal digits. Kubernetes shortens long names in the same way.
   const hexId = createHash('sha256').update(id).digest('hex');
   return [

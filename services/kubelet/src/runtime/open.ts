@@ -84,13 +84,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
     return {
       ...remote,
-      handlers: remote.handlers.map(({ name: handler, features }) => ({
-        name: handler,
-        features: {
-          recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts === true,
-          userNamespaces: false,
-        },
-      })),
+      handlers: remote.handlers.map((handler) => handlerOf(handler.name, handler.features)),
       conditions: [],
       podNetwork,
     };
@@ -112,8 +106,11 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     limitsCondition(unlimited, options.log),
     policiesCondition(await packetFilterProblem(options.world), options.log),
   ];
-  const userNamespaces = hasIdsForPods(userIdCount());
-  const containers = ['', name, usualHandler].map((handler) => handlerOf(handler, userNamespaces));
+  const features = {
+    userNamespaces: hasIdsForPods(userIdCount()),
+    recursiveReadOnlyMounts: hasRecursiveReadOnlyMounts(options.machine),
+  };
+  const containers = ['', name, usualHandler].map((handler) => handlerOf(handler, features));
   return {
     runtime,
     handlers: [...containers, handlerOf('process')],
@@ -123,11 +120,16 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   };
 }
 
-/** The kubelet asks no runtime for recursively read-only mounts. */
-const handlerOf = (name: string, userNamespaces = false): NodeRuntimeHandler => ({
+const handlerOf = (name: string, features: NodeRuntimeHandler['features'] = {}): NodeRuntimeHandler => ({
   name,
-  features: { recursiveReadOnlyMounts: false, userNamespaces },
+  features: { recursiveReadOnlyMounts: false, userNamespaces: false, ...features },
 });
+
+/** They need mount_setattr(2) of Linux 5.12. */
+function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
+  const [major = 0, minor = 0] = kernelVersion.split('.').map((part) => Number.parseInt(part, 10));
+  return major > 5 || (major === 5 && minor >= 12);
+}
 
 function openProcesses(
   options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'noRegistries'>,

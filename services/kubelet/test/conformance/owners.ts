@@ -119,6 +119,17 @@ export const owners: readonly Behaviour[] = [
       await chmod(`${path}/old`, 0o600);
       assert.equal(await look('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
       assert.equal(await look('Always'), '0 2000 2770\n0 2000 660\n');
+      const user = TestPod.create(node, 'local-user', {
+        securityContext: { fsGroup: 2000 },
+        volumes: [{ name: 'v', ...volume }],
+        containers: [
+          script('chmod 600 /v/old; echo changed; exec sleep 300', {
+            volumeMounts: [{ name: 'v', mountPath: '/v' }],
+          }),
+        ],
+      });
+      await user.says('changed');
+      assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'not while another pod uses it');
       const { gid, mode } = await stat(outside);
       assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');
     },

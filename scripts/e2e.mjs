@@ -1,5 +1,4 @@
-// `npm run e2e -- containers`: the tests with docker compose. They need a running Docker engine, and
-// docker-compose or the plugin. If no image can be pulled, the base image is built here.
+// `npm run e2e -- SUITE`: the tests that need more than Node.js and kubectl (e2e/README.md).
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -7,29 +6,44 @@ import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
 import { runTests } from './tests.mjs';
 
-if (process.argv[2] !== 'containers') {
-  console.error('usage: npm run e2e -- containers   (the cluster as processes is part of npm test)');
-  process.exit(2);
-}
+const usage = `usage: npm run e2e -- containers           the cluster in docker compose; needs a Docker engine
+       npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
+
+The cluster as processes is part of npm test.`;
+
+const [suite, ...names] = process.argv.slice(2);
+const environments = { containers: prepareContainers, systems: prepareSystems };
+if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
-if (spawnSync('docker', ['info'], { stdio: 'ignore' }).status !== 0) {
-  console.error(
-    'no Docker engine answers: start one (on Debian: apt-get install docker.io docker-compose; dockerd &) and try again',
-  );
-  process.exit(1);
-}
-const env = { ...process.env };
-if (env.BASE_IMAGE === undefined) {
-  env.BASE_IMAGE = `kubelab/base:${baseTag()}`;
-  const present = spawnSync('docker', ['image', 'inspect', env.BASE_IMAGE], { stdio: 'ignore' }).status === 0;
-  if (!present) must('sh', [join(root, 'scripts/build-base.sh'), env.BASE_IMAGE]);
-}
-const failed = await runTests(['e2e/dist/containers/containers.test.js'], {
+const failed = await runTests([`e2e/dist/${suite}/${suite}.test.js`], {
   jobs: 1,
   limitSeconds: 2400,
-  env,
+  env: { ...process.env, ...environments[suite]() },
 });
 process.exit(failed.length === 0 ? 0 : 1);
+
+/** If no image can be pulled, the base image is built here. */
+function prepareContainers() {
+  if (spawnSync('docker', ['info'], { stdio: 'ignore' }).status !== 0)
+    fail(
+      'no Docker engine answers: start one (on Debian: apt-get install docker.io docker-compose; dockerd &) and try again',
+    );
+  if (process.env.BASE_IMAGE !== undefined) return {};
+  const image = `kubelab/base:${baseTag()}`;
+  const present = spawnSync('docker', ['image', 'inspect', image], { stdio: 'ignore' }).status === 0;
+  if (!present) must('sh', [join(root, 'scripts/build-base.sh'), image]);
+  return { BASE_IMAGE: image };
+}
+
+function prepareSystems() {
+  if (process.getuid?.() !== 0) fail('only root can make other systems and enter them: run this with sudo');
+  return { KUBELAB_SYSTEMS: names.join(' ') };
+}
+
+function fail(message, code = 1) {
+  console.error(message);
+  process.exit(code);
+}
 
 /** The tag of the base image, which changes with the lock file, its recipe and the version of Node.js. */
 function baseTag() {
@@ -40,6 +54,6 @@ function baseTag() {
 }
 
 function must(command, args) {
-  const done = spawnSync(command, args, { cwd: root, stdio: 'inherit', env });
+  const done = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
   if (done.status !== 0) process.exit(done.status ?? 1);
 }

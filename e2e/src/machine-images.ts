@@ -1,13 +1,25 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { MockRegistry } from '@kubelab/registry/mock';
 
 /** An image of programs that are installed on this machine. */
 export interface MachineImage {
   /** Paths of the programs. Their libraries come along. */
   readonly programs: readonly string[];
+  /** Paths of folders of this machine that the programs read. */
+  readonly folders?: readonly string[];
   /** Further files, by their path without the first slash. */
   readonly files?: Readonly<Record<string, string>>;
   /** Targets of symbolic links, by the path of the link. */
@@ -20,8 +32,11 @@ const maxBuffer = 64 * 1024 * 1024;
 
 /** Returns a layer with programs of this machine and their libraries. */
 export function layerOfPrograms(...names: readonly string[]): Buffer {
-  const paths = [...new Set(names.flatMap((name) => [name, ...librariesOf(name)]))];
-  const args = ['-czhf', '-', '-C', '/', ...paths.map((path) => path.slice(1))];
+  return layerOfPaths([...new Set(names.flatMap((name) => [name, ...librariesOf(name)]))]);
+}
+
+function layerOfPaths(paths: readonly string[]): Buffer {
+  const args = ['-chf', '-', '-I', 'gzip -1', '-C', '/', ...paths.map((path) => path.slice(1))];
   return execFileSync('tar', args, { maxBuffer });
 }
 
@@ -66,6 +81,7 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
   const addJson = (kind: string, value: object) => add(kind, Buffer.from(JSON.stringify(value)));
   const manifests = Object.entries(images).map(([name, image]) => {
     const layers = [layerOfPrograms(...image.programs), layerOfFiles(image)];
+    if (image.folders !== undefined) layers.push(layerOfPaths(image.folders));
     const manifest = addJson('manifest.v1+json', {
       schemaVersion: 2,
       config: addJson('config.v1+json', { config: image.config }),
@@ -75,4 +91,18 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
   });
   writeFileSync(join(folder, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
   writeFileSync(join(folder, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
+}
+
+/** Starts a registry on 127.0.0.1 with the images of a layout from writeLayout, each as `NAME:latest`. */
+export async function serveLayout(folder: string): Promise<MockRegistry> {
+  const registry = await MockRegistry.start();
+  const blobs = join(folder, 'blobs/sha256');
+  for (const name of readdirSync(blobs))
+    registry.blobs.set(`sha256:${name}`, readFileSync(join(blobs, name)));
+  const { manifests } = JSON.parse(readFileSync(join(folder, 'index.json'), 'utf8'));
+  for (const { mediaType, digest, annotations } of manifests) {
+    const manifest = JSON.parse(String(registry.blobs.get(digest)));
+    registry.addDocument(annotations['org.opencontainers.image.ref.name'], 'latest', mediaType, manifest);
+  }
+  return registry;
 }

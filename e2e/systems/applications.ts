@@ -1,0 +1,161 @@
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import type { Test } from 'tap';
+import { curl } from '../src/http.js';
+import { until } from '../src/run.js';
+import { type Session, timeoutMs } from './session.js';
+
+const nginx = (registry: string) => `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: nginx }
+spec:
+  selector: { matchLabels: { app: nginx } }
+  template:
+    metadata: { labels: { app: nginx } }
+    spec:
+      containers:
+        - { name: nginx, image: '${registry}/nginx', readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: nginx }
+spec: { type: NodePort, selector: { app: nginx }, ports: [{ port: 80, nodePort: 30081 }] }
+`;
+
+/** postgres accepts a key of root that its group may read. Charts arrange that in these two ways. */
+const databases = [
+  { name: 'as-user', securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 2_000 }, keyMode: 0o400 },
+  { name: 'from-root', securityContext: { fsGroup: 999 }, keyMode: 0o640 },
+];
+
+const postgres = (registry: string, { name, securityContext, keyMode }: (typeof databases)[number]) => `
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: ${name} }
+spec:
+  serviceName: ${name}
+  selector: { matchLabels: { app: ${name} } }
+  template:
+    metadata: { labels: { app: ${name} } }
+    spec:
+      securityContext: ${JSON.stringify(securityContext)}
+      volumes: [{ name: tls, secret: { secretName: postgres-tls, defaultMode: ${keyMode} } }]
+      containers:
+        - name: postgres
+          image: ${registry}/postgres
+          args: [-c, ssl=on, -c, ssl_cert_file=/tls/tls.crt, -c, ssl_key_file=/tls/tls.key]
+          readinessProbe:
+            exec: { command: [psql, -h, 127.0.0.1, -U, postgres, -c, select 1] }
+            periodSeconds: 1
+          volumeMounts: [{ name: tls, mountPath: /tls }, { name: data, mountPath: /var/lib/postgresql/data }]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: ${name} }
+spec: { selector: { app: ${name} }, ports: [{ port: 5432 }] }
+`;
+
+const lister = (registry: string) => `
+apiVersion: v1
+kind: Namespace
+metadata: { name: restricted, labels: { pod-security.kubernetes.io/enforce: restricted } }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: lister, namespace: restricted }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: lister, namespace: restricted }
+rules: [{ apiGroups: [''], resources: [pods], verbs: [list] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: lister, namespace: restricted }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: lister }
+subjects: [{ kind: ServiceAccount, name: lister, namespace: restricted }]
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: lister, namespace: restricted }
+spec:
+  serviceAccountName: lister
+  restartPolicy: Never
+  securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
+  containers:
+    - name: lister
+      image: ${registry}/curl
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+      workingDir: /var/run/secrets/kubernetes.io/serviceaccount
+      command: [sh, -ec]
+      args:
+        - |
+          id -u
+          cat /proc/self/status
+          curl --silent --show-error --fail --cacert ca.crt --header "Authorization: Bearer $(cat token)" \\
+            https://kubernetes.default.svc/api/v1/namespaces/restricted/pods
+`;
+
+async function tlsSecret(): Promise<string> {
+  const options = (serial: number) => ({ nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(serial) });
+  const authority = await createAuthority('databases', options(1));
+  const subject = { commonName: 'postgres', organizations: [], hosts: databases.map(({ name }) => name) };
+  const { certPem, keyPem } = await issueCertificate(authority, subject, options(2));
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'postgres-tls' },
+    type: 'kubernetes.io/tls',
+    stringData: { 'ca.crt': authority.certPem, 'tls.crt': certPem, 'tls.key': keyPem },
+  });
+}
+
+/** Runs a statement through the database's Service, with TLS and a check of the certificate. */
+async function query(session: Session, name: string, statement: string): Promise<string> {
+  const server = `host=${name} user=postgres sslmode=verify-full sslrootcert=/tls/ca.crt`;
+  const psql = (text: string) => session.exec(`${name}-0`, 'psql', server, '-At', '-c', text);
+  await session.wait('rollout', 'status', `statefulset/${name}`);
+  await until(`${name} answers behind its Service`, () => psql('select 1'), { timeoutMs });
+  return psql(statement);
+}
+
+async function assertNginx(t: Test, session: Session): Promise<void> {
+  await session.wait('rollout', 'status', 'deployment/nginx');
+  const answer = await until('nginx answers', () => curl('http://127.0.0.1:30081/'), { timeoutMs });
+  t.same(answer, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
+}
+
+async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
+  const pod = ['--namespace=restricted', 'pod/lister'];
+  const lastPhase = async () =>
+    /Succeeded|Failed/.exec(await kubectl('get', ...pod, '-o=jsonpath={.status.phase}'))?.[0];
+  t.equal(await until('the restricted pod ends', lastPhase, { timeoutMs }), 'Succeeded');
+  const logs = await kubectl('logs', ...pod);
+  t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
+  t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'and lists pods through the API');
+}
+
+/** nginx, postgres and a client of the API, as people write them. */
+export async function runApplications(t: Test, session: Session): Promise<void> {
+  const { registry } = session;
+  const statefulSets = databases.map((database) => postgres(registry, database));
+  await session.apply(
+    [nginx(registry), await tlsSecret(), ...statefulSets, lister(registry)].join('\n---\n'),
+  );
+  await assertNginx(t, session);
+  for (const { name } of databases) {
+    const encrypted = 'select ssl from pg_stat_ssl where pid = pg_backend_pid()';
+    t.equal(await query(session, name, encrypted), 't\n', `postgres ${name} speaks TLS`);
+    await query(session, name, `create table notes as select 'kept by ${name}' as note`);
+  }
+  await assertLister(t, session);
+
+  await session.kubelab('down');
+  await session.up();
+  for (const { name } of databases)
+    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'data after down and up');
+  await assertNginx(t, session);
+}

@@ -1,0 +1,44 @@
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { cached, fetchFromCondaForge } from '../src/foreign-clients.js';
+import { mustRun } from '../src/run.js';
+import type { System } from './table.js';
+
+const debootstrapMs = 900_000;
+const common = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
+const releases = {
+  12: { suite: 'bookworm', packages: common },
+  13: { suite: 'trixie', packages: [...common, 'rust-coreutils'] },
+};
+
+/** Returns the folder of a minimal Debian. Callers must not change it. */
+export async function fetchDebian(version: System['debian']): Promise<string> {
+  const { suite, packages } = releases[version];
+  const place = await cached([suite, ...packages].join('-'), async (directory) => {
+    const root = join(directory, 'root');
+    const settings = join(root, 'etc/dpkg/dpkg.cfg.d');
+    mkdirSync(settings, { recursive: true });
+    // Flushing each file to disk takes longer than all the rest.
+    writeFileSync(join(settings, 'kubelab'), 'force-unsafe-io\n');
+    const debootstrap = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
+    // In a mount namespace, so that a run that is killed leaves no mounts below the folder.
+    await mustRun('unshare', ['--mount', ...debootstrap], { timeoutMs: debootstrapMs });
+    for (const folder of [
+      'var/cache/apt',
+      'var/lib/apt',
+      'usr/share/doc',
+      'usr/share/locale',
+      'usr/share/man',
+    ])
+      rmSync(join(root, folder), { recursive: true, force: true });
+  });
+  return join(place, 'root');
+}
+
+/** Returns a folder with `bin/node`: this machine's if it has that version, or else conda-forge's. */
+export async function fetchNode(major: System['node']): Promise<string> {
+  if (!process.version.startsWith(`v${major}.`)) return fetchFromCondaForge(`nodejs=${major}`);
+  return cached(`node-${process.version}`, async (directory) =>
+    cpSync(process.execPath, join(directory, 'bin/node')),
+  );
+}

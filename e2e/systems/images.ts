@@ -1,0 +1,87 @@
+import { existsSync, readdirSync } from 'node:fs';
+import type { MachineImage } from '../src/machine-images.js';
+
+/** Images of this machine's programs, with the users, entrypoints and signals of the public ones. */
+const busybox = '/bin/busybox';
+const applets = ['sh', 'cat', 'chown', 'id', 'mkdir', 'readlink', 'sleep', 'stat', 'tty'];
+const shell = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
+const path = 'PATH=/usr/sbin:/usr/bin:/bin';
+
+const accounts = (name: string, id: number) => ({
+  'etc/passwd': `root:x:0:0::/:/bin/sh\n${name}:x:${id}:${id}::/:/bin/sh\n`,
+  'etc/group': `root:x:0:\n${name}:x:${id}:\n`,
+});
+
+export const greeterImage: MachineImage = {
+  programs: [busybox],
+  files: { ...accounts('app', 1_000), 'etc/greeting': 'hello from the image\n' },
+  links: shell,
+  config: {
+    User: 'app',
+    Env: [path],
+    Cmd: ['sh', '-c', 'trap exit TERM; cat /etc/greeting; sleep 3600 & wait'],
+  },
+};
+
+const nginxConfiguration = `user nginx;
+error_log /dev/stderr;
+events {}
+http { access_log /dev/stdout; server { listen 80; root /var/www; } }
+`;
+
+/** Starts as root, and serves as another user. */
+const nginx: MachineImage = {
+  programs: ['/usr/sbin/nginx'],
+  files: {
+    ...accounts('nginx', 101),
+    'etc/nginx/nginx.conf': nginxConfiguration,
+    'var/www/index.html': 'Welcome to nginx!\n',
+    'var/lib/nginx/.keep': '',
+    'run/.keep': '',
+  },
+  config: { Env: [path], Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
+};
+
+const curl: MachineImage = {
+  programs: [busybox, '/usr/bin/curl'],
+  files: accounts('curl', 100),
+  links: shell,
+  config: { User: '100:100', Env: [path], Entrypoint: ['curl'] },
+};
+
+const postgresEntrypoint = `set -e
+if [ "$(id -u)" = 0 ]; then
+  mkdir -p "$PGDATA"
+  chown -R postgres "$PGDATA"
+  exec /usr/bin/setpriv --reuid postgres --regid postgres --init-groups sh "$0" "$@"
+fi
+if [ ! -s "$PGDATA/PG_VERSION" ]; then
+  initdb --auth trust --no-sync
+  echo 'hostssl all all all trust' >>"$PGDATA/pg_hba.conf"
+fi
+exec postgres -h 0.0.0.0 -k '' "$@"
+`;
+
+function postgres(): MachineImage {
+  const versions = '/usr/lib/postgresql';
+  const version = (existsSync(versions) ? readdirSync(versions) : []).find((name) =>
+    existsSync(`${versions}/${name}/bin/postgres`),
+  );
+  if (version === undefined) throw new Error('PostgreSQL is missing: apt-get install postgresql');
+  const own = ['bin/postgres', 'bin/initdb', 'bin/psql', 'lib/plpgsql.so', 'lib/dict_snowball.so'];
+  const data = '/var/lib/postgresql/data';
+  return {
+    programs: [busybox, '/usr/bin/setpriv', ...own.map((file) => `${versions}/${version}/${file}`)],
+    folders: [`/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc'],
+    files: { ...accounts('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
+    links: shell,
+    config: {
+      Env: [`${path}:${versions}/${version}/bin`, `PGDATA=${data}/pgdata`],
+      Entrypoint: ['sh', '/entrypoint.sh'],
+      Volumes: { [data]: {} },
+      StopSignal: 'SIGINT',
+    },
+  };
+}
+
+export const applicationImages = () => ({ nginx, curl, postgres: postgres() });

@@ -1,0 +1,62 @@
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { mustRun } from '../src/run.js';
+import { fetchDebian, fetchNode } from './downloads.js';
+import { programsFolder } from './paths.js';
+import type { System } from './table.js';
+
+const ordinaryUser = { name: 'ann', id: 1_234, home: '/home/ann' };
+export const accountOf = ({ user }: System) =>
+  user === 'root' ? { name: 'root', id: 0, home: '/root' } : ordinaryUser;
+
+/**
+ * Makes the files of a system in the new folder `root`. Except in /etc, they are hard links to those of the
+ * cache: replace them, and never write to them.
+ */
+export async function install(system: System, root: string): Promise<void> {
+  const [debian, node] = await Promise.all([fetchDebian(system.debian), fetchNode(system.node)]);
+  await mustRun('cp', ['--archive', '--link', debian, root]);
+  await mustRun('cp', ['--archive', '--remove-destination', join(debian, 'etc'), root]);
+  const prefix = join(root, system.nodePrefix);
+  mkdirSync(prefix, { recursive: true });
+  await mustRun('cp', ['--archive', '--link', ...readdirSync(node).map((name) => join(node, name)), prefix]);
+  writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n');
+  writeFileSync(join(root, 'etc/resolv.conf'), 'nameserver 127.0.0.1\n');
+  addUser(system, root);
+
+  // The test needs `script` for its own terminal, also where the system lacks it.
+  mkdirSync(join(root, programsFolder), { recursive: true });
+  copyFileSync(join(root, 'usr/bin/script'), join(root, programsFolder, 'script'));
+  const missing = [...system.without, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
+  for (const name of missing)
+    for (const folder of ['usr/bin', 'usr/sbin']) rmSync(join(root, folder, name), { force: true });
+
+  if (system.traits.includes('bash-as-sh')) replaceProgram(root, 'sh', 'bash');
+  if (system.traits.includes('rust-coreutils')) {
+    const folder = '/usr/lib/cargo/bin/coreutils';
+    for (const name of readdirSync(join(root, folder)))
+      if (existsSync(join(root, 'usr/bin', name))) replaceProgram(root, name, `${folder}/${name}`);
+  }
+}
+
+function addUser({ user }: System, root: string): void {
+  const { name, id, home } = ordinaryUser;
+  appendFileSync(join(root, 'etc/passwd'), `${name}:x:${id}:${id}::${home}:/bin/bash\n`);
+  appendFileSync(join(root, 'etc/group'), `${name}:x:${id}:\n`);
+  for (const file of ['etc/subuid', 'etc/subgid'])
+    writeFileSync(join(root, file), user === 'with ids' ? `${name}:100000:65536\n` : '');
+}
+
+function replaceProgram(root: string, name: string, target: string): void {
+  rmSync(join(root, 'usr/bin', name));
+  symlinkSync(target, join(root, 'usr/bin', name));
+}

@@ -1,0 +1,35 @@
+// Runs inside a system, as its user. The argument is the name of the system.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import t from 'tap';
+import { serveLayout } from '../src/machine-images.js';
+import { runApplications } from './applications.js';
+import { suppliesFolder } from './paths.js';
+import { Session } from './session.js';
+import { systems } from './table.js';
+import { assertNothingIsLeft, assertSystem, takeTour } from './tour.js';
+
+const system = systems.find(({ name }) => name === process.argv[2]);
+assert.ok(system, `no system is called ${process.argv[2]}`);
+
+t.test('from up to down', async (t) => {
+  const registry = await serveLayout(join(suppliesFolder, 'images'));
+  t.teardown(() => registry.close());
+  const session = new Session(system, registry.host);
+  await assertSystem(t, system);
+  await session.install();
+  try {
+    const notes = await session.up();
+    t.comment(notes);
+    assert.doesNotMatch(notes, /pods are processes/);
+    await takeTour(t, session);
+    if (system.hasApplications) await runApplications(t, session);
+  } catch (error) {
+    // tap would print the lines of the message as a single one.
+    t.comment(String(error));
+    throw error;
+  } finally {
+    await session.kubelab('down', '--wipe');
+  }
+  await assertNothingIsLeft(t, session);
+});

@@ -1,0 +1,70 @@
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { createKubectl } from '../src/kubectl.js';
+import { mustRun, run } from '../src/run.js';
+import { checkoutFolder, suppliesFolder } from './paths.js';
+import type { System } from './table.js';
+
+export const timeoutMs = 120_000;
+const folder = join(homedir(), 'kubelab');
+const cli = join(folder, 'cli/bin/kubelab.mjs');
+
+/** The commands of a user in one of the systems. */
+export class Session {
+  readonly system: System;
+  /** The host and port of the registry that has the images of images.ts. */
+  readonly registry: string;
+  readonly kubeconfig = join(folder, '.kubelab/kubeconfig');
+  readonly examples = join(folder, 'examples');
+  readonly kubectl = createKubectl(join(suppliesFolder, 'kubectl'), {
+    kubeconfig: this.kubeconfig,
+    cacheDirectory: join(homedir(), '.kube/cache'),
+  });
+
+  constructor(system: System, registry: string) {
+    this.system = system;
+    this.registry = registry;
+  }
+
+  /** The files get the user's owner and umask, like those of a clone. */
+  async install(): Promise<void> {
+    mkdirSync(folder);
+    const flags = ['--strip-components=1', '--no-same-owner', '--no-same-permissions'];
+    await mustRun('tar', ['-xzf', join(suppliesFolder, 'kubelab.tgz'), '-C', folder, ...flags]);
+    // For lmdb, which is optional and a native module.
+    symlinkSync(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'));
+  }
+
+  /** Returns both outputs, and rejects if the command fails. */
+  async kubelab(...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await run('node', [cli, ...args], { cwd: folder, timeoutMs });
+    if (code !== 0) throw new Error(`kubelab ${args.join(' ')} ended with ${code}:\n${stderr}${stdout}`);
+    return stderr + stdout;
+  }
+
+  /** Returns the notes that `up` prints about this system. */
+  async up(): Promise<string> {
+    const output = await this.kubelab('up', '--detach', ...this.system.flags);
+    return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
+  }
+
+  async apply(manifest: string): Promise<void> {
+    const { code, stderr } = await this.kubectl.result(['apply', '-f', '-'], manifest);
+    if (code !== 0) throw new Error(`kubectl apply ended with ${code}: ${stderr}`);
+  }
+
+  /** Runs a kubectl command that waits. If it fails, the error has the pods and the warnings. */
+  async wait(...args: readonly string[]): Promise<void> {
+    const { code, stderr } = await this.kubectl.result([...args, '--timeout=55s']);
+    if (code === 0) return;
+    const pods = await this.kubectl('get', 'pods', '--all-namespaces');
+    const events = await this.kubectl('get', 'events', '--all-namespaces', '--field-selector=type=Warning');
+    const logs = await this.kubectl.result(['logs', '--selector=app', '--prefix', '--ignore-errors']);
+    throw new Error(`kubectl ${args.join(' ')}: ${stderr}${pods}${events}${logs.stdout}`);
+  }
+
+  exec(pod: string, ...command: readonly string[]): Promise<string> {
+    return this.kubectl('exec', pod, '--', ...command);
+  }
+}

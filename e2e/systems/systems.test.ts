@@ -1,0 +1,53 @@
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { root as checkout } from '../src/cluster.js';
+import { cacheFolder } from '../src/foreign-clients.js';
+import { findKubectls } from '../src/kubectl.js';
+import { writeLayout } from '../src/machine-images.js';
+import { packKubelab } from '../src/package.js';
+import { applicationImages, greeterImage } from './images.js';
+import { accountOf, install } from './install.js';
+import { checkoutFolder } from './paths.js';
+import { describe, type System, systems } from './table.js';
+
+const sessionSeconds = 600;
+const names = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
+const chosen = systems.filter(({ name }) => names.length === 0 || names.includes(name));
+const unknown = names.filter((name) => !systems.some((system) => system.name === name));
+if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
+
+// In the cache, because hard links do not cross file systems.
+mkdirSync(cacheFolder, { recursive: true });
+const directory = mkdtempSync(join(cacheFolder, 'systems-'));
+const supplies = join(directory, 'supplies');
+t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+
+t.before(async () => {
+  const kubectl = findKubectls().at(-1);
+  if (kubectl === undefined) throw new Error('kubectl is missing: apt-get install kubernetes-client');
+  mkdirSync(supplies);
+  copyFileSync(kubectl, join(supplies, 'kubectl'));
+  await packKubelab(join(supplies, 'kubelab.tgz'));
+  const applications = chosen.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
+  writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...applications });
+});
+
+/** Returns the arguments of `unshare` that run session-main.ts in the system. */
+function sessionArguments(system: System, root: string): string[] {
+  const { name, id, home } = accountOf(system);
+  const namespaces = ['--mount', '--net', '--pid', '--uts', '--ipc', '--fork', '--kill-child'];
+  const enter = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home];
+  const path = `${system.nodePrefix}/bin:/usr/bin${system.user === 'root' ? ':/usr/sbin' : ''}`;
+  const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionSeconds}`];
+  const session = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
+  return [...namespaces, 'bash', ...enter, system.traits.join(' '), 'env', '-i', ...env, ...session];
+}
+
+for (const system of chosen)
+  t.test(describe(system), { timeout: 0 }, async (t) => {
+    const root = join(directory, system.name);
+    t.teardown(() => rmSync(root, { recursive: true, force: true }));
+    await install(system, root);
+    await t.spawn('unshare', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'the user');
+  });

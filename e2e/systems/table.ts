@@ -1,0 +1,133 @@
+/** A Linux system, its user, and what that user does on it. docs/runtimes.md lists them for users. */
+export interface System {
+  readonly name: string;
+  readonly debian: 12 | 13;
+  readonly node: 20 | 22 | 24;
+  /** The folder of Node.js, above `bin/node`. */
+  readonly nodePrefix: string;
+  /** An ordinary user has a range of ids in /etc/subuid and `newuidmap`, or neither. */
+  readonly user: 'root' | 'with ids' | 'without ids';
+  readonly traits: readonly Trait[];
+  /** Programs that are not installed. Otherwise a system has both crun and runc. */
+  readonly without: readonly string[];
+  /** The flags of `kubelab up`. */
+  readonly flags: readonly string[];
+  /** The OCI runtime that must run the containers. */
+  readonly runtime: 'crun' | 'runc' | 'built-in';
+  /** Whether the user also runs nginx, postgres and a client of the API. */
+  readonly hasApplications?: true;
+}
+
+export type Trait =
+  | 'bash-as-sh'
+  | 'rust-coreutils'
+  | 'mounts-below-usr'
+  | 'umask-077'
+  | 'no-cgroups'
+  | 'no-forwarding';
+
+const usual = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as const;
+
+/**
+ * Not every combination: each runtime meets each kind of user. The built-in launcher meets each trait that
+ * changes programs and files, because it relies most on them.
+ */
+export const systems: readonly System[] = [
+  {
+    ...usual,
+    name: 'applications',
+    debian: 13,
+    node: 20,
+    user: 'with ids',
+    runtime: 'crun',
+    hasApplications: true,
+  },
+  {
+    ...usual,
+    name: 'server',
+    debian: 12,
+    node: 20,
+    user: 'root',
+    traits: ['no-forwarding', 'umask-077'],
+    runtime: 'crun',
+  },
+  {
+    ...usual,
+    name: 'like-fedora',
+    debian: 13,
+    node: 22,
+    nodePrefix: '/opt/node',
+    user: 'without ids',
+    traits: ['bash-as-sh'],
+    without: ['script'],
+    runtime: 'crun',
+  },
+  {
+    ...usual,
+    name: 'like-wsl',
+    debian: 12,
+    node: 24,
+    nodePrefix: '/opt/node',
+    user: 'with ids',
+    traits: ['mounts-below-usr', 'umask-077'],
+    without: ['crun'],
+    runtime: 'runc',
+  },
+  {
+    ...usual,
+    name: 'like-ubuntu',
+    debian: 13,
+    node: 22,
+    nodePrefix: '/opt/node',
+    user: 'root',
+    traits: ['rust-coreutils'],
+    flags: ['--oci-runtime', 'runc'],
+    runtime: 'runc',
+  },
+  {
+    ...usual,
+    name: 'runc-with-a-single-id',
+    debian: 13,
+    node: 20,
+    user: 'without ids',
+    without: ['crun'],
+    runtime: 'runc',
+  },
+  {
+    ...usual,
+    name: 'no-runtime',
+    debian: 13,
+    node: 24,
+    nodePrefix: '/opt/node',
+    user: 'with ids',
+    traits: ['rust-coreutils', 'mounts-below-usr', 'umask-077'],
+    without: ['crun', 'runc'],
+    runtime: 'built-in',
+  },
+  {
+    ...usual,
+    name: 'without-cgroups',
+    debian: 12,
+    node: 20,
+    user: 'without ids',
+    traits: ['no-cgroups'],
+    without: ['script', 'nft'],
+    // crun and runc fail here, so `up` must pass over them.
+    runtime: 'built-in',
+  },
+  {
+    ...usual,
+    name: 'built-in-as-root',
+    debian: 13,
+    node: 20,
+    user: 'root',
+    traits: ['bash-as-sh'],
+    flags: ['--oci-runtime', 'built-in'],
+    runtime: 'built-in',
+  },
+];
+
+export function describe({ name, debian, node, user, traits, without, runtime }: System): string {
+  const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];
+  return `${name}: ${[...facts, ...traits, ...without.map((program) => `no ${program}`)].join(', ')}`;
+}

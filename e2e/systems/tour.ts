@@ -1,0 +1,100 @@
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Test } from 'tap';
+import { podsBehind } from '../src/http.js';
+import { mustRun, run, until } from '../src/run.js';
+import { programsFolder } from './paths.js';
+import { type Session, timeoutMs } from './session.js';
+import type { System, Trait } from './table.js';
+
+const read = (path: string) => readFileSync(path, 'utf8');
+
+/** A system that is not what its row says would pass without proving anything. */
+export async function assertSystem(t: Test, system: System): Promise<void> {
+  const has: Record<Trait, boolean> = {
+    'bash-as-sh': (await mustRun('/bin/sh', ['-c', 'echo "$BASH_VERSION"'])).trim() !== '',
+    'rust-coreutils': !(await mustRun('env', ['--version'])).includes('GNU coreutils'),
+    'mounts-below-usr': read('/proc/self/mounts').includes(' /usr/'),
+    'umask-077': /^Umask:\s+0077$/m.test(read('/proc/self/status')),
+    'no-cgroups': readdirSync('/sys/fs/cgroup').length === 0,
+    'no-forwarding': read('/proc/sys/net/ipv4/ip_forward') === '0\n',
+  };
+  const traits = Object.entries(has).flatMap(([trait, isPresent]) => (isPresent ? [trait] : []));
+  t.same(
+    [parseInt(read('/etc/debian_version'), 10), parseInt(process.versions.node, 10), traits.sort()],
+    [system.debian, system.node, [...system.traits].sort()],
+    'the system is as described',
+  );
+  t.equal(process.getuid?.() === 0, system.user === 'root', 'and so is the user');
+}
+
+/** The first steps of the README, and a pod of a registry's image that has a USER. */
+export async function takeTour(t: Test, session: Session): Promise<void> {
+  const { kubectl } = session;
+  await kubectl('apply', '-f', join(session.examples, 'echo.yaml'));
+  await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
+  await session.wait('rollout', 'status', 'deployment/echo');
+  const allAnswer = async () => (await podsBehind('http://127.0.0.1:30080/', 6)).size === 3;
+  t.ok(await until('three pods answer', allAnswer, { timeoutMs }), 'each pod answers behind the Service');
+
+  await session.wait('wait', '--for=condition=Ready', 'pod/greeter');
+  const logs = await until('the pod logs', async () => (await kubectl('logs', 'greeter')) || undefined, {
+    timeoutMs,
+  });
+  t.equal(logs, 'hello from the image\n', 'logs');
+  const token = '/var/run/secrets/kubernetes.io/serviceaccount/token';
+  const script = `id -u; stat -c %a /; cat; cat ${token} >/dev/null && echo token; echo error >&2; exit 7`;
+  t.match(
+    await kubectl.result(['exec', '-i', 'greeter', '--', 'sh', '-c', script], 'input\n'),
+    { code: 7, stdout: /^1000\n755\ninput\ntoken\n$/, stderr: /^error\n/ },
+    "exec, as the image's user",
+  );
+  t.match(await atTerminal(session), /\/dev\/pts\/\d+\r\n/, 'exec at a terminal');
+
+  for (const pod of ['greeter', 'deployment/echo']) await assertContainer(t, session, pod);
+  await assertRuntime(t, session);
+}
+
+/** crun and runc write a file with the state of each container that they run. */
+const stateFiles = { crun: 'status', runc: 'state.json' };
+
+async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session): Promise<void> {
+  const versions = await kubectl('get', 'nodes', '-o', 'jsonpath={..containerRuntimeVersion}');
+  t.match(versions.split(' '), [system.runtime, system.runtime], `both nodes report ${system.runtime}`);
+  // Folders of the containers' users are closed to find, so its exit code says nothing.
+  const pattern = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
+  const files = (await run('find', [dirname(kubeconfig), ...pattern])).stdout.split('\n');
+  const count = (name: string) => files.filter((file) => file === name).length;
+  // With a single id, the container with a USER gets a user namespace, and with it the built-in launcher.
+  const containers = system.user === 'without ids' ? 3 : 4;
+  for (const [runtime, name] of Object.entries(stateFiles))
+    t.equal(count(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);
+}
+
+function atTerminal({ kubectl, kubeconfig }: Session): Promise<string> {
+  const args = ['--quiet', '--return', '--command', '"$KUBECTL" exec -it greeter -- tty', '/dev/null'];
+  const env = { KUBECTL: kubectl.path, KUBECONFIG: kubeconfig };
+  return mustRun(join(programsFolder, 'script'), args, { env });
+}
+
+async function assertContainer(t: Test, session: Session, pod: string): Promise<void> {
+  const links = ['mnt', 'pid', 'net', 'uts', 'ipc'].map((kind) => `/proc/self/ns/${kind}`);
+  const script = `for link; do readlink "$link"; done; [ -e ${programsFolder} ] || echo own files`;
+  const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...links)).trim().split('\n');
+  t.match(lines, [/^mnt:/, /^pid:/, /^net:/, /^uts:/, /^ipc:/, 'own files'], `${pod} has its own files`);
+  const shared = links.filter((link) => lines.includes(readlinkSync(link)));
+  t.same(shared, [], `${pod} has its own namespaces`);
+}
+
+export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {
+  const isAlone = async () => {
+    const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
+    const others = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
+    if (others.length === 0) return true;
+    throw new Error(others.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
+  };
+  t.ok(await until('all processes have ended', isAlone, { timeoutMs: 30_000 }), 'down leaves no process');
+  t.notOk(existsSync(dirname(kubeconfig)), 'no file');
+  t.notMatch(read('/proc/self/mounts'), 'kubelab', 'no mount');
+  t.notMatch(read('/proc/net/dev'), /kl|veth/, 'and no interface');
+}

@@ -9,7 +9,17 @@
 if (process.execArgv.some((flag) => flag.startsWith('--max-semi-space-size=')))
   require('node:v8').setFlagsFromString('--max-semi-space-size=0');
 
-const { accessSync, closeSync, constants: modes, openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
+const {
+  accessSync,
+  closeSync,
+  constants: modes,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} = require('node:fs');
 const { createRequire } = require('node:module');
 const { dirname, join, sep } = require('node:path');
 const { pathToFileURL } = require('node:url');
@@ -103,7 +113,14 @@ function load(module, path, file) {
     return parts.get(partPath).module.exports;
   };
   if (file !== path) closeSync(file);
-  run.call(module.exports, module.exports, Object.assign(requirePart, requireOther), module, path, dirname(path));
+  run.call(
+    module.exports,
+    module.exports,
+    Object.assign(requirePart, requireOther),
+    module,
+    path,
+    dirname(path),
+  );
 }
 
 const loadOther = require.extensions['.js'];

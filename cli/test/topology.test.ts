@@ -58,6 +58,15 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
   t.notMatch(argsOf('process'), /--runtime/);
 });
 
+t.test('components that need the network of the machine get the egress socket', async (t) => {
+  const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
+  const all = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
+  t.same(
+    all.filter(({ args }) => args.includes('--egress-socket')).map(({ name }) => name),
+    ['cloud-controller-manager-0', 'node-1', 'dns-0', 'dns-1'],
+  );
+});
+
 t.test('with both IP families, nodes and Services have ranges of each', async (t) => {
   const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
   const all = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });

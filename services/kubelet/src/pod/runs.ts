@@ -30,7 +30,7 @@ export async function listRunsWithMessages(
       const path = terminationLogOf(sandbox, container.name, run.attempt);
       const message = memory.messages.get(run.id) ?? (await terminationMessage(world, container, run, path));
       memory.messages.set(run.id, message);
-      return { ...run, message: `${run.message}${message}` };
+      return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
     });
     return [container.name, await Promise.all(withMessages)] as const;
   });

@@ -202,7 +202,7 @@ export function errorOfLog(log: string): string {
     .replace(/^executable file `(.*\/.*)` not found.*/s, 'exec: "$1": stat $1: no such file or directory')
     .replace(/^executable file `(.*)` not found.*/s, 'exec: "$1": executable file not found in $$PATH')
     .replace(
-      /^open executable: Operation not permitted$/,
+      /^(open executable|the path `.*` is not .*): Operation not permitted$/s,
       'exec: the command is not executable: permission denied',
     );
   // containerd adds the kind of the error.

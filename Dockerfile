@@ -20,10 +20,10 @@ RUN node scripts/build-image.mjs /out
 
 # The system that components and pods run on: `ip` gives pods and Services their addresses on the node's interfaces (--network interface),
 # `nft` enforces NetworkPolicies and serves Services with `--proxy-mode nftables`, for which `conntrack` ends UDP flows
-# (the cluster also works without both).
+# (the cluster also works without both). `runc` runs the containers of docker-compose.namespace.yml; without it the built-in launcher does.
 FROM ${BASE_IMAGE} AS system
-RUN missing="$(command -v ip >/dev/null || echo iproute2) $(command -v nft >/dev/null || echo nftables)" \
-  && { [ "$missing" = ' ' ] || { apt-get update && apt-get install -y --no-install-recommends $missing conntrack; } || command -v ip >/dev/null; } \
+RUN missing="$(command -v ip >/dev/null || echo iproute2) $(command -v nft >/dev/null || echo nftables) $(command -v runc >/dev/null || echo runc)" \
+  && { [ "$missing" = '  ' ] || { apt-get update && apt-get install -y --no-install-recommends $missing conntrack; } || command -v ip >/dev/null; } \
   && rm -rf /kubelab /opt/yarn* /usr/local/include /usr/local/lib/node_modules /usr/local/share/doc /usr/local/share/man \
     /usr/share/doc /usr/share/info /usr/share/locale /usr/share/man /var/cache/apt /var/cache/debconf /var/lib/apt/lists /var/log/* \
   && find /usr/local/bin -xtype l -delete

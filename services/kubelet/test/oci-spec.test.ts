@@ -88,6 +88,15 @@ t.test('where the kubelet has one id, a user namespace makes it that of another 
   t.equal(of(0).linux.uidMappings, undefined);
 });
 
+t.test('terminals belong to the group tty, unless its id is too high for devpts', async (t) => {
+  const of = (ip: string) =>
+    specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
+      .mounts.find(({ type }) => type === 'devpts')
+      ?.options.filter((option) => option.startsWith('gid='));
+  t.same(of('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
+  t.same(of('10.64.128.2'), []);
+});
+
 t.test('an id that the pod’s user namespace lacks is refused with the range', async (t) => {
   const identity = { uid: 1, gid: 1, groups: [1, 100_001], home: '/' };
   t.throws(

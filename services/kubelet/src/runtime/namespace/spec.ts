@@ -34,6 +34,8 @@ const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc
 const cgroupMountPoint = '/sys/fs/cgroup';
 const restricted = ['nosuid', 'noexec', 'nodev'];
 const terminalGroup = 5;
+/** Older kernels, such as 6.12, read the option `gid` of devpts as a signed number of 32 bits. */
+const devptsGroupMax = 2 ** 31 - 1;
 
 export interface SpecInput {
   readonly config: ContainerConfig;
@@ -208,7 +210,8 @@ function kernelMounts({ sandbox, devices, cgroups, hasSingleId }: SpecInput, pri
     options: ['rbind', 'rprivate', ...options],
   });
   const access = privileged ? 'rw' : 'ro';
-  const terminals = hasSingleId ? [] : [`gid=${(firstIdOf(sandbox) ?? 0) + terminalGroup}`];
+  const group = (firstIdOf(sandbox) ?? 0) + terminalGroup;
+  const terminals = hasSingleId || group > devptsGroupMax ? [] : [`gid=${group}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
     of('proc', '/proc', ...restricted),

@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # Makes ROOT the root directory, and runs COMMAND there as the user ID, in the folder HOME.
-# Run it as the first process of new mount, network and pid namespaces. A chroot would not do: Linux refuses user namespaces in it.
+# All of this happens in new namespaces. A chroot would not do: Linux refuses user namespaces in it.
 # usage: enter.sh ROOT CHECKOUT SUPPLIES ID HOME 'TRAIT...' COMMAND...
 set -euo pipefail
+if [ "${1:-}" != --inside ]; then
+  exec unshare --mount --net --pid --uts --ipc --fork --kill-child bash "$0" --inside "$@"
+fi
+shift
 root=$1 checkout=$2 supplies=$3 id=$4 home=$5 traits=$6
 shift 6
-[ $$ = 1 ] || { echo 'enter.sh must be the first process of its own namespaces' >&2; exit 2; }
 has() { [[ " $traits " == *" $1 "* ]]; }
 share() { mkdir -p "$2" && mount --bind -o ro "$1" "$2"; }
 

@@ -33,15 +33,14 @@ t.before(async () => {
   writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...applications });
 });
 
-/** Returns the arguments of `unshare` that run session-main.ts in the system. */
+/** Returns the arguments of bash that run session-main.ts in the system. */
 function sessionArguments(system: System, root: string): string[] {
   const { name, id, home } = accountOf(system);
-  const namespaces = ['--mount', '--net', '--pid', '--uts', '--ipc', '--fork', '--kill-child'];
   const enter = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home];
   const path = `${system.nodePrefix}/bin:/usr/bin${system.user === 'root' ? ':/usr/sbin' : ''}`;
   const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionSeconds}`];
   const session = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
-  return [...namespaces, 'bash', ...enter, system.traits.join(' '), 'env', '-i', ...env, ...session];
+  return [...enter, system.traits.join(' '), 'env', '-i', ...env, ...session];
 }
 
 for (const system of chosen)
@@ -49,5 +48,5 @@ for (const system of chosen)
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
     await install(system, root);
-    await t.spawn('unshare', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'the user');
+    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'the user');
   });

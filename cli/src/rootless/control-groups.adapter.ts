@@ -58,9 +58,7 @@ export async function giveGroup(
   for (const group of parentsFor(own, isRoot)) {
     if (!(await isGroup(group))) continue;
     const made = `${group}/${name}`;
-    const remove = async () => {
-      for (const folder of await foldersOf(made)) await removeGroup(folder);
-    };
+    const remove = () => removeEverywhere(made);
     try {
       for (const folder of await foldersOf(made))
         await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
@@ -79,8 +77,13 @@ export async function giveGroup(
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */
 export async function removeLeftGroup({ dataDirectory, isRoot }: GroupOwner): Promise<void> {
   for (const group of parentsFor((await groupOf('self')) ?? '', isRoot))
-    for (const folder of await foldersOf(`${group}/${nodeNames(dataDirectory).cgroup}`))
-      await removeGroup(folder);
+    await removeEverywhere(`${group}/${nodeNames(dataDirectory).cgroup}`);
+}
+
+/** In version 1, root's runc makes its groups in all hierarchies. */
+async function removeEverywhere(group: string): Promise<void> {
+  const hierarchies = (await isUnified()) ? ['.'] : await readdir(mountPoint).catch(() => []);
+  for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }
 
 /** Inside: returns the group for those of pods, or undefined if the cluster got none. */

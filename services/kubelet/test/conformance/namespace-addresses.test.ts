@@ -4,9 +4,9 @@ import { MasqueradeKeeper } from '../../src/node/masquerade.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
-import { runScript } from '../../src/runtime/namespace/shell.js';
 import { world } from '../cluster.js';
 import { endHosts, networkOf, startMachine } from './network-lab.js';
+import { runScript } from './run-script.js';
 
 /** Everything that a node leaves in the network of its machine. */
 const everything = `ip -o addr show scope global; ip route show table all; nft list ruleset

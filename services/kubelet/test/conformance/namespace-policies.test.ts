@@ -15,9 +15,9 @@ import {
   setUpPodNetwork,
 } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
-import { runScript } from '../../src/runtime/namespace/shell.js';
 import { world } from '../cluster.js';
 import type { Probe } from './prober.js';
+import { runScript } from './run-script.js';
 
 /** Two nodes share this machine, as in a cluster of processes. */
 const octet = 1 + world.random.int(249);
@@ -167,7 +167,7 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
   return answer;
 }
 
-const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands], 'nft');
+const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
 t.test('packets between pods', async (t) => {
   const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));

@@ -7,7 +7,6 @@ import t, { type Test } from 'tap';
 import { packetFilterProblem } from '../../src/runtime/namespace/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
-import { runScript } from '../../src/runtime/namespace/shell.js';
 import { world } from '../cluster.js';
 import type { Question } from './network-host.js';
 import {
@@ -23,6 +22,7 @@ import {
   startMachine,
   startPod,
 } from './network-lab.js';
+import { runScript } from './run-script.js';
 
 /** A client that is not answered waits this long. */
 const silent: Partial<Question> = { waitMs: 400 };

@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 import type { EndpointSlice, Node, Service, ServiceSpec } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { attachPod, type PodNetwork } from '../../src/runtime/namespace/pod-network.js';
-import { runScript } from '../../src/runtime/namespace/shell.js';
 import { world } from '../cluster.js';
 import { type Question, servedPort } from './network-host.js';
+import { runScript } from './run-script.js';
 
 /** Machines and pods in network namespaces, without a cluster. */
 

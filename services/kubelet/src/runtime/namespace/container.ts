@@ -6,6 +6,7 @@ import { hasSingleId, isInUserNamespace } from '../../machine/user-ids.adapter.j
 import { type ContainerConfig, RuntimeError } from '../cri.js';
 import { readJson, readRecord, readText, writeRecord, writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
+import { recordedProcess } from '../recorded.js';
 import type { Cgroups } from './cgroup.adapter.js';
 import { hostDevices } from './host.adapter.js';
 import type { HostLayout } from './host-layout.js';
@@ -97,6 +98,10 @@ export async function prepareContainer(
   ]);
   return { command, imageRef: image.imageRef };
 }
+
+/** Returns the first process of the container in this folder; undefined if it has none. */
+export const firstProcessOf = (world: World, directory: string): Promise<ProcessReference | undefined> =>
+  recordedProcess(world, `${directory}/${monitorFiles.record}`);
 
 /** Returns the bundle of a container that was started; undefined if there is none. */
 export async function readBundle(

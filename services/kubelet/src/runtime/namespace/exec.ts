@@ -2,8 +2,7 @@ import { monitorFiles } from '@kubelab/launcher';
 import { DiskError, type World } from '@kubelab/world';
 import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
-import { recordedProcess } from '../recorded.js';
-import { readBundle } from './container.js';
+import { firstProcessOf, readBundle } from './container.js';
 import { resizeTerminal } from './host.adapter.js';
 import { execCommand, hasStarted, type MonitorParts, startError } from './monitor.js';
 
@@ -22,10 +21,7 @@ export async function execIn(
   { command, tty }: { readonly command: readonly string[]; readonly tty: boolean },
 ): Promise<CommandStreams> {
   const { world } = parts;
-  const [bundle, init] = await Promise.all([
-    readBundle(world, container),
-    recordedProcess(world, `${container}/${monitorFiles.record}`),
-  ]);
+  const [bundle, init] = await Promise.all([readBundle(world, container), firstProcessOf(world, container)]);
   if (bundle === undefined || init === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
   const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];

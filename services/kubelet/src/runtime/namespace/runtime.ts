@@ -1,7 +1,7 @@
 import { monitorFiles } from '@kubelab/launcher';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
+import { userIdCount } from '../../machine/user-ids.adapter.js';
 import { ContainerEvents } from '../container-events.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import {
@@ -19,22 +19,28 @@ import {
   type TcpStreams,
 } from '../cri.js';
 import { Inventory, type SharedNode } from '../inventory.js';
-import { LogWriterProcess, logDrained, makePipe } from '../log-writer.js';
+import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { endOverMemoryLimit } from '../memory-limits.js';
 import { attachTo } from '../process/attach.js';
 import { endExecs } from '../process/exec.js';
-import { readText, writeRecord } from '../process/files.js';
+import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { processTable } from '../process/proc.adapter.js';
 import { useOf } from '../process/stats.js';
-import { recordedProcess } from '../recorded.js';
 import { type SecondFamily, secondAddress } from '../second-family.js';
 import { shimCommand } from '../shim.js';
 import { Cgroups, unlimited, unlimitedBy } from './cgroup.adapter.js';
-import { type Containment, cgroupNameOf, filesOfStart, prepareContainer, readBundle } from './container.js';
+import {
+  type Containment,
+  cgroupNameOf,
+  filesOfStart,
+  firstProcessOf,
+  prepareContainer,
+} from './container.js';
+import { type EndParts, observeEnd, stopContainer } from './container-end.js';
 import { endPod } from './end-node.js';
 import { execIn, execSyncIn } from './exec.js';
-import { ownCapabilities, resizeTerminal, sendStopSignal } from './host.adapter.js';
+import { ownCapabilities, resizeTerminal } from './host.adapter.js';
 import { hostLayout } from './host-layout.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { Launcher } from './launcher.js';
@@ -44,16 +50,12 @@ import { type PodNetwork, setUpPodNetwork } from './pod-network.js';
 import { forwardTo } from './port-forward.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
 import { refusalOfContainer } from './refusals.js';
-import { endPause, killedWaitMs, pausePlanFile, startPause } from './sandbox.js';
+import { endPause, pausePlanFile, startPause } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { endRecorded, untilStarted } from './started.js';
-import { killContainerProcesses } from './strays.adapter.js';
 import { refusalOfSysctls } from './sysctls.js';
 import { copyTools } from './tools.js';
-import { singleIdMessage } from './user.js';
 import { refusalOfUserNamespace } from './user-namespace.js';
-
-const stopPollMs = 20;
 
 export interface NamespaceRuntimeOptions {
   readonly world: World;
@@ -317,17 +319,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), config.linux?.resources ?? unlimited);
   }
 
-  #firstProcess(containerId: string) {
-    return recordedProcess(
-      this.#options.world,
-      `${this.#known.directory(containerId)}/${monitorFiles.record}`,
-    );
-  }
-
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const target = await this.#firstProcess(pidTarget);
+    const target = await firstProcessOf(this.#options.world, this.#known.directory(pidTarget));
     if (target === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',
@@ -335,28 +330,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     return target.pid;
   }
 
-  async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
-    const { world } = this.#options;
-    const running = async () => (await this.ContainerStatus(containerId))?.state === 'CONTAINER_RUNNING';
-    if (!(await running())) return;
-    const directory = this.#known.directory(containerId);
-    const untilMs = world.clock.monotonicMs() + timeoutMs;
-    const { stopSignal = '' } = (timeoutMs > 0 && (await readBundle(world, directory))) || {};
-    const init = await this.#firstProcess(containerId);
-    // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it does not
-    // handle this one, it runs until SIGKILL.
-    if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, stopSignal);
-    while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
-      if (!(await running())) return;
-      await world.timers.sleep(stopPollMs);
-    }
-    if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
-    const giveUpMs = world.clock.monotonicMs() + killedWaitMs;
-    // Wait until the shim has recorded the end.
-    while (await running()) {
-      await world.timers.sleep(stopPollMs);
-      if (world.clock.monotonicMs() > giveUpMs) await endRecorded(world, directory);
-    }
+  StopContainer(containerId: string, timeoutMs: number): Promise<void> {
+    return stopContainer(this.#endParts, containerId, timeoutMs);
   }
 
   async RemoveContainer(containerId: string): Promise<void> {
@@ -411,43 +386,14 @@ export class NamespaceRuntime implements ContainerRuntime {
     });
   }
 
-  /**
-   * Checks whether a container has ended: from the exit file that the shim writes or, if the
-   * shim was killed, from its absence.
-   */
+  /** Returns the current state of a container. */
   async #observe(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
-    const { world } = this.#options;
-    const directory = this.#known.directory(id);
-    if (file.process !== undefined && this.#events.runs(id)) return file;
-    const alive = file.process !== undefined && (await world.processes.isAlive(file.process));
-    const text = await readText(world, `${directory}/exit`);
-    if (text === undefined && alive) return file;
-    // Also kill the container's first process if only a process between it and the shim was killed.
-    await endRecorded(world, directory, text === undefined ? undefined : [monitorFiles.record]);
-    const { pid = 'CONTAINER' } = this.#known.findSandbox(file.podSandboxId)?.linux?.namespaceOptions ?? {};
-    // All processes of a pid namespace end with its first process. If the container shares
-    // the namespace, some may remain.
-    if (pid !== 'CONTAINER' || file.config.linux?.securityContext.pidTarget !== undefined)
-      await killContainerProcesses(directory);
-    await endExecs(world, directory, 'SIGTERM');
-    await logDrained(world, directory);
-    const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
-    const now = this.#known.findContainer(id) ?? file;
-    if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
-    const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const kills = (await this.#cgroups?.oomKills(file.podSandboxId, cgroupNameOf(file.config))) ?? 0;
-    const oomKilled = exitCode !== 0 && (now.oomKilled === true || kills > 0);
-    const ended: ContainerFile = {
-      ...now,
-      exitCode,
-      oomKilled,
-      finishedAtMs: world.clock.nowMs(),
-      interrupted,
-      ...(exitCode !== 0 && hasSingleId() ? { endMessage: singleIdMessage(file.config) } : {}),
-    };
-    await this.#known.save(id, ended);
-    return ended;
+    return file.process !== undefined && this.#events.runs(id) ? file : observeEnd(this.#endParts, id, file);
+  }
+
+  get #endParts(): EndParts {
+    return { world: this.#options.world, known: this.#known, cgroups: this.#cgroups };
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {

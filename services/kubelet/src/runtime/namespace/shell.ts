@@ -16,31 +16,16 @@ export function scriptPath(name: string): string {
  * Runs a script of the kubelet's assets with /bin/sh, with `args` as $1, $2, ... Returns its output. Rejects
  * with RuntimeError, whose message begins with `what` and contains the script's error output.
  */
-export function runScriptFile(
+export async function runScriptFile(
   world: World,
   name: string,
   args: readonly string[],
   what: string,
   timeoutMs = toolTimeoutMs,
 ): Promise<string> {
-  return runShell(world, [scriptPath(name), ...args], what, timeoutMs);
-}
-
-/** Like runScriptFile, for the text of a script. */
-export function runScript(
-  world: World,
-  script: string,
-  args: readonly string[] = [],
-  what = 'sh',
-  timeoutMs = toolTimeoutMs,
-): Promise<string> {
-  return runShell(world, ['-c', script, 'kubelab', ...args], what, timeoutMs);
-}
-
-async function runShell(world: World, args: readonly string[], what: string, timeoutMs: number) {
   const { exitCode, stdout, stderr, timedOut } = await world.processes.run({
     command: '/bin/sh',
-    args,
+    args: [scriptPath(name), ...args],
     env: { PATH: systemPath, LC_ALL: 'C' },
     workingDirectory: '/',
     timeoutMs,

@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { runScript } from '../namespace/shell.js';
+import { runScriptFile } from '../namespace/shell.js';
 
 /** As much as the kubelet's own writer keeps (log/writer.adapter.ts). */
 const fileBytesMax = 10 * 1024 * 1024;
@@ -31,6 +31,6 @@ export async function rotateLog(world: World, directory: string): Promise<boolea
 }
 
 async function point(world: World, directory: string, part: number): Promise<void> {
-  const script = 'ln -sfn "log/$2" "$1/$3.new" && mv -T "$1/$3.new" "$1/$3"';
-  await runScript(world, script, [directory, String(part), logLink], 'the log of a container');
+  const args = [`log/${part}`, `${directory}/${logLink}`];
+  await runScriptFile(world, 'replace-link.sh', args, 'the log of a container');
 }

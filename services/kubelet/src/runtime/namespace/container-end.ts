@@ -1,0 +1,91 @@
+import { monitorFiles } from '@kubelab/launcher';
+import type { World } from '@kubelab/world';
+import { hasSingleId } from '../../machine/user-ids.adapter.js';
+import { type ContainerFile, interruptedFile } from '../container-file.js';
+import type { Inventory } from '../inventory.js';
+import { logDrained } from '../log-writer.js';
+import { endExecs } from '../process/exec.js';
+import { readText } from '../process/files.js';
+import type { Cgroups } from './cgroup.adapter.js';
+import { cgroupNameOf, firstProcessOf, readBundle } from './container.js';
+import { sendStopSignal } from './host.adapter.js';
+import type { SandboxFile } from './records.js';
+import { killedWaitMs } from './sandbox.js';
+import { endRecorded } from './started.js';
+import { killContainerProcesses } from './strays.adapter.js';
+import { singleIdMessage } from './user.js';
+
+const stopPollMs = 20;
+
+export interface EndParts {
+  readonly world: World;
+  readonly known: Inventory<SandboxFile>;
+  readonly cgroups: Cgroups | undefined;
+}
+
+/** Implements ContainerRuntime.StopContainer. */
+export async function stopContainer(
+  { world, known }: EndParts,
+  id: string,
+  timeoutMs: number,
+): Promise<void> {
+  const running = async () => (await known.status(id))?.state === 'CONTAINER_RUNNING';
+  if (!(await running())) return;
+  const directory = known.directory(id);
+  const untilMs = world.clock.monotonicMs() + timeoutMs;
+  const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
+  const init = await firstProcessOf(world, directory);
+  // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it does not
+  // handle this one, it runs until SIGKILL.
+  if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');
+  while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
+    if (!(await running())) return;
+    await world.timers.sleep(stopPollMs);
+  }
+  if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
+  const giveUpMs = world.clock.monotonicMs() + killedWaitMs;
+  // Wait until the shim has recorded the end.
+  while (await running()) {
+    await world.timers.sleep(stopPollMs);
+    if (world.clock.monotonicMs() > giveUpMs) await endRecorded(world, directory);
+  }
+}
+
+/**
+ * Checks whether a started container has ended: by the exit file that the shim writes or, if the shim was
+ * killed, by its absence. If so, ends what is left of the container and records the end.
+ */
+export async function observeEnd(
+  { world, known, cgroups }: EndParts,
+  id: string,
+  file: ContainerFile,
+): Promise<ContainerFile> {
+  const { config, podSandboxId, process: shim } = file;
+  const directory = known.directory(id);
+  const alive = shim !== undefined && (await world.processes.isAlive(shim));
+  const text = await readText(world, `${directory}/exit`);
+  if (text === undefined && alive) return file;
+  // The container's first process still runs if only its monitor was killed.
+  await endRecorded(world, directory, text === undefined ? undefined : [monitorFiles.record]);
+  // All processes of a pid namespace end with its first one. If the container shares one, some may remain.
+  const { pid = 'CONTAINER' } = known.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
+  if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
+    await killContainerProcesses(directory);
+  await endExecs(world, directory, 'SIGTERM');
+  await logDrained(world, directory);
+  const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
+  const kills = (await cgroups?.oomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
+  const now = known.findContainer(id) ?? file;
+  if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
+  const exitCode = text === undefined || text === '' ? 137 : Number(text);
+  const ended: ContainerFile = {
+    ...now,
+    exitCode,
+    oomKilled: exitCode !== 0 && (now.oomKilled === true || kills > 0),
+    finishedAtMs: world.clock.nowMs(),
+    interrupted,
+    ...(exitCode !== 0 && hasSingleId() ? { endMessage: singleIdMessage(config) } : {}),
+  };
+  await known.save(id, ended);
+  return ended;
+}

@@ -1,4 +1,4 @@
-import { AT, MS, O, openFlags, PR, SIG } from './linux.js';
+import { AT, errno, MS, O, openFlags, PR, SIG } from './linux.js';
 import type { Plan, Value, Variable } from './plan.js';
 
 /** Sequences of system calls that several plans need. Descriptors are closed by execve. */
@@ -11,6 +11,16 @@ export function writeFile(plan: Plan, path: string, text: string, flags = 0): vo
   const file = open(plan, path, O.WRONLY | flags);
   plan.check(`write ${path}`, plan.print(file, text));
   plan.attempt('close', file);
+}
+
+/** Creates an empty folder or file, unless something has that name. */
+export function create(plan: Plan, path: string, type: 'folder' | 'file'): void {
+  const made =
+    type === 'file'
+      ? plan.attempt('mknodat', AT.FDCWD, path, 0o644)
+      : plan.attempt('mkdirat', AT.FDCWD, path, 0o755);
+  plan.whenEqual(made, -errno.EXIST, () => plan.set(made, 0));
+  plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, made);
 }
 
 /** Runs `folder` if the path leads to one, and `otherwise` if not. */

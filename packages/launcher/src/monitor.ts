@@ -1,4 +1,4 @@
-import { closeFrom, fork, open, recordProcess, writeFile } from './calls.js';
+import { closeFrom, endWithParent, fork, open, recordProcess, writeFile } from './calls.js';
 import type { Architecture } from './executable.js';
 import { monitorFiles } from './files.js';
 import { AT, O, PR, SIG } from './linux.js';
@@ -58,6 +58,9 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   const awaited = plan.words(signalSet(SIG.CHLD, SIG.TERM));
   plan.attempt('rt_sigprocmask', setSignalMask, awaited, 0, 8);
   const runtime = fork(plan, () => {
+    // Not every runtime gives the process a group of its own, and `kill 0` must not reach the monitor.
+    plan.call('setsid', 'setsid');
+    endWithParent(plan);
     plan.attempt('rt_sigprocmask', setSignalMask, plan.words(0), 0, 8);
     for (const { what, file } of groups) plan.check(what, plan.print(file, '0'));
     const [program = ''] = command;
@@ -109,7 +112,10 @@ function waitFor(plan: Plan, pid: Variable, awaited: number): Variable {
     plan.whenEqual(ended, pid, leave);
     plan.when(ended, 'zero', () =>
       plan.whenEqual(plan.attempt('rt_sigtimedwait', awaited, 0, 0, 8), SIG.TERM, () => {
-        plan.attempt('kill', plan.compute('multiply', pid, -1), SIG.KILL);
+        const group = plan.attempt('getpgid', pid);
+        plan.when(group, 'positive', () =>
+          plan.attempt('kill', plan.compute('multiply', group, -1), SIG.KILL),
+        );
         plan.attempt('kill', pid, SIG.KILL);
       }),
     );

@@ -1,4 +1,5 @@
 import {
+  create,
   hideFolder,
   makeAllReadOnly,
   open,
@@ -70,21 +71,21 @@ export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void 
   plan.call('chdir', 'fchdir', descriptors);
   ownFiles();
 
-  const create = (path: string, type: 'folder' | 'file') => createPath(plan, path, type);
   for (const entry of mounts) {
     const { type, source, destination } = entry;
-    const createFolder = () => create(destination, 'folder');
-    if (type === 'bind') whenFolder(plan, nameOf(source), createFolder, () => create(destination, 'file'));
+    const createFolder = () => createPath(plan, destination, 'folder');
+    if (type === 'bind')
+      whenFolder(plan, nameOf(source), createFolder, () => createPath(plan, destination, 'file'));
     else createFolder();
     mount(plan, entry, type === 'bind' ? nameOf(source) : source);
   }
   if (hasOwnDev) {
     for (const [path, target] of Object.entries(defaultLinks))
       plan.attempt('symlinkat', target, AT.FDCWD, path);
-    if (terminal) create('/dev/console', 'file');
+    if (terminal) createPath(plan, '/dev/console', 'file');
   }
   const procs = spec.mounts.filter(({ type }) => type === 'proc');
-  for (const path of [cwd, ...procs.map(({ destination }) => destination)]) create(path, 'folder');
+  for (const path of [cwd, ...procs.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
   for (const entry of procs) mount(plan, entry, entry.source);
   for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
   for (const path of linux.maskedPaths) mask(plan, path, nameOf('/dev/null'));
@@ -104,13 +105,12 @@ export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void 
   if (root.readonly) restrictMount(plan, '/', MS.RDONLY);
 }
 
-/** If the path cannot be created, its use fails with the reason. */
 function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
   const names = path.split('/').slice(1);
   for (const index of names.keys()) {
     const isFile = type === 'file' && index === names.length - 1;
     const part = `/${names.slice(0, index + 1).join('/')}`;
-    plan.attempt(isFile ? 'mknodat' : 'mkdirat', AT.FDCWD, part, isFile ? 0o644 : 0o755);
+    create(plan, part, isFile ? 'file' : 'folder');
   }
 }
 

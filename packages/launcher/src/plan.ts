@@ -7,8 +7,6 @@ import { architectures } from './syscalls.js';
 const base = 0x10000000;
 const stepBytes = 44;
 const operations = { add: -1, multiply: -2, divide: -3, and: -4 };
-/** The exit code of a plan that failed, as containerd reports it for a container that did not start. */
-const failureCode = 128;
 
 /** Eight bytes of the plan's memory, whose value is known only when the plan runs. */
 export interface Variable {
@@ -51,6 +49,8 @@ export class Plan {
   readonly architecture: Architecture;
   /** The descriptor that gets the message of a failure. At first it is 2. */
   readonly errorOutput: Variable;
+  /** The exit code after a failure. At first it is 128, containerd's for a container that did not start. */
+  readonly failureCode: Variable;
   readonly #data: Uint8Array[] = [];
   /** The first eight bytes hold the address of the first step. */
   #dataBytes = 8;
@@ -62,6 +62,7 @@ export class Plan {
   constructor(architecture: Architecture) {
     this.architecture = architecture;
     this.errorOutput = this.variable(2);
+    this.failureCode = this.variable(128);
     this.#errno = this.variable();
   }
 
@@ -110,7 +111,7 @@ export class Plan {
   /** Prints the message and exits. */
   fail(message: string): void {
     this.print(this.errorOutput, `${message}\n`);
-    this.exit(failureCode);
+    this.exit(this.failureCode);
   }
 
   exit(code: Value): void {

@@ -50,6 +50,7 @@ export function becomeProcess(
   const program = findProgram(plan, process);
   plan.print(ready, '+');
   plan.set(plan.errorOutput, 2);
+  plan.set(plan.failureCode, 1);
   if (seccomp !== undefined && noNewPrivileges) setFilter(plan, seccomp);
   plan.call(`exec ${args[0]}`, 'execve', program, plan.words(...args, 0), plan.words(...env, 0));
 }

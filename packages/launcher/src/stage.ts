@@ -1,4 +1,5 @@
 import {
+  create,
   detachMounts,
   hideFolder,
   makeAllReadOnly,
@@ -8,7 +9,7 @@ import {
   whenFolder,
 } from './calls.js';
 import type { Architecture } from './executable.js';
-import { AT, errno, MS, NEW, O, openFlags } from './linux.js';
+import { AT, MS, NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 
 /**
@@ -76,9 +77,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
     const { at } = step;
     switch (step.type) {
       case 'folder': {
-        const made = plan.attempt('mkdirat', AT.FDCWD, at, 0o755);
-        plan.whenEqual(made, -errno.EXIST, () => plan.set(made, 0));
-        plan.check(`mkdir ${at}`, made);
+        create(plan, at, 'folder');
         own(at);
         if (step.mode !== undefined) plan.call(`chmod ${at}`, 'fchmodat', AT.FDCWD, at, step.mode);
         break;
@@ -138,8 +137,8 @@ function bind(
   whenFolder(
     plan,
     pinnedPath,
-    () => plan.attempt('mkdirat', AT.FDCWD, at, 0o755),
-    () => plan.attempt('mknodat', AT.FDCWD, at, 0o644),
+    () => create(plan, at, 'folder'),
+    () => create(plan, at, 'file'),
   );
   if (userNamespace === undefined) {
     plan.call(`mount ${what}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
@@ -168,7 +167,7 @@ function borrow(plan: Plan, step: StageStep & { readonly type: 'borrow' }, direc
   plan.call('return to the own mounts', 'setns', own, NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
   for (const namespace of [own, other]) plan.attempt('close', namespace);
-  plan.attempt('mkdirat', AT.FDCWD, step.at, 0o755);
+  create(plan, step.at, 'folder');
   attach(plan, tree, step.at);
 }
 

@@ -1,7 +1,11 @@
 import type { Architecture } from './executable.js';
 
+/** The latest calls have the same numbers everywhere. */
+const recent = `cachestat fchmodat2 map_shadow_stack futex_wake futex_wait futex_requeue statmount listmount
+lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal setxattrat getxattrat listxattrat removexattrat`;
+
 /**
- * The system calls of Linux 6.1 by architecture, in the order of their numbers (the kernel's `asm/unistd.h`).
+ * The system calls of Linux 6.13 by architecture, in the order of their numbers (the kernel's `asm/unistd.h`).
  * A number in the list is that of the next name.
  */
 const x64 = `
@@ -41,7 +45,7 @@ copy_file_range preadv2 pwritev2 pkey_mprotect pkey_alloc pkey_free statx io_pge
 pidfd_send_signal io_uring_setup io_uring_enter io_uring_register open_tree move_mount fsopen fsconfig
 fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2 process_madvise epoll_pwait2
 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule landlock_restrict_self memfd_secret
-process_mrelease futex_waitv set_mempolicy_home_node`;
+process_mrelease futex_waitv set_mempolicy_home_node ${recent}`;
 
 const x86 = `
 restart_syscall exit fork read write open close waitpid creat link unlink execve chdir time mknod chmod
@@ -88,7 +92,7 @@ mq_timedsend_time64 mq_timedreceive_time64 semtimedop_time64 rt_sigtimedwait_tim
 sched_rr_get_interval_time64 pidfd_send_signal io_uring_setup io_uring_enter io_uring_register open_tree
 move_mount fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2
 process_madvise epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule
-landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_home_node`;
+landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_home_node ${recent}`;
 
 const arm64 = `
 io_setup io_destroy io_submit io_cancel io_getevents setxattr lsetxattr fsetxattr getxattr lgetxattr
@@ -123,7 +127,7 @@ io_pgetevents rseq kexec_file_load 424 pidfd_send_signal io_uring_setup io_uring
 open_tree move_mount fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd
 faccessat2 process_madvise epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset
 landlock_add_rule landlock_restrict_self memfd_secret process_mrelease futex_waitv
-set_mempolicy_home_node`;
+set_mempolicy_home_node ${recent}`;
 
 function parse(list: string): ReadonlyMap<string, number> {
   const numbers = new Map<string, number>();

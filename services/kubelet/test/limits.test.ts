@@ -112,6 +112,25 @@ t.test('memory limits count the memory of each container separately', async (t) 
   t.match(await eventually('by its new limit', () => main(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
+
+  // The memory of a command counts for its container.
+  const [free] = await kubelet.runtime.ListContainers('uid-free');
+  await kubelet.runtime.UpdateContainerResources(free?.id ?? '', {
+    ...amounts,
+    memoryLimitInBytes: 150 * mebi,
+  });
+  await kubelet.runtime.endOverMemoryLimit();
+  t.ok(running('free')());
+  const program = "const text = Buffer.alloc(200e6, 'x'); console.log(); setInterval(() => text, 1000)";
+  const command = await kubelet.runtime.Exec(free?.id ?? '', [process.execPath, '-e', program], {
+    tty: false,
+  });
+  t.teardown(() => command.close());
+  await command.stdout[Symbol.asyncIterator]().next();
+  await kubelet.runtime.endOverMemoryLimit();
+  t.match(await eventually('by its command', () => main(api.pod('free'))?.state?.terminated), {
+    reason: 'OOMKilled',
+  });
 });
 
 t.test('a volume mounted above the pod itself does not move its working directory', async (t) => {

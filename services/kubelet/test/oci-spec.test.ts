@@ -200,7 +200,9 @@ t.test('the errors of all runtimes read like those of runc with containerd', asy
     'runc run failed: unable to start container process: exec: "x": executable file not found in $PATH';
   t.equal(errorOfLog(line('error', ofRunc) + line('warning', 'later')), expected);
   t.equal(
-    errorOfLog(line('error', 'executable file `x` not found in $PATH: No such file or directory')),
+    errorOfLog(
+      '2026-01-01T00:00:00.1Z: warned\n2026-01-01T00:00:00.2Z: executable file `x` not found in $PATH: No such file\n',
+    ),
     expected,
   );
   t.equal(errorOfLog('exec: "x": executable file not found in $PATH\n'), expected);

@@ -51,9 +51,11 @@ t.test('RuntimeDefault refuses what reaches around namespaces, unless a capabili
   assert.equal(verdict(plain, 'clone', [0x11n]), allow);
   assert.equal(verdict(plain, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
   assert.equal(verdict(plain, 'socket', [2n]), allow);
-  assert.equal(verdict(plain, 'socket', [40n]), errno + 1);
+  for (const family of [38n, 40n]) assert.equal(verdict(plain, 'socket', [family]), errno + 1);
+  for (const family of [39n, 41n]) assert.equal(verdict(plain, 'socket', [family]), allow);
+  assert.equal(verdict(plain, '452'), allow, 'fchmodat2');
   assert.equal(verdict(plain, 'personality', [0xffffffffn]), allow);
-  assert.equal(verdict(plain, 'personality', [0x400000n]), errno + 1);
+  assert.equal(verdict(plain, 'personality', [0x400000n]), errno + 38);
   assert.equal(verdict(plain, '9999'), errno + 38, 'a call of a later kernel');
   assert.equal(verdict(plain, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
   assert.equal(verdict(plain, 'mount', [], x86), errno + 1);

@@ -74,6 +74,19 @@ export const confinement: readonly Behaviour[] = [
     },
   },
   {
+    name: 'RuntimeDefault answers unknown system calls with ENOSYS, so that programs fall back to older ones',
+    not: { process: 'the process runtime sets no filters' },
+    run: async (node) => {
+      const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
+      const command = ['perl', '-e', 'syscall(999); print $! + 0'];
+      const pod = create(node, 'unknown-call', {
+        ...never,
+        containers: [{ name: 'main', command, securityContext }],
+      });
+      assert.equal(await pod.output(), '38');
+    },
+  },
+  {
     name: 'a localhost seccomp profile: the node’s file decides',
     refused: { process: /seccomp profile "strict.json" cannot be had/ },
     refusedPod: (node, name) => create(node, name, { containers: [script('true', strict)] }),

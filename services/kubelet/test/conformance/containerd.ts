@@ -74,7 +74,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
 function importImages(directory: string, socket: string): void {
   const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   // busybox has no or lesser versions of these.
-  const own = ['/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
+  const own = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
   const links = applets.map((name) => `usr/bin/${name}`).filter((path) => !own.includes(`/${path}`));
   const programs = {
     programs: [busybox, ...own],

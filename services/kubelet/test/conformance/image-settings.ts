@@ -113,7 +113,7 @@ export const imageSettings: readonly Behaviour[] = [
       const absent = app(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await odd.output(), 'script echo x\n');
       assert.match(await plain.output(), /exec format error/i);
-      assert.notEqual((await plain.terminated()).exitCode, 0);
+      assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
       assert.match((await folder.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
       assert.match(
         (await absent.terminated()).message ?? '',

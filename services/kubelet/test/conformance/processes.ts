@@ -63,7 +63,12 @@ export const processes: readonly Behaviour[] = [
       const talk = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await talk.exited, 0);
       talk.close();
-      const slow = await node.kubelet.runtime.ExecSync(await pod.containerId(), ['sleep', '772'], 1_000);
+      // containerd kills only the command's own process, and not those of its group.
+      const slow = await node.kubelet.runtime.ExecSync(
+        await pod.containerId(),
+        node.name === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
+        1_000,
+      );
       assert.ok(slow.timedOut);
       assert.match(await pod.exec('ps', '-eo', 'args'), /^(?![\s\S]*sleep 772)[\s\S]*sleep 771/);
     },

@@ -1,5 +1,6 @@
 import { monitorFiles } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
+import { logTail } from '../../log/reader.js';
 import { hasSingleId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
@@ -16,6 +17,9 @@ import { killContainerProcesses } from './strays.adapter.js';
 import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;
+const logLinesMax = 20;
+/** The kernel's answers to a change of user or owner where there is a single id. */
+const idRefusal = /invalid argument|operation not permitted/i;
 
 export interface EndParts {
   readonly world: World;
@@ -75,16 +79,18 @@ export async function observeEnd(
   await logDrained(world, directory);
   const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
   const kills = (await cgroups?.oomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
+  const exitCode = text === undefined || text === '' ? 137 : Number(text);
+  const lacksIds =
+    exitCode !== 0 && hasSingleId() && idRefusal.test(await logTail(world, `${directory}/log`, logLinesMax));
   const now = known.findContainer(id) ?? file;
   if (now.exitCode !== undefined) return now; // A concurrent check has already recorded the end.
-  const exitCode = text === undefined || text === '' ? 137 : Number(text);
   const ended: ContainerFile = {
     ...now,
     exitCode,
     oomKilled: exitCode !== 0 && (now.oomKilled === true || kills > 0),
     finishedAtMs: world.clock.nowMs(),
     interrupted,
-    ...(exitCode !== 0 && hasSingleId() ? { endMessage: singleIdMessage(config) } : {}),
+    ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),
   };
   await known.save(id, ended);
   return ended;

@@ -6,6 +6,8 @@ import { firstProcessOf, readBundle } from './container.js';
 import { resizeTerminal } from './host.adapter.js';
 import { execCommand, hasStarted, type MonitorParts, startError } from './monitor.js';
 
+/** In a container's folder. Each running command has a folder in it. */
+export const commandsFolder = 'commands';
 const startPollMs = 2;
 const startWaitMs = 30_000;
 /** The time for the rest of the output, if processes that a command left behind keep it open. */
@@ -26,7 +28,7 @@ export async function execIn(
   const { env } = bundle.spec.process;
   const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
   const process = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
-  const directory = `${container}/commands/${world.random.id(8)}`;
+  const directory = `${container}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
     const argv = await execCommand(parts, bundle, { directory, process, pid: init.pid });

@@ -118,7 +118,8 @@ function commandLine(
     program,
     `--root=${directory}/${runtimeStateName}`,
     `--log=${monitorFiles.error}`,
-    '--log-format=json',
+    // crun would also write JSON to the container's own log.
+    ...(runtime.name === 'runc' ? ['--log-format=json'] : []),
     ...(spec.linux.cgroupsPath === undefined ? [withoutCgroups] : []),
     ...words,
     '--detach',
@@ -192,8 +193,9 @@ export async function startError(world: World, directory: string): Promise<strin
 
 /** Returns the last error of a runtime's log. A program that cannot run is reported in runc's words. Pure. */
 export function errorOfLog(log: string): string {
-  const text = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine).at(-1) : log;
-  const message = (text ?? '')
+  // Each entry of crun begins with its time.
+  const entries = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine) : log.split(/^\d{4}-\S+Z: /m);
+  const message = (entries.at(-1) ?? '')
     .trim()
     .replace(
       /^(runc run|exec) failed: unable to start container process: (error during container init: )?/,
@@ -202,7 +204,7 @@ export function errorOfLog(log: string): string {
     .replace(/^executable file `(.*\/.*)` not found.*/s, 'exec: "$1": stat $1: no such file or directory')
     .replace(/^executable file `(.*)` not found.*/s, 'exec: "$1": executable file not found in $$PATH')
     .replace(
-      /^(open executable|the path `.*` is not .*): Operation not permitted$/s,
+      /^(open executable|the path `.*` is not .*): (Operation not permitted|Permission denied)$/s,
       'exec: the command is not executable: permission denied',
     );
   // containerd adds the kind of the error.

@@ -22,7 +22,7 @@ import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { endOverMemoryLimit } from '../memory-limits.js';
 import { attachTo } from '../process/attach.js';
-import { endExecs } from '../process/exec.js';
+import { endExecs, execPids } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { processTable } from '../process/proc.adapter.js';
@@ -39,7 +39,7 @@ import {
 } from './container.js';
 import { type EndParts, observeEnd, stopContainer } from './container-end.js';
 import { endPod } from './end-node.js';
-import { execIn, execSyncIn } from './exec.js';
+import { commandsFolder, execIn, execSyncIn } from './exec.js';
 import { ownCapabilities, resizeTerminal } from './host.adapter.js';
 import { hostLayout } from './host-layout.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
@@ -176,6 +176,7 @@ export class NamespaceRuntime implements ContainerRuntime {
         // The previous kubelet ended while it started this container, so it is ended and started again.
         if (startedAtMs === 0) await endRecorded(world, directory);
         await endExecs(world, directory, 'SIGTERM');
+        await world.disk.remove(`${directory}/${commandsFolder}`);
       },
     });
     // Earlier versions unpacked images here, for each node.
@@ -350,14 +351,12 @@ export class NamespaceRuntime implements ContainerRuntime {
     const running = this.#known.running();
     const table = this.#cgroups === undefined && running.length > 0 ? await processTable() : [];
     return Promise.all(
-      running.map(async ([id, { config, podSandboxId, process: main }]) => {
+      running.map(async ([id, file]) => {
+        const { config, podSandboxId } = file;
         const named = { id, podSandboxId, name: config.name };
         if (this.#cgroups !== undefined)
           return { ...named, ...(await this.#cgroups.use(podSandboxId, cgroupNameOf(config))) };
-        const { cpuNanoSeconds, rssBytes, processes } = useOf(
-          table ?? [],
-          main === undefined ? [] : [main.pid],
-        );
+        const { cpuNanoSeconds, rssBytes, processes } = useOf(table ?? [], await this.#leaders(id, file));
         return { ...named, cpuNanoSeconds, memoryBytes: rssBytes, processes };
       }),
     );
@@ -370,8 +369,14 @@ export class NamespaceRuntime implements ContainerRuntime {
   /** Ends containers that exceed their memory limit, if the kernel does not. To be called every second. */
   async endOverMemoryLimit(): Promise<void> {
     if (this.#cgroups !== undefined) return;
-    const leaders = async (_id: string, { process: main }: ContainerFile) => (main ? [main.pid] : []);
+    const leaders = (id: string, file: ContainerFile) => this.#leaders(id, file);
     await endOverMemoryLimit(this.#known, { leaders, kill: (id) => this.StopContainer(id, 0) });
+  }
+
+  /** Returns the processes from which all of a container descend. */
+  async #leaders(id: string, { process: shim }: ContainerFile): Promise<number[]> {
+    const commands = await execPids(this.#options.world, this.#known.directory(id));
+    return shim === undefined ? commands : [shim.pid, ...commands];
   }
 
   /** Restarts a log writer that has ended. To be called every second. */

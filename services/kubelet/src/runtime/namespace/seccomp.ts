@@ -5,7 +5,7 @@ import { readText } from '../process/files.js';
 import type { MonitorParts } from './monitor.js';
 
 const errnoNoSuchCall = 38;
-const allow = 'SCMP_ACT_ALLOW';
+const errnoNotPermitted = 1;
 
 /**
  * System calls that containerd's default profile refuses, by the capability that allows them. Those without
@@ -34,8 +34,9 @@ const refused: readonly (readonly [capability: string, names: string])[] = [
   ['perfmon', 'perf_event_open'],
 ];
 /** CLONE_NEW* of the kernel's `linux/sched.h`: mounts, cgroups, uts, ipc, users, pids, network. */
-const cloneNamespaces = 0x7e020000;
-const vsockFamily = 40;
+const cloneNamespaces = [0x20000, 0x2000000, 0x4000000, 0x8000000, 0x10000000, 0x20000000, 0x40000000];
+/** The refused families of sockets: the kernel's cryptography, and connections to a hypervisor. */
+const families = { alg: 38, vsock: 40 };
 /** Linux, 32 bits, no randomised addresses, both, and a question for the current value. */
 const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
@@ -82,25 +83,43 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     if (capability !== '' && has(capability)) for (const name of split(names)) off.delete(name);
   const isAdmin = has('sys_admin');
   const limited = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
-  const rule = (name: string, op: string, value: number, valueTwo = 0): SyscallRule => ({
+  const withArgument = (name: string, op: string, value: number, valueTwo = 0) => ({
     names: [name],
-    action: allow,
     args: [{ index: 0, op, value, valueTwo }],
   });
+  const allowed = [
+    { names: [...known].filter((name) => !off.has(name) && !limited.includes(name)) },
+    // crun and runc cannot combine two conditions on one argument.
+    withArgument('socket', 'SCMP_CMP_LT', families.alg),
+    withArgument('socket', 'SCMP_CMP_EQ', families.alg + 1),
+    withArgument('socket', 'SCMP_CMP_GT', families.vsock),
+    ...personalities.map((value) => withArgument('personality', 'SCMP_CMP_EQ', value)),
+    ...(isAdmin
+      ? []
+      : [
+          withArgument(
+            'clone',
+            'SCMP_CMP_MASKED_EQ',
+            cloneNamespaces.reduce((all, flag) => all | flag),
+          ),
+        ]),
+  ];
+  const forbidden = [
+    { names: [...off] },
+    ...Object.values(families).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
+    ...(isAdmin
+      ? []
+      : cloneNamespaces.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
+  ];
   return {
+    // C libraries fall back to an older call only after ENOSYS. That is the answer to calls that this list or
+    // the runtime does not know, and to clone3, whose flags are in memory, where a filter cannot read them.
     defaultAction: 'SCMP_ACT_ERRNO',
+    defaultErrnoRet: errnoNoSuchCall,
     architectures: tables.map(({ name }) => name),
     syscalls: [
-      { names: [...known].filter((name) => !off.has(name) && !limited.includes(name)), action: allow },
-      rule('socket', 'SCMP_CMP_NE', vsockFamily),
-      ...personalities.map((value) => rule('personality', 'SCMP_CMP_EQ', value)),
-      ...(isAdmin
-        ? []
-        : [
-            rule('clone', 'SCMP_CMP_MASKED_EQ', cloneNamespaces),
-            // The flags of clone3 are in memory, which a filter cannot read. C libraries then use clone.
-            { names: ['clone3'], action: 'SCMP_ACT_ERRNO', errnoRet: errnoNoSuchCall },
-          ]),
+      ...allowed.map((rule) => ({ ...rule, action: 'SCMP_ACT_ALLOW' })),
+      ...forbidden.map((rule) => ({ ...rule, action: 'SCMP_ACT_ERRNO', errnoRet: errnoNotPermitted })),
     ],
   };
 }

@@ -120,6 +120,17 @@ export async function startExec(
   };
 }
 
+/** Returns the pids of the commands that run in a container. They are not descendants of its shim. */
+export async function execPids(world: World, directory: string): Promise<number[]> {
+  const folder = `${directory}/execs`;
+  const pids: number[] = [];
+  for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {
+    const reference = await readRecord<ProcessReference>(world, `${folder}/${name}`);
+    if (reference !== undefined && (await world.processes.isAlive(reference))) pids.push(reference.pid);
+  }
+  return pids;
+}
+
 /** Ends the commands that were started in a container, after the container itself has ended. */
 export async function endExecs(
   world: World,

@@ -27,7 +27,7 @@ import { endOverMemoryLimit } from '../memory-limits.js';
 import { recordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
 import { attachTo } from './attach.js';
-import { endExecs, execArgv, execSync, startExec } from './exec.js';
+import { endExecs, execArgv, execPids, execSync, startExec } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
 import { type DnsServers, PodNames } from './names.js';
@@ -336,8 +336,12 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async #leaders(id: string, { process }: ContainerFile): Promise<number[]> {
-    const report = await readText(this.#options.world, `${this.#known.directory(id)}/tty`);
-    return [process?.pid, terminalReport(report ?? '')?.pid].filter((pid) => pid !== undefined);
+    const { world } = this.#options;
+    const directory = this.#known.directory(id);
+    const report = await readText(world, `${directory}/tty`);
+    return [process?.pid, terminalReport(report ?? '')?.pid, ...(await execPids(world, directory))].filter(
+      (pid) => pid !== undefined,
+    );
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {

@@ -5,7 +5,7 @@ const recent = `cachestat fchmodat2 map_shadow_stack futex_wake futex_wait futex
 lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal setxattrat getxattrat listxattrat removexattrat`;
 
 /**
- * The system calls of Linux 6.13 by architecture, in the order of their numbers (the kernel's `asm/unistd.h`).
+ * The system calls of Linux 6.13 by architecture, in the order of their numbers (`asm/unistd.h`).
  * A number in the list is that of the next name.
  */
 const x64 = `

@@ -65,6 +65,8 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const master = plan.compute('and', message.descriptor, 0xffffffff);
   plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));
   plan.attempt('fcntl', master, setFlags, 0);
+  // Otherwise reading fails whenever the process has closed its terminal, which it may open again.
+  plan.attempt('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
   plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, namedPipe);
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
 
@@ -96,7 +98,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
       plan.attempt('ioctl', master, TIOC.SWINSZ, buffer);
     }),
   );
-  // The monitor closes this pipe when the process has ended. Others may still hold the terminal open.
+  // The monitor closes this pipe when the process has ended.
   const running = pipe(plan);
   const output = inChild(() => {
     plan.attempt('close', running.writer);

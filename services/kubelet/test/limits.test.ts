@@ -117,12 +117,11 @@ t.test('memory limits count the memory of each container separately', async (t) 
   const [free] = await kubelet.runtime.ListContainers('uid-free');
   await kubelet.runtime.UpdateContainerResources(free?.id ?? '', {
     ...amounts,
-    memoryLimitInBytes: 150 * mebi,
+    memoryLimitInBytes: 40 * mebi,
   });
   await kubelet.runtime.endOverMemoryLimit();
   t.ok(running('free')());
-  const program = "const text = Buffer.alloc(200e6, 'x'); console.log(); setInterval(() => text, 1000)";
-  const command = await kubelet.runtime.Exec(free?.id ?? '', [process.execPath, '-e', program], {
+  const command = await kubelet.runtime.Exec(free?.id ?? '', ['sh', '-c', grows(32)], {
     tty: false,
   });
   t.teardown(() => command.close());

@@ -74,6 +74,26 @@ export const processes: readonly Behaviour[] = [
     },
   },
   {
+    name: 'a process that a hook leaves in the background can go on writing',
+    not: { process: 'the hook lasts as long as that process' },
+    run: async (node) => {
+      const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
+      const text = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
+      await create(node, 'hook-child', { containers: [script(text, { lifecycle: { postStart } })] }).says(
+        'written',
+      );
+    },
+  },
+  {
+    name: 'a container can close its terminal and open it again',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const text = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
+      const pod = create(node, 'reopened', { ...never, containers: [script(text, { tty: true })] });
+      assert.match(await pod.output(), /^again/);
+    },
+  },
+  {
     name: 'the log of a killed container has only its own output',
     run: async (node) => {
       const pod = create(node, 'killed', { ...never, containers: [script('echo own; exec sleep 60')] });

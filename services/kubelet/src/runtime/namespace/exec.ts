@@ -75,23 +75,30 @@ export async function execSyncIn(
   const { timers } = parts.world;
   const streams = await execIn(parts, container, { command, tty: false });
   streams.endInput();
-  const outputs = Promise.all([beginningOf(streams.stdout), beginningOf(streams.stderr)]);
+  const [stdout, stderr] = [beginningOf(streams.stdout), beginningOf(streams.stderr)];
+  // Processes that the command leaves behind may go on writing, so the outputs are read to their end.
+  const ended = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
+  ended.catch(() => undefined); // It is awaited after the command's end, and may reject before.
   let timedOut = false;
   const limit = timers.setTimeout(() => {
     timedOut = true;
     streams.close();
   }, timeoutMs);
   const exitCode = await streams.exited.finally(() => limit.cancel());
-  const drain = timers.setTimeout(() => streams.close(), drainMs);
-  const texts = await outputs.finally(() => drain.cancel());
-  streams.close();
-  return { exitCode, output: texts.join(''), timedOut };
+  await new Promise<unknown>((resolve, reject) => {
+    const drain = timers.setTimeout(() => resolve(undefined), drainMs);
+    ended.then(resolve, reject).finally(() => drain.cancel());
+  });
+  return { exitCode, output: stdout.text() + stderr.text(), timedOut };
 }
 
 /** Reads the whole stream, and keeps as much as a probe may report. */
-async function beginningOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+function beginningOf(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
   let kept = Buffer.alloc(0);
-  for await (const chunk of stream)
-    if (kept.length < execOutputBytesMax) kept = Buffer.concat([kept, chunk]).subarray(0, execOutputBytesMax);
-  return kept.toString();
+  const read = async () => {
+    for await (const chunk of stream)
+      if (kept.length < execOutputBytesMax)
+        kept = Buffer.concat([kept, chunk]).subarray(0, execOutputBytesMax);
+  };
+  return { ended: read(), text: () => kept.toString() };
 }

@@ -11,7 +11,7 @@ import {
   UnsupportedFeatureError,
 } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
-import { mountTable } from '../../machine/mount-table.adapter.js';
+import { isWithin, mountTable } from '../../machine/mount-table.adapter.js';
 import { RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
 import type { Launcher } from './launcher.js';
@@ -96,13 +96,17 @@ export function execCommand(
   return explained(spec, async () => {
     assertNoZeroBytes(process);
     const command = await commandOf();
-    return monitored(parts, bundle, {
-      directory,
-      stage: { steps: [] },
-      command,
-      terminal,
-      notifies: false,
-    });
+    return monitored(
+      parts,
+      { ...bundle, cgroups: await cgroupsOfCommand(world, bundle, pid) },
+      {
+        directory,
+        stage: { steps: [] },
+        command,
+        terminal,
+        notifies: false,
+      },
+    );
   });
 }
 
@@ -136,7 +140,7 @@ function assertNoZeroBytes({ args, env, cwd }: Process): void {
 }
 
 async function monitored(
-  { launcher }: MonitorParts,
+  { world, launcher }: MonitorParts,
   bundle: Bundle,
   options: Pick<
     Parameters<typeof monitorPlan>[0],
@@ -147,7 +151,7 @@ async function monitored(
   const plan = monitorPlan({
     ...options,
     architecture: launcher.architecture,
-    stage: { ...stage, steps: [...stage.steps, ...(await cgroupSteps(bundle))] },
+    stage: { ...stage, steps: [...stage.steps, ...(await cgroupSteps(world, bundle))] },
     cgroups: bundle.spec.linux.cgroupsPath === undefined ? bundle.cgroups : [],
     env: [`PATH=${systemPath}`],
   });
@@ -155,16 +159,27 @@ async function monitored(
 }
 
 /** Prepares the runtime's view of control groups. */
-async function cgroupSteps({ runtime, spec }: Bundle): Promise<StageStep[]> {
-  const steps: Record<typeof runtime.name, StageStep | undefined> = {
-    // crun refuses machines that have both versions of control groups.
-    crun: { type: 'hideFolder', at: `${cgroupMountPoint}/unified` },
-    // Without a path, runc would make groups of its own wherever it can.
-    runc: spec.linux.cgroupsPath === undefined ? { type: 'readOnly', at: cgroupMountPoint } : undefined,
-    'built-in': undefined,
-  };
-  const step = steps[runtime.name];
-  return step !== undefined && (await mountTable()).some(({ path }) => path === step.at) ? [step] : [];
+async function cgroupSteps({ disk }: World, { runtime, spec }: Bundle): Promise<StageStep[]> {
+  const unified = `${cgroupMountPoint}/unified`;
+  // crun refuses machines that have both versions of control groups.
+  if (runtime.name === 'crun')
+    return (await disk.exists(`${unified}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unified }] : [];
+  if (runtime.name === 'built-in' || spec.linux.cgroupsPath !== undefined) return [];
+  // Without a path, runc would make groups of its own wherever it can.
+  const isMounted = (await mountTable()).some(({ path }) => path === cgroupMountPoint);
+  return isMounted ? [{ type: 'readOnly', at: cgroupMountPoint }] : [];
+}
+
+/**
+ * Returns the groups for a command in a container. A privileged container may have made groups below its own,
+ * which then cannot have processes in version 2. So a command joins that of the container's first process.
+ */
+async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
+  const [own] = cgroups;
+  if (own === undefined || cgroups.length > 1) return cgroups;
+  const [, path] = /^0::(.*)$/m.exec((await readText(world, `/proc/${pid}/cgroup`)) ?? '') ?? [];
+  const current = `${cgroupMountPoint}${path}`;
+  return isWithin(current, own) ? [current] : cgroups;
 }
 
 async function explained<T>({ linux }: Spec, work: () => Promise<T>): Promise<T> {

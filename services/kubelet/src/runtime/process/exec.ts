@@ -97,7 +97,9 @@ export async function startExec(
     child.kill(endSignal);
     throw error;
   }
+  let hasEnded = false;
   const exited = child.exited.then(async (status) => {
+    hasEnded = true;
     try {
       if (reference !== undefined) await world.disk.remove(path);
     } catch (error) {
@@ -114,7 +116,8 @@ export async function startExec(
     endInput: () => child.endInput(),
     resize: (size) => child.resize(size),
     close: () => {
-      child.kill(endSignal);
+      // Only SIGKILL is meant for the processes that an ended command has left in its group.
+      if (!hasEnded || endSignal === 'SIGKILL') child.kill(endSignal);
       child.release();
     },
   };

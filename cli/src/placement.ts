@@ -1,5 +1,5 @@
 /**
- * Where the components and pods of a cluster run:
+ * The places in which the components and pods of a cluster can run:
  * - `machine`: in the namespaces of `kubelab up`. Containers then need root, and use this machine's network.
  * - `namespaces`: in a mount, network and pid namespace of their own (rootless/contract.ts). For root on a
  *   machine whose network cannot have pods.

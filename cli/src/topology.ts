@@ -35,7 +35,7 @@ export interface ClusterOptions {
   readonly containerRuntimeEndpoint?: string | undefined;
   /** The program that runs containers in this start. Default: the kubelets choose. */
   readonly ociRuntime?: OciRuntimeName | undefined;
-  /** Where a cluster with containers runs. It stays the same in later starts. Read it with placementOf(). */
+  /** The place of a cluster with containers, which later starts keep. Read it with placementOf(). */
   readonly placement?: Placement | undefined;
   /** Default: `ipv4`. Both families need the runtime `namespace`. */
   readonly ipFamilies?: IpFamilies;

@@ -30,6 +30,8 @@ if has mounts-below-usr; then
     mount -t tmpfs -o mode=755 tmpfs "$folder"
   done
 fi
+# conda's Node.js looks for OpenSSL's settings at the path of its installation, which may be below /root. It accepts only a missing file.
+chmod 711 root
 install -d -m 700 -o "$id" -g "$id" ".$home"
 
 ip link set lo up

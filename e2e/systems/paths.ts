@@ -1,5 +1,5 @@
 /**
- * Where a system has the test's own files. They are outside of /usr and /opt, which containers of the
+ * The test's own files in a system. They are outside of /usr and /opt, which containers of the
  * catalogue see. enter.sh mounts the first two.
  */
 export const checkoutFolder = '/srv/checkout';

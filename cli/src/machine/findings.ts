@@ -8,7 +8,7 @@ export interface Finding {
   readonly subject: string;
   readonly ok: boolean;
   readonly text: string;
-  /** What to install or set, if it is not ok. */
+  /** The steps that would make it ok. */
   readonly advice: readonly string[];
 }
 

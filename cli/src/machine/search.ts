@@ -27,7 +27,7 @@ export interface MachineChecks {
 export interface Found extends Attempt {
   /** The preferred runtimes that failed. */
   readonly failures: readonly Failure[];
-  /** What a new cluster of root lacks to run in this machine's own network. */
+  /** The requirements that keep root's new cluster out of this machine's own network. */
   readonly missingForMachine: readonly string[];
 }
 

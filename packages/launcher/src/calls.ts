@@ -109,7 +109,7 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
 /**
  * Starts the launcher again, with these arguments, from a sealed copy in memory. A process that containers
  * can see needs that, because they could otherwise change its file through /proc/PID/exe (CVE-2019-5736).
- * Where the kernel forbids such copies (vm.memfd_noexec), the plan goes on from the file, which cannot be
+ * If the kernel forbids such copies (vm.memfd_noexec), the plan goes on from the file, which cannot be
  * written while any pod runs.
  */
 export function sealExecutable(plan: Plan, args: readonly string[]): void {

@@ -139,6 +139,8 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
       plan.attempt('close', descriptor);
     sleep(plan);
   });
+  // A kubelet without SYS_PTRACE could not open the namespaces of this process, which no container sees.
+  plan.attempt('prctl', PR.SET_DUMPABLE, 1);
   plan.attempt('close', confined.writer);
   plan.when(plan.attempt('read', confined.reader, plan.words(0), 1), 'zero', () => plan.exit(1));
 }

@@ -30,7 +30,7 @@ export interface ProofOptions {
   readonly terminal: boolean;
 }
 
-/** What a node on this machine can do, besides running containers. */
+/** The abilities of a node on this machine, besides running containers. */
 export interface NodeAbilities {
   /** The conditions that the Node would have. */
   readonly conditions: readonly RuntimeCondition[];

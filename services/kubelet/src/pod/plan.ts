@@ -42,7 +42,7 @@ export function planPod(
   const plan = (all: readonly Container[]) => all.flatMap((one) => planContainer(pod, one, runsOf(one)));
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeral = plan(ephemeralContainers);
-  const isComplete = containers.every((one) => hasEnded(pod, one, runsOf(one)[0]));
+  const isComplete = containers.every((container) => hasEnded(pod, container, runsOf(container)[0]));
   // A new sandbox runs all init containers again, unless no other container starts in it.
   const isOver = isComplete || pod.spec?.restartPolicy === 'Never';
   const current = isOver ? views : withoutEarlierSandboxes(views, sandboxAttempt);

@@ -85,7 +85,7 @@ t.test('after its node ended, a pod runs its init containers again, also in a mo
   const api = new PodApi();
   let kubelet = await startKubelet(first, api);
   t.teardown(() => kubelet.destroy());
-  const name = `moved-${world.random.id(6)}`;
+  const name = `moved-${world.random.int(1_000_000_000)}`;
   const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
   const initContainers = [{ name: 'fill', image: 'busybox', command: ['touch', 'filled'], ...mounted }];
   const volumes = [{ name: 'data', emptyDir: { medium: 'Memory' } }];

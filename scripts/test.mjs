@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { prepare, root } from './prepare.mjs';
+import { pathWithTestPrograms } from './test-programs.mjs';
 import { runTests } from './tests.mjs';
 
 const usage = `usage: npm test [-- [--jobs=N] [--long] [--again=N] WORD...]
@@ -44,7 +45,7 @@ process.exit(failed.length === 0 ? 0 : 1);
 
 function environment() {
   // Tests start kubectl and etcdctl thousands of times. With fewer garbage collections, each needs less CPU time.
-  const env = { GOGC: '400', ...process.env };
+  const env = { GOGC: '400', ...process.env, PATH: pathWithTestPrograms(process.env.PATH) };
   // Each start of Node.js would read this file, which takes 60 ms. Only long tests fetch packages.
   if (!files.some(isLong)) delete env.NODE_EXTRA_CA_CERTS;
   return env;

@@ -17,8 +17,15 @@ const open = (runtime: RuntimeName) => async (directory: string) => {
   const network = runtime === 'process' ? '127.94' : '10.94';
   const node = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
   const opened = await openRuntime({
-    ...{ world, log, machine, runtime, ...node, network: 'loopback', serviceCidr: '' },
-    ...{ podCidr: `${network}.${octet}.0/24`, nodeIp: `${network}.${octet}.1` },
+    world,
+    log,
+    machine,
+    runtime,
+    ...node,
+    network: 'loopback',
+    serviceCidr: '',
+    podCidr: `${network}.${octet}.0/24`,
+    nodeIp: `${network}.${octet}.1`,
   });
   handlers = opened.handlers.map(({ name = '' }) => name);
   recursiveHandlers = opened.handlers.flatMap(({ name = '', features }) =>

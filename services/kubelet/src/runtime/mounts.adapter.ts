@@ -1,6 +1,7 @@
-import { lstat, readFile, realpath } from 'node:fs/promises';
+import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { World } from '@kubelab/world';
+import { mountTable } from '../machine/mount-table.adapter.js';
 import { RuntimeError } from './cri.js';
 import { systemPath } from './namespace/shell.js';
 
@@ -45,16 +46,7 @@ export async function removeWithMounts(world: World, directory: string): Promise
   await world.disk.remove(directory);
 }
 
-/** The fifth field is the mount point, with blanks and the like as octal numbers (proc_pid_mountinfo(5)). */
-async function mountPoints(): Promise<string[]> {
-  return (await readFile('/proc/self/mountinfo', 'utf8'))
-    .split('\n')
-    .map((line) =>
-      (line.split(' ')[4] ?? '').replace(/\\([0-7]{3})/g, (_, octal) =>
-        String.fromCharCode(Number.parseInt(octal, 8)),
-      ),
-    );
-}
+const mountPoints = async () => (await mountTable()).map(({ path }) => path);
 
 function unlessAbsent(error: unknown): undefined {
   if (Reflect.get(Object(error), 'code') !== 'ENOENT') throw error;

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
-import { systemPath } from './shell.js';
+import { findProgram } from './preflight.js';
 
 /** The programs that can run a container's OCI bundle, in the order of preference. */
 export const ociRuntimeNames = ['crun', 'runc', 'built-in'] as const;
@@ -15,15 +15,12 @@ export const installOciRuntime =
   'install crun or runc (Debian, Ubuntu: sudo apt install crun; Fedora: sudo dnf install crun; Arch: sudo pacman -S crun)';
 
 /** Returns the runtimes that this machine has, in the order of preference. The built-in one is the last. */
-export async function findOciRuntimes({ disk }: Pick<World, 'disk'>): Promise<OciRuntime[]> {
+export async function findOciRuntimes(world: Pick<World, 'disk'>): Promise<OciRuntime[]> {
   const found: OciRuntime[] = [];
-  for (const name of ['crun', 'runc'] as const)
-    for (const folder of systemPath.split(':')) {
-      const path = `${folder}/${name}`;
-      if (!(await disk.exists(path))) continue;
-      found.push({ name, path });
-      break;
-    }
+  for (const name of ['crun', 'runc'] as const) {
+    const path = await findProgram(world, name);
+    if (path !== undefined) found.push({ name, path });
+  }
   return [...found, { name: 'built-in' }];
 }
 

@@ -2,6 +2,7 @@
 # docs/compose.md is the guide, and lists the variables. The file works with Compose v2 and docker-compose 1.29.
 #
 # It is generated from packages/topology. `./kubelab compose-file` writes one with other numbers of nodes and members.
+# `./kubelab add` and `remove` change a cluster that runs.
 
 # All containers have one image, which is built for set-up.
 x-build: &build
@@ -54,12 +55,11 @@ services:
       KUBELAB_HISTORY_MIB: ${KUBELAB_HISTORY_MIB:-}
       KUBELAB_HISTORY_HOURS: ${KUBELAB_HISTORY_HOURS:-}
       KUBELAB_ELECT_ON_DISCONNECT: ${KUBELAB_ELECT_ON_DISCONNECT:-}
+      KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     command:
       - dist/kubelab.mjs
       - --data=/state
       - set-up-containers
-      - --nodes=2
-      - --members=3
       - --net=${KUBELAB_NET:-172.30.64}
       - --address=${KUBELAB_ADDRESS:-127.0.0.1}
       - --port=${KUBELAB_PORT_PREFIX:-}${KUBELAB_PORT:-6443}
@@ -107,7 +107,7 @@ services:
       - pki-admin:/identities/admin
     network_mode: none
 
-  # Carries out `./kubelab kill`, `pause`, `renew` and the like by asking the components, and prints the sign-in link.
+  # Carries out `./kubelab kill`, `pause`, `add` and the like by asking the components, and prints the sign-in link.
   # It is healthy once the whole cluster was ready. The cluster also works without it.
   supervisor:
     <<: *component
@@ -117,11 +117,12 @@ services:
       - supervise-containers
       - --net=${KUBELAB_NET:-172.30.64}
       - --identities=/identities
+      - --reshapes
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, supervisor]
     volumes:
-      - state:/state:ro
+      - state:/state
       - pki:/state/pki
       - pki-etcd-raft-0:/identities/etcd-raft-0
       - pki-etcd-raft-1:/identities/etcd-raft-1
@@ -145,10 +146,12 @@ services:
       - pki-chaos-0:/identities/chaos-0
       - pki-history-0:/identities/history-0
       - pki-dashboard-0:/identities/dashboard-0
+      - pki-prometheus:/identities/prometheus
     dns_opt: [timeout:1, attempts:1]
     environment:
       <<: *environment
       UV_THREADPOOL_SIZE: "32"
+      KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     hostname: supervisor
     networks: [cluster]
     ports: ["127.0.0.1:${KUBELAB_PORT_PREFIX:-}6495:6495"]
@@ -163,13 +166,17 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     entrypoint: [node, /kubelab/dist/kubelab.mjs, --data, /state]
     command: [status]
-    environment: {KUBELAB_COMMAND: docker compose run --rm kubelab}
+    environment:
+      KUBELAB_COMMAND: docker compose run --rm kubelab
+      KUBELAB_PORT_PREFIX: ${KUBELAB_PORT_PREFIX:-}
+      KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     volumes: [state:/state:ro, pki-admin:/state/pki:ro, "${KUBELAB_DATA:-./.kubelab}:/out"]
     networks: [cluster]
 
   # A member of the store: it keeps all objects, and agrees on each write with the others by Raft.
   etcd-raft-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, etcd-raft-0, ./start]
     command:
       - dist/etcd-raft.mjs
       - --name=etcd-raft-0
@@ -177,8 +184,10 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/etcd-raft-0.crt
       - --key-file=/pki/etcd-raft-0.key
+      - --peers-file=/pki/etcd-raft-0.peers.json
       - --data-dir=/data
-      - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
@@ -194,6 +203,7 @@ services:
 
   etcd-raft-1:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, etcd-raft-1, ./start]
     command:
       - dist/etcd-raft.mjs
       - --name=etcd-raft-1
@@ -201,8 +211,10 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/etcd-raft-1.crt
       - --key-file=/pki/etcd-raft-1.key
+      - --peers-file=/pki/etcd-raft-1.peers.json
       - --data-dir=/data
-      - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
@@ -218,6 +230,7 @@ services:
 
   etcd-raft-2:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, etcd-raft-2, ./start]
     command:
       - dist/etcd-raft.mjs
       - --name=etcd-raft-2
@@ -225,8 +238,10 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/etcd-raft-2.crt
       - --key-file=/pki/etcd-raft-2.key
+      - --peers-file=/pki/etcd-raft-2.peers.json
       - --data-dir=/data
-      - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
@@ -243,6 +258,7 @@ services:
   # Serves the API: it checks each request, and is the way to the store for everybody else.
   apiserver-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, apiserver-0, ./start]
     command:
       - dist/apiserver.mjs
       - --name=apiserver-0
@@ -250,8 +266,8 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/apiserver-0.crt
       - --key-file=/pki/apiserver-0.key
+      - --peers-file=/pki/apiserver-0.peers.json
       - --secure-listen=0.0.0.0:6443
-      - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
       - --service-cluster-ip-range=10.96.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
@@ -274,6 +290,7 @@ services:
 
   apiserver-1:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, apiserver-1, ./start]
     command:
       - dist/apiserver.mjs
       - --name=apiserver-1
@@ -281,8 +298,8 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/apiserver-1.crt
       - --key-file=/pki/apiserver-1.key
+      - --peers-file=/pki/apiserver-1.peers.json
       - --secure-listen=0.0.0.0:6443
-      - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
       - --service-cluster-ip-range=10.96.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
@@ -306,6 +323,7 @@ services:
   # The one address that kubectl knows: it passes each connection on to an apiserver that works.
   endpoint-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, endpoint-0, ./start]
     command:
       - dist/endpoint.mjs
       - --name=endpoint-0
@@ -313,7 +331,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/endpoint-0.crt
       - --key-file=/pki/endpoint-0.key
-      - --forward=0.0.0.0:6443=apiserver-0:6443,apiserver-1:6443
+      - --peers-file=/pki/endpoint-0.peers.json
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, endpoint-0]
@@ -328,6 +346,7 @@ services:
   # Runs the controllers, which compare what objects ask for with what exists, and act on the difference.
   controller-manager-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, controller-manager-0, ./start]
     command:
       - dist/controller-manager.mjs
       - --name=controller-manager-0
@@ -335,7 +354,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/controller-manager-0.crt
       - --key-file=/pki/controller-manager-0.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/controller-manager-0.peers.json
       - --service-account-private-key-file=/pki/sa.key
       - --cluster-signing-cert-file=/pki/ca.crt
       - --cluster-signing-key-file=/pki/ca.key
@@ -351,6 +370,7 @@ services:
 
   controller-manager-1:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, controller-manager-1, ./start]
     command:
       - dist/controller-manager.mjs
       - --name=controller-manager-1
@@ -358,7 +378,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/controller-manager-1.crt
       - --key-file=/pki/controller-manager-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/controller-manager-1.peers.json
       - --service-account-private-key-file=/pki/sa.key
       - --cluster-signing-cert-file=/pki/ca.crt
       - --cluster-signing-key-file=/pki/ca.key
@@ -375,6 +395,7 @@ services:
   # Chooses a node for each new pod.
   scheduler-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, scheduler-0, ./start]
     command:
       - dist/scheduler.mjs
       - --name=scheduler-0
@@ -382,7 +403,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/scheduler-0.crt
       - --key-file=/pki/scheduler-0.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/scheduler-0.peers.json
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-0]
@@ -394,6 +415,7 @@ services:
 
   scheduler-1:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, scheduler-1, ./start]
     command:
       - dist/scheduler.mjs
       - --name=scheduler-1
@@ -401,7 +423,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/scheduler-1.crt
       - --key-file=/pki/scheduler-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/scheduler-1.peers.json
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-1]
@@ -414,6 +436,7 @@ services:
   # Leads from your machine to Services: it passes each connection to a NodePort on to a node that works.
   load-balancer-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, load-balancer-0, ./start]
     command:
       - dist/load-balancer.mjs
       - --name=load-balancer-0
@@ -421,10 +444,9 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/load-balancer-0.crt
       - --key-file=/pki/load-balancer-0.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/load-balancer-0.peers.json
       - "--node-ports=30080-30099=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}0080,31080=127.0.0.1:${KUBELAB_PORT_PREFIX:-3}1080,31443=127.0\
         .0.1:${KUBELAB_PORT_PREFIX:-3}1443"
-      - --nodes=node-1,node-2
       - --kubelet-port=10250
       - --kube-proxy-port=10256
     healthcheck:
@@ -443,6 +465,7 @@ services:
   # Answers the DNS questions of pods, such as the address for the name of a Service.
   dns-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, dns-0, ./start]
     command:
       - dist/dns.mjs
       - --name=dns-0
@@ -450,11 +473,10 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/dns-0.crt
       - --key-file=/pki/dns-0.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/dns-0.peers.json
       - --dns-listen=0.0.0.0:10053
       - --advertise-host=${KUBELAB_NET:-172.30.64}.80
       - --cluster-dns=10.96.0.10
-      - --peers=dns-1=dns-1:6500
       - --upstream=${KUBELAB_DNS_UPSTREAM:-}
     healthcheck:
       <<: *health
@@ -467,6 +489,7 @@ services:
 
   dns-1:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, dns-1, ./start]
     command:
       - dist/dns.mjs
       - --name=dns-1
@@ -474,11 +497,10 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/dns-1.crt
       - --key-file=/pki/dns-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/dns-1.peers.json
       - --dns-listen=0.0.0.0:10053
       - --advertise-host=${KUBELAB_NET:-172.30.64}.81
       - --cluster-dns=10.96.0.10
-      - --peers=dns-0=dns-0:6500
       - --upstream=${KUBELAB_DNS_UPSTREAM:-}
     healthcheck:
       <<: *health
@@ -492,6 +514,7 @@ services:
   # Breaks the cluster on request, heals it again, and judges what clients saw meanwhile.
   chaos-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, chaos-0, ./start]
     command:
       - dist/chaos.mjs
       - --name=chaos-0
@@ -499,13 +522,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/chaos-0.crt
       - --key-file=/pki/chaos-0.key
-      - "--components=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380,apiserver-0=apiserver-\
-        0:6444,apiserver-1=apiserver-1:6444,endpoint-0=endpoint-0:6495,controller-manager-0=controller-manager-0:6500,controller-ma\
-        nager-1=controller-manager-1:6500,cloud-controller-manager-0=machine-1:10258,cloud-controller-manager-1=machine-2:10258,sch\
-        eduler-0=scheduler-0:6500,scheduler-1=scheduler-1:6500,node-1=machine-1:10250,kube-proxy-1=machine-1:10256,node-2=machine-2\
-        :10250,kube-proxy-2=machine-2:10256,load-balancer-0=load-balancer-0:6500,dns-0=dns-0:6500,dns-1=dns-1:6500,history-0=histor\
-        y-0:6500"
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/chaos-0.peers.json
       - --data-dir=/data
     healthcheck:
       <<: *health
@@ -519,6 +536,7 @@ services:
   # Keeps incidents, logs, changes of objects, traces and usage, also while the cluster is broken.
   history-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, history-0, ./start]
     command:
       - dist/history.mjs
       - --name=history-0
@@ -526,13 +544,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/history-0.crt
       - --key-file=/pki/history-0.key
-      - "--components=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380,apiserver-0=apiserver-\
-        0:6444,apiserver-1=apiserver-1:6444,endpoint-0=endpoint-0:6495,controller-manager-0=controller-manager-0:6500,controller-ma\
-        nager-1=controller-manager-1:6500,cloud-controller-manager-0=machine-1:10258,cloud-controller-manager-1=machine-2:10258,sch\
-        eduler-0=scheduler-0:6500,scheduler-1=scheduler-1:6500,node-1=machine-1:10250,kube-proxy-1=machine-1:10256,node-2=machine-2\
-        :10250,kube-proxy-2=machine-2:10256,load-balancer-0=load-balancer-0:6500,dns-0=dns-0:6500,dns-1=dns-1:6500,chaos-0=chaos-0:\
-        6500,dashboard-0=dashboard-0:6500,supervisor=supervisor:6495"
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/history-0.peers.json
       - --data-dir=/data
       - --max-size=${KUBELAB_HISTORY_MIB:-1024}
       - --max-age=${KUBELAB_HISTORY_HOURS:-168}
@@ -554,6 +566,7 @@ services:
   # Serves the web page, for which it follows the messages of all other components.
   dashboard-0:
     <<: *component
+    entrypoint: [deploy/compose/admit.sh, dashboard-0, ./start]
     command:
       - dist/dashboard.mjs
       - --name=dashboard-0
@@ -561,15 +574,9 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/dashboard-0.crt
       - --key-file=/pki/dashboard-0.key
+      - --peers-file=/pki/dashboard-0.peers.json
       - --secure-listen=0.0.0.0:8443
       - --plain-listen=0.0.0.0:8080
-      - --apiserver=apiserver-0:6443,apiserver-1:6443
-      - "--components=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380,apiserver-0=apiserver-\
-        0:6444,apiserver-1=apiserver-1:6444,endpoint-0=endpoint-0:6495,controller-manager-0=controller-manager-0:6500,controller-ma\
-        nager-1=controller-manager-1:6500,cloud-controller-manager-0=machine-1:10258,cloud-controller-manager-1=machine-2:10258,sch\
-        eduler-0=scheduler-0:6500,scheduler-1=scheduler-1:6500,node-1=machine-1:10250,kube-proxy-1=machine-1:10256,node-2=machine-2\
-        :10250,kube-proxy-2=machine-2:10256,load-balancer-0=load-balancer-0:6500,dns-0=dns-0:6500,dns-1=dns-1:6500,chaos-0=chaos-0:\
-        6500,history-0=history-0:6500"
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, dashboard-0]
@@ -598,9 +605,15 @@ services:
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6545:10250
       - 127.0.0.1:${KUBELAB_PORT_PREFIX:-}6546:10256
 
-  # Does what a cloud would do: it gives load balancers their addresses, and serves Ingresses.
+  # Does what a cloud would do: it gives load balancers their addresses, serves Ingresses, and attaches disks.
   cloud-controller-manager-0:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-1
+      - deploy/compose/admit.sh
+      - cloud-controller-manager-0
+      - ./start
     command:
       - dist/cloud-controller-manager.mjs
       - --name=cloud-controller-manager-0
@@ -608,18 +621,17 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/cloud-controller-manager-0.crt
       - --key-file=/pki/cloud-controller-manager-0.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/cloud-controller-manager-0.peers.json
       - --load-balancer-cidr=10.97.0.0/16
-      - --nodes=node-1,node-2
       - --ingress-host=${KUBELAB_NET:-172.30.64}.101
       - --ingress-node-ports=31080,31443
-      - --has-standby
+      - --disk-dir=/disks
       - --network=interface
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, cloud-controller-manager-0]
-    volumes: [pki-cloud-controller-manager-0:/pki:ro, nodes:/nodes:ro]
-    entrypoint: [deploy/compose/on-machine.sh, /nodes/machine-1, ./start]
+    volumes: [pki-cloud-controller-manager-0:/pki:ro, nodes:/nodes:ro, disks:/disks]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     depends_on: {set-up: *completed, supervisor: *started, machine-1: *started}
@@ -627,6 +639,14 @@ services:
   # The kubelet of a node: it runs the pods that are bound to the node, and reports their state.
   node-1:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-1
+      - deploy/compose/kubelet.sh
+      - /nodes/runtime
+      - deploy/compose/admit.sh
+      - node-1
+      - ./start
     command:
       - dist/kubelet.mjs
       - --name=node-1
@@ -634,7 +654,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/node-1.crt
       - --key-file=/pki/node-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/node-1.peers.json
       - --node-name=node-1
       - --node-ip=${KUBELAB_NET:-172.30.64}.101
       - --network=interface
@@ -647,6 +667,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --disk-dir=/disks
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
     healthcheck:
@@ -656,6 +677,7 @@ services:
       - pki-node-1:/pki:ro
       - node-1:/data
       - nodes:/nodes:ro
+      - disks:/disks
       - images:/images
       - ${KUBELAB_DATA:-./.kubelab}/certs.d:/certs.d:ro
     cap_add:
@@ -668,12 +690,6 @@ services:
       - SETGID
       - SETUID
       - NET_BIND_SERVICE
-    entrypoint:
-      - deploy/compose/on-machine.sh
-      - /nodes/machine-1
-      - deploy/compose/kubelet.sh
-      - /nodes/runtime
-      - ./start
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     environment:
@@ -692,6 +708,12 @@ services:
   # Serves the addresses of Services on a node: it passes each connection on to one of the Service's pods.
   kube-proxy-1:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-1
+      - deploy/compose/admit.sh
+      - kube-proxy-1
+      - ./start
     command:
       - dist/kube-proxy.mjs
       - --name=kube-proxy-1
@@ -699,7 +721,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/kube-proxy-1.crt
       - --key-file=/pki/kube-proxy-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/kube-proxy-1.peers.json
       - --node-name=node-1
       - --node-ip=${KUBELAB_NET:-172.30.64}.101
       - --network=interface
@@ -710,7 +732,6 @@ services:
       test: [CMD, deploy/healthy.sh, kube-proxy-1]
     volumes: [pki-kube-proxy-1:/pki:ro, nodes:/nodes:ro]
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
-    entrypoint: [deploy/compose/on-machine.sh, /nodes/machine-1, ./start]
     network_mode: service:machine-1
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     depends_on: {set-up: *completed, supervisor: *started, machine-1: *started}
@@ -733,6 +754,12 @@ services:
 
   cloud-controller-manager-1:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-2
+      - deploy/compose/admit.sh
+      - cloud-controller-manager-1
+      - ./start
     command:
       - dist/cloud-controller-manager.mjs
       - --name=cloud-controller-manager-1
@@ -740,24 +767,31 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/cloud-controller-manager-1.crt
       - --key-file=/pki/cloud-controller-manager-1.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/cloud-controller-manager-1.peers.json
       - --load-balancer-cidr=10.97.0.0/16
-      - --nodes=node-1,node-2
       - --ingress-host=${KUBELAB_NET:-172.30.64}.102
       - --ingress-node-ports=31080,31443
-      - --has-standby
+      - --disk-dir=/disks
       - --network=interface
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, cloud-controller-manager-1]
-    volumes: [pki-cloud-controller-manager-1:/pki:ro, nodes:/nodes:ro]
-    entrypoint: [deploy/compose/on-machine.sh, /nodes/machine-2, ./start]
+    volumes: [pki-cloud-controller-manager-1:/pki:ro, nodes:/nodes:ro, disks:/disks]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     depends_on: {set-up: *completed, supervisor: *started, machine-2: *started}
 
   node-2:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-2
+      - deploy/compose/kubelet.sh
+      - /nodes/runtime
+      - deploy/compose/admit.sh
+      - node-2
+      - ./start
     command:
       - dist/kubelet.mjs
       - --name=node-2
@@ -765,7 +799,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/node-2.crt
       - --key-file=/pki/node-2.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/node-2.peers.json
       - --node-name=node-2
       - --node-ip=${KUBELAB_NET:-172.30.64}.102
       - --network=interface
@@ -778,6 +812,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --disk-dir=/disks
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
     healthcheck:
@@ -787,6 +822,7 @@ services:
       - pki-node-2:/pki:ro
       - node-2:/data
       - nodes:/nodes:ro
+      - disks:/disks
       - images:/images
       - ${KUBELAB_DATA:-./.kubelab}/certs.d:/certs.d:ro
     cap_add:
@@ -799,12 +835,6 @@ services:
       - SETGID
       - SETUID
       - NET_BIND_SERVICE
-    entrypoint:
-      - deploy/compose/on-machine.sh
-      - /nodes/machine-2
-      - deploy/compose/kubelet.sh
-      - /nodes/runtime
-      - ./start
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     environment:
@@ -822,6 +852,12 @@ services:
 
   kube-proxy-2:
     <<: *component
+    entrypoint:
+      - deploy/compose/on-machine.sh
+      - /nodes/machine-2
+      - deploy/compose/admit.sh
+      - kube-proxy-2
+      - ./start
     command:
       - dist/kube-proxy.mjs
       - --name=kube-proxy-2
@@ -829,7 +865,7 @@ services:
       - --ca-file=/pki/ca.crt
       - --cert-file=/pki/kube-proxy-2.crt
       - --key-file=/pki/kube-proxy-2.key
-      - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --peers-file=/pki/kube-proxy-2.peers.json
       - --node-name=node-2
       - --node-ip=${KUBELAB_NET:-172.30.64}.102
       - --network=interface
@@ -840,7 +876,6 @@ services:
       test: [CMD, deploy/healthy.sh, kube-proxy-2]
     volumes: [pki-kube-proxy-2:/pki:ro, nodes:/nodes:ro]
     cap_add: [NET_ADMIN, NET_BIND_SERVICE]
-    entrypoint: [deploy/compose/on-machine.sh, /nodes/machine-2, ./start]
     network_mode: service:machine-2
     labels: {kubelab.machine: "${KUBELAB_RUNTIME:-},${KUBELAB_PORT_PREFIX:-}"}
     depends_on: {set-up: *completed, supervisor: *started, machine-2: *started}
@@ -944,6 +979,7 @@ volumes:
   etcd-raft-2:
   chaos-0:
   history-0:
+  disks:
   node-1:
   images:
   node-2:

@@ -26,6 +26,12 @@ set "shared=%CD%"
 set "below="
 :mount
 
+rem These commands write files of the checkout, and leave steps for Docker in one of them: cli/src/reshape/docker-steps.ts.
+set "steps="
+for %%c in (add remove replace finish) do if "%~1"=="%%c" set "steps=steps-%RANDOM%"
+if defined steps set "shared=%checkout%"
+if defined steps set "below="
+
 rem timeout fails if its input is not a terminal. Compose looks at the output itself.
 set "terminal="
 "%SystemRoot%\System32\timeout.exe" /t 0 >nul 2>&1
@@ -40,5 +46,34 @@ cd /d "%project%"
 set COMPOSE_PROGRESS=quiet
 set COMPOSE_IGNORE_ORPHANS=true
 
-%compose% run --rm --no-deps %terminal% --volume "%shared%:/work" --workdir "/work%below%" -e "KUBELAB_SHARED_DIRECTORY=%shared:\=/%" -e "KUBELAB_HOST_DIRECTORY=%checkout%" -e "KUBELAB_COMMAND=%name%" kubelab %*
+set options=--rm --no-deps %terminal% --volume "%shared%:/work" --workdir "/work%below%" -e "KUBELAB_SHARED_DIRECTORY=%shared:\=/%" -e "KUBELAB_HOST_DIRECTORY=%checkout%" -e "KUBELAB_COMMAND=%name%"
+if defined steps goto change
+%compose% run %options% kubelab %*
 exit /b %ERRORLEVEL%
+
+:change
+set options=%options% -e "KUBELAB_STEPS=.compose/%steps%" -e "KUBELAB_COMPOSE_FILE=%COMPOSE_FILE%" -e "KUBELAB_COMPOSE_PATH_SEPARATOR=%COMPOSE_PATH_SEPARATOR%"
+set "steps=%checkout%\.compose\%steps%"
+if exist "%steps%" del "%steps%"
+call %compose% run %options% kubelab %*
+:steps
+if errorlevel 1 exit /b %ERRORLEVEL%
+if not exist "%steps%" exit /b 0
+set "failed="
+for /f "usebackq tokens=1,*" %%a in ("%steps%") do if not defined failed call :step %%a "%%b"
+del "%steps%"
+if defined failed goto failed
+call %compose% run %options% -e "KUBELAB_RESUME=%resume%" kubelab finish
+goto steps
+
+:failed
+echo kubelab: Docker could not do its part. When the cause is mended, 'kubelab finish' completes the change 1>&2
+exit /b 1
+
+:step
+if "%1"=="files" set "COMPOSE_FILE=%~2"
+if "%1"=="resume" set "resume=%~2"
+if "%1"=="compose" call %compose% %~2 >nul <nul
+if "%1"=="volume" call docker volume %~2 >nul <nul
+if errorlevel 1 set "failed=yes"
+exit /b 0

@@ -26,6 +26,9 @@ const loader = 'load-program.cjs';
 
 const programs = {
   ...Object.fromEntries(descriptions.map(({ kind, main }) => [kind, main])),
+  'end-pod': 'services/kubelet/dist/src/end-pod-main.js',
+  'envtest-apiserver': 'cli/dist/src/envtest/apiserver-main.js',
+  'envtest-etcd': 'cli/dist/src/envtest/etcd-main.js',
   'etcd-raft-restore': 'services/etcd-raft/dist/src/restore-main.js',
   health: 'packages/component/dist/src/health-main.js',
   kubelab: 'cli/dist/src/main.js',
@@ -38,7 +41,7 @@ const programs = {
  * The components of a cluster, which start together, and the command line are CommonJS modules, because only
  * for those Node.js 20 can use compiled code of an earlier start (load-program.cjs). `dist/NAME.mjs` loads them.
  */
-const components = new Set([...componentKinds, 'kubelab']);
+const components = new Set([...componentKinds, 'envtest-apiserver', 'kubelab']);
 
 const loadComponent = (file) => `import { createRequire } from 'node:module';
 const require = createRequire(import.meta.url);

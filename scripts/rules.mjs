@@ -40,10 +40,22 @@ const ranks = [
 const layers = {
   'services/apiserver/src/': [
     ...['request', 'storage', 'protobuf', 'auth', 'cel', 'webhook', 'admission', 'registry', 'printers'],
-    ...['openapi', 'crd', 'flow', 'streaming', 'endpoints', 'aggregation', 'transport'],
+    ...['openapi', 'crd', 'flow', 'streaming', 'kubelets', 'endpoints', 'faults', 'aggregation', 'transport'],
   ],
   'services/kubelet/src/': [
-    ...['machine', 'log', 'runtime', 'stats', 'probes', 'pod', 'node', 'streaming', 'hollow'],
+    ...[
+      'machine',
+      'log',
+      'runtime',
+      'stats',
+      'probes',
+      'pod',
+      'csi',
+      'node',
+      'streaming',
+      'hollow',
+      'backup',
+    ],
   ],
 };
 

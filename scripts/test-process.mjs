@@ -37,7 +37,9 @@ export async function runFile(file, { limitSeconds, env, live, daemons }) {
   clearTimeout(hangs);
   const said = (what) => Number(output.match(new RegExp(`^# \\{ .*${what}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
   const tookMs = performance.now() - startedMs;
-  return { file, ok: code === 0, output, tookMs, cpuSeconds, passed: said('pass'), failed: said('fail') };
+  // tap exits with 0 if `t.before()` fails while several tests wait for it.
+  const ok = code === 0 && !/^not ok /m.test(output);
+  return { file, ok, output, tookMs, cpuSeconds, passed: said('pass'), failed: said('fail') };
 }
 
 /**

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { benchApi } from './api/main.js';
 import { benchCluster } from './cluster.js';
 import { benchContainers } from './containers/main.js';
+import { benchEnvtest } from './envtest.js';
 import { benchFairness } from './fairness/main.js';
 import { benchHistory } from './history/main.js';
 import { benchLibrary } from './library/main.js';
@@ -12,6 +13,7 @@ import { benchEmbeddedMemory } from './memory/embedded.js';
 import { benchDefinitions } from './memory/main.js';
 import { benchProxy } from './proxy/main.js';
 import { benchScheduler } from './scheduler/main.js';
+import { benchShake } from './shake/main.js';
 import { benchStore } from './store/main.js';
 import { benchTrace } from './trace/main.js';
 import { benchMemory, benchPods } from './workloads/main.js';
@@ -19,7 +21,7 @@ import { benchMemory, benchPods } from './workloads/main.js';
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 const help = `Runs benchmarks and prints their figures (bench/README.md).
 
-Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trace|history|pods|memory|containers|load|proxy [flags]
+Usage: npm run bench -- BENCHMARK [flags]
 
   start       time from "kubelab up" until the cluster is ready
   failover    time from killing the Raft leader to the next acknowledged write of kubectl
@@ -27,6 +29,7 @@ Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trac
   api         an apiserver under requests, lists and watches: rates, latencies, event loop, memory
   fairness    how long one client waits while another runs 200 lists at a time, with and without priority and fairness
   library     startCluster() of 'kubelab': time to the first response, memory, ten clusters at once
+  envtest     the programs of "kubelab envtest": time to start and to stop, memory
   scheduler   pods per second on hollow nodes, in this process: basic, affinity, spreading, preemption
   trace       CPU time of tracing: the same requests without it, with default sampling, and with every trace sampled
   history     a pod that logs 5,000 lines a second for --seconds (default 20; --only flood), and searches in --sizes
@@ -39,6 +42,8 @@ Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trac
   load        false alarms on a busy machine: lost nodes, evictions, failed requests
   proxy       kube-proxy compared with HAProxy: connections, requests, throughput (needs nginx, haproxy, wrk); as root
               also the mode nftables
+  shake       kubelab shake on examples/shake: mistakes found, false alarms in --rounds searches (default 10), seconds
+              a plan; --jobs N, --only correct (needs python3)
 
   --rounds N       each figure is the median of N (default 3)
   --seconds S      duration of each round (default 3)
@@ -47,6 +52,7 @@ Usage: npm run bench -- start|failover|store|api|fairness|library|scheduler|trac
   --backend NAME   of kubelab's members: memory (default) or lmdb
   --apiserver FILE api: measure another apiserver's main.js
   --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd
+  --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
   --directory DIR  containers: measure another checkout
   --chart FILE     draw store's table as SVG
   --busy N         load: number of busy processes (default 20), for --seconds (default 60)
@@ -66,7 +72,8 @@ Examples:
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string' },
+    jobs: { type: 'string', default: '1' },
     seconds: { type: 'string' },
     busy: { type: 'string', default: '20' },
     only: { type: 'string' },
@@ -75,6 +82,7 @@ const { values, positionals } = parseArgs({
     chart: { type: 'string' },
     apiserver: { type: 'string' },
     'kube-apiserver': { type: 'string' },
+    assets: { type: 'string' },
     directory: { type: 'string' },
     nodes: { type: 'string' },
     pods: { type: 'string', default: '10000' },
@@ -83,7 +91,7 @@ const { values, positionals } = parseArgs({
   },
 });
 const [what] = positionals;
-const rounds = Number(values.rounds);
+const rounds = Number(values.rounds ?? (what === 'shake' ? 10 : 3));
 const seconds = Number(values.seconds ?? { load: 60, history: 20 }[what ?? ''] ?? 3);
 const sizes = (values.sizes ?? (what === 'history' ? '1000000,10000000' : '100000,1000000'))
   .split(',')
@@ -94,6 +102,10 @@ if (!values.help && (what === 'start' || what === 'failover')) benchCluster(root
 else if (!values.help && what === 'trace') await benchTrace({ root, rounds, json });
 else if (!values.help && what === 'fairness') await benchFairness({ root, seconds, json });
 else if (!values.help && what === 'library') await benchLibrary({ root, json });
+else if (!values.help && what === 'shake')
+  benchShake({ root, rounds, jobs: values.jobs, only: values.only, json });
+else if (!values.help && what === 'envtest')
+  await benchEnvtest({ root, rounds, json, assets: values.assets });
 else if (!values.help && what === 'api') {
   const { only, apiserver } = values;
   await benchApi({ root, seconds, only, json, apiserver, kubeApiserver: values['kube-apiserver'] });

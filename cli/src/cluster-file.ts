@@ -9,6 +9,7 @@ import {
 import { ipFamilyChoices } from './ip-families.js';
 import { UsageError } from './output.js';
 import { placements } from './placement.js';
+import { storedShape } from './reshape/stored-shape.js';
 import {
   type ClusterOptions,
   ociRuntimeNames,
@@ -17,7 +18,8 @@ import {
   runtimeNames,
 } from './topology.js';
 
-const format = 1;
+/** Format 2 has `numbers` and `own`. A cluster without them is written in format 1. */
+const format = 2;
 
 /** Returns the paths of a cluster's files, which are all in its data directory. */
 export function clusterPaths(dataDirectory: string) {
@@ -65,10 +67,13 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...remote,
     ...containers,
     ...(parsed.withoutHistory === true ? { withoutHistory: true } : {}),
+    ...(parsed.byHand === true ? { byHand: true } : {}),
     ...(parsed.fromMachine === true ? { fromMachine: true } : {}),
     ...(typeof parsed.startedAtMs === 'number' ? { startedAtMs: parsed.startedAtMs } : {}),
     ...(isPublished(parsed.published) ? { published: parsed.published } : {}),
     ...(typeof parsed.members === 'number' ? { members: parsed.members } : {}),
+    ...storedShape(parsed),
+    ...(typeof parsed.advertiseAddress === 'string' ? { advertiseAddress: parsed.advertiseAddress } : {}),
     ...(typeof parsed.historyMiB === 'number' ? { historyMiB: parsed.historyMiB } : {}),
     ...(typeof parsed.historyHours === 'number' ? { historyHours: parsed.historyHours } : {}),
     ...(typeof parsed.electOnDisconnect === 'boolean' ? { electOnDisconnect: parsed.electOnDisconnect } : {}),
@@ -113,8 +118,12 @@ export class DamagedClusterFile extends UsageError {
 }
 
 export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
-  const { dataDirectory, ...kept } = cluster;
-  await world.disk.writeFileAtomic(clusterPaths(dataDirectory).clusterFile, encodeDocument(format, kept, 2));
+  const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...stored } = cluster;
+  const needed = stored.numbers === undefined && stored.own === undefined ? 1 : format;
+  await world.disk.writeFileAtomic(
+    clusterPaths(dataDirectory).clusterFile,
+    encodeDocument(needed, stored, 2),
+  );
 }
 
 export function isRecord(value: unknown): value is Record<string, unknown> {

@@ -3,7 +3,7 @@ import type { CommandHost } from './command-host.js';
 import { UsageError } from './output.js';
 
 /** How long to wait for a process that holds the lock and is about to end. */
-const waitMs = 1_000;
+const endingMs = 1_000;
 
 /**
  * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that
@@ -14,7 +14,11 @@ const waitMs = 1_000;
 export async function lockCluster(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   dataDirectory: string,
-  { holder, advice }: { readonly holder: string; readonly advice: string },
+  {
+    holder,
+    advice,
+    waitMs = endingMs,
+  }: { readonly holder: string; readonly advice: string; readonly waitMs?: number },
 ): Promise<FolderLock> {
   try {
     const lock = await world.disk.lock(dataDirectory, { holder, waitMs });

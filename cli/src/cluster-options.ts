@@ -9,6 +9,9 @@ export interface ClusterOptions {
   readonly nodes: number;
   /** The number of members of the store. Default: `defaultMembers`. */
   readonly members?: number;
+  /** See Shape. `nodes` and `members` agree with these numbers. Change them with reshape/shape.ts. */
+  readonly numbers?: Shape['numbers'];
+  readonly own?: Shape['own'];
   /**
    * The number of nodes without processes, which one kubelet simulates
    * (services/kubelet/src/hollow). 0 for none.
@@ -37,6 +40,8 @@ export interface ClusterOptions {
    * Default: those of this machine.
    */
   readonly dnsUpstream?: string | undefined;
+  /** An address of this machine at which the API and DNS are served to others (docs/real-kubelet.md). */
+  readonly advertiseAddress?: string | undefined;
   /** The limits of the history's size and age. Defaults: packages/history/src/limits.ts. */
   readonly historyMiB?: number | undefined;
   readonly historyHours?: number | undefined;
@@ -51,6 +56,8 @@ export interface ClusterOptions {
   readonly cgroupRoot?: string | undefined;
   /** Whether this is the cluster of docker-compose.yml. */
   readonly containers?: boolean;
+  /** It has no supervisor: the user starts each component (by-hand/contract.ts). */
+  readonly byHand?: true;
   /** See Shape. */
   readonly withoutHistory?: boolean;
   /** The ports that docker compose publishes. Read them with publishedPort(). */
@@ -97,7 +104,7 @@ export const subnetCount = 31;
 
 /** Returns the numbers of the cluster's components. */
 export function shapeOf(
-  options: Pick<ClusterOptions, 'nodes' | 'members' | 'containers' | 'withoutHistory'> & {
+  options: Pick<ClusterOptions, 'nodes' | 'members' | 'containers' | 'withoutHistory' | 'numbers' | 'own'> & {
     readonly hollowNodes?: number;
   },
 ): Shape {
@@ -112,6 +119,8 @@ export function shapeOf(
     containers: options.containers === true,
     nodePorts: options.containers === true ? defaultNodePorts : undefined,
     ...(options.withoutHistory === true ? { withoutHistory: true } : {}),
+    ...(options.numbers === undefined ? {} : { numbers: options.numbers }),
+    ...(options.own === undefined ? {} : { own: options.own }),
   };
 }
 

@@ -4,31 +4,46 @@ import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths, readCluster } from './cluster-file.js';
 import { stateDirectory } from './data-directory.js';
 import { UsageError } from './output.js';
+import { writePeerFiles } from './peer-files.js';
+import { processDeployment } from './process-deployment.js';
 import { connectFailure } from './supervisor/connect-failure.js';
 import { containersAreDown } from './supervisor/docker-advice.js';
-import { type ClusterOptions, networkOf, ports, shapeOf, supervisorAddress } from './topology.js';
+import { type ClusterOptions, kubectlAddress, networkOf, shapeOf, supervisorAddress } from './topology.js';
 
-function certificatesOf(cluster: ClusterOptions) {
+export function certificatesOf(cluster: ClusterOptions) {
   const addresses = networkOf(cluster);
   return componentCertificates({
     ...shapeOf(cluster),
     addressesOf: (name) => {
       const instance = instanceNamed(name);
+      if (instance?.description.identity.servesApi) return [cluster.advertiseAddress ?? []].flat();
       return instance?.description.kind === 'kubelet' ? [addresses.node(instance.index)] : [];
     },
     kubernetesServiceAddress: addresses.kubernetesService,
   });
 }
 
+/** Gives each component of a cluster of processes a valid certificate and its file of peers. */
+export async function prepareComponents(world: World, cluster: ClusterOptions): Promise<void> {
+  const { pki } = clusterPaths(cluster.dataDirectory);
+  const { ensurePki } = await import('@kubelab/pki');
+  await ensurePki(world, pki, certificatesOf(cluster));
+  await writePeerFiles(world, processDeployment(cluster), () => pki);
+}
+
 /**
  * Creates the certificates and the kubeconfig for a cluster of processes. Returns the operator's certificate.
  */
 export async function preparePki(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
+  await prepareComponents(world, cluster);
+  return writeKubeconfig(world, cluster);
+}
+
+/** Returns the operator's certificate, which the kubeconfig holds. */
+export async function writeKubeconfig(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
   const paths = clusterPaths(cluster.dataDirectory);
-  const { ensurePki } = await import('@kubelab/pki');
-  await ensurePki(world, paths.pki, certificatesOf(cluster));
   const tls = await operatorTls(world, paths.pki);
-  const { host, port } = ports(cluster.port).endpoint;
+  const { host, port } = kubectlAddress(cluster);
   const text = kubeconfig({
     ...tls,
     server: `https://${host}:${port}`,

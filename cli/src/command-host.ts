@@ -1,5 +1,6 @@
 import type { WireContext } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
+import type { Command } from 'commander';
 import type { Terminal } from './output.js';
 
 /** What commands can use of this process. main.ts creates it. */
@@ -42,3 +43,14 @@ export interface CommandHost {
     env: Readonly<Record<string, string>>,
   ): Promise<number>;
 }
+
+/**
+ * Adds commands to the command line. `data` returns the chosen cluster's folder. `withCode` makes the result
+ * of its argument the exit code.
+ */
+export type AddCommands = (
+  program: Command,
+  host: CommandHost,
+  data: () => string,
+  withCode: (work: Promise<number>) => Promise<void>,
+) => void;

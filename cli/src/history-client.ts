@@ -3,7 +3,7 @@ import { isRunning, requireCluster } from './cluster-pki.js';
 import type { CommandHost } from './command-host.js';
 import { UsageError } from './output.js';
 import { connectFailure } from './supervisor/connect-failure.js';
-import { components } from './topology.js';
+import { components, shapeOf } from './topology.js';
 
 const answerDeadlineMs = 60_000;
 
@@ -27,9 +27,13 @@ export async function withHistory<T>(
   const known = await requireCluster(host.world, dataDirectory);
   const { cluster, tls } = known;
   const spec = components(cluster).find(({ kind }) => kind === 'history');
+  if (cluster.byHand && (spec === undefined || (await connectFailure(host.world, spec.listen, tls))))
+    throw new NoHistoryError("history-0 does not run; 'kubelab by-hand start history-0' starts it");
   if (spec === undefined)
     throw new NoHistoryError(
-      "this cluster's compose file has no history-0; 'kubelab compose-file' writes it anew",
+      shapeOf(cluster).withoutHistory === true
+        ? "this cluster's compose file has no history-0; 'kubelab compose-file' writes it anew"
+        : "this cluster has no history-0; 'kubelab add history' adds it",
     );
   const unavailable = async () =>
     new NoHistoryError(

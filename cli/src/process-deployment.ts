@@ -2,10 +2,16 @@ import { type Deployment, type Instance, localPort, type Network, type Settings 
 import { addressText, dnsAddress, local, networkOf, ofFamilies, ports, subnetOf } from './addresses.js';
 import { type ClusterOptions, imageStoreOf, registryConfigOf, shapeOf } from './cluster-options.js';
 
-/** The cluster of `kubelab up`: all components are processes, with their ports on 127.0.0.1. */
+/**
+ * The cluster of `kubelab up`: all components are processes, with their ports on 127.0.0.1. The endpoints of
+ * the Services `kubernetes` and `kube-dns` are at the advertised address, if there is one.
+ */
 export function processDeployment(options: ClusterOptions): Deployment {
-  const address = (instance: Instance, port: string) =>
-    addressText(local(localPort(instance, port, options.port)));
+  const address = (instance: Instance, port: string) => {
+    const usual = local(localPort(instance, port, options.port));
+    const servesApi = instance.description.identity.servesApi === true && port === 'secure';
+    return addressText({ ...usual, host: (servesApi && options.advertiseAddress) || usual.host });
+  };
   return {
     shape: shapeOf(options),
     network: network(options),
@@ -16,6 +22,7 @@ export function processDeployment(options: ClusterOptions): Deployment {
     containerIp: () => undefined,
     dataDirectory: ({ name }) => `${options.dataDirectory}/${name}`,
     pki: `${options.dataDirectory}/pki`,
+    peersIn: 'flagsAndFile',
   };
 }
 
@@ -28,13 +35,18 @@ function network(options: ClusterOptions): Network {
     serviceCidr: ofFamilies(options, ipv4.serviceCidr, (ipv6) => ipv6.serviceCidr),
     loadBalancerCidr: ofFamilies(options, ipv4.loadBalancerCidr, (ipv6) => ipv6.loadBalancerCidr),
     dnsService: ipv4.dnsService,
-    dnsListen: (index) => addressText(dnsAddress(subnetOf(options.port), index)),
+    dnsListen: (index) => {
+      const { host, port } = dnsAddress(subnetOf(options.port), index);
+      const shared = options.advertiseAddress;
+      return addressText(shared === undefined ? { host, port } : { host: shared, port: port + index });
+    },
   };
 }
 
 function settings(options: ClusterOptions): Settings {
   return {
     ...runtimeSettings(options),
+    advertisedApi: options.advertiseAddress && `${options.advertiseAddress}:${options.port}`,
     containerRuntimeEndpoint: options.containerRuntimeEndpoint,
     proxyMode: options.proxyMode,
     dnsUpstream: options.dnsUpstream,
@@ -45,6 +57,7 @@ function settings(options: ClusterOptions): Settings {
     hollowNodes: String(options.hollowNodes),
     egressSocket: options.egressSocket,
     volumeDirectory: `${options.dataDirectory}/volumes`,
+    diskDirectory: `${options.dataDirectory}/volumes/disks`,
     proxyMeeting: addressText(networkOf(options).proxyMeeting),
     supervisor: addressText(ports(options.port).supervisor),
   };
@@ -59,6 +72,7 @@ function runtimeSettings(options: ClusterOptions): Partial<Settings> {
   return {
     runtime: 'namespace',
     localServiceCidr: networkOf(options).serviceCidr,
+    clusterCidr: options.advertiseAddress && networkOf(options).podRange,
     imageStore: imageStoreOf(options.dataDirectory),
     registryConfig: registryConfigOf(options.dataDirectory),
     cgroupRoot: options.cgroupRoot,

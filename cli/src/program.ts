@@ -1,4 +1,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { addAddons } from './addons/command.js';
+import { addBackup } from './backup/command.js';
+import { addByHand } from './by-hand/command.js';
 import { type FaultKind, faultKinds } from './check/plan.js';
 import { clusterPaths } from './cluster-file.js';
 import type { CommandHost } from './command-host.js';
@@ -10,6 +13,7 @@ import { addHistory } from './commands/history-command.js';
 import { addImages } from './commands/image-command.js';
 import { addIncidents } from './commands/incidents-command.js';
 import { addLogs } from './commands/logs-command.js';
+import { addRoles } from './commands/roles-command.js';
 import { addServices } from './commands/services-command.js';
 import { addTrace } from './commands/trace-command.js';
 import { addUp } from './commands/up-command.js';
@@ -22,10 +26,16 @@ import {
   stateDirectory,
   withOwnCommands,
 } from './data-directory.js';
+import { addEnvtest } from './envtest/command.js';
 import { examples, outputOption, pointToHelp, withPlainHelp } from './help.js';
+import { addJoin } from './join/command.js';
 import { duration, wholeNumber } from './option-values.js';
 import { UsageError } from './output.js';
+import { addReshape } from './reshape/command.js';
+import { addShake } from './shake/command.js';
 import type { ControlAction } from './supervisor/contract.js';
+import { addTest } from './test-run/command.js';
+import { refuseTestsInContainer } from './test-run/not-in-container.js';
 import { type OciRuntimeName, ociRuntimeNames } from './topology.js';
 
 /**
@@ -97,21 +107,18 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   addImages(program, host, data);
   for (const add of [addIncidents, addLogs, addHistory]) add(program, host, data);
   addTrace(program, host, data, withCode);
-  program
-    .command('metrics')
-    .description("print a component's metrics in Prometheus' text format")
-    .argument('<component>', 'scheduler-0, controller-manager-1, apiserver-0, node-1')
-    .action(async (name: string) => {
-      const { metrics } = await import('./commands/metrics.js');
-      await metrics(host, data(), name);
-    });
+  addMetrics(program, host, data);
   addWhy(program, host, data, withCode);
   addCheck(program, host, data, withCode);
   addVerdict(program, host, data, withCode);
   addChaos(program, host, data, withCode);
+  addShake(program, host, data, withCode);
+  for (const add of [addReshape, addBackup, addAddons, addByHand, addJoin, addRoles, addTest, addEnvtest])
+    add(program, host, data, withCode);
   addComposeFile(program, host);
   addCommandsInContainers(program, host, data);
   addCommandsInNamespaces(program, host, data);
+  refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());
   return {
     run: async (args: readonly string[]): Promise<number> => {
@@ -123,6 +130,17 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       return exitCode;
     },
   };
+}
+
+function addMetrics(program: Command, host: CommandHost, data: () => string): void {
+  program
+    .command('metrics')
+    .description("print a component's metrics in Prometheus' text format")
+    .argument('<component>', 'scheduler-0, controller-manager-1, apiserver-0, node-1')
+    .action(async (name: string) => {
+      const { metrics } = await import('./commands/metrics.js');
+      await metrics(host, data(), name);
+    });
 }
 
 interface ClusterChoice {

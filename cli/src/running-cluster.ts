@@ -6,13 +6,19 @@ import { NoSupervisor } from './supervisor/control.js';
 import { containersAreDown } from './supervisor/docker-advice.js';
 import { components } from './topology.js';
 
-/** Throws UsageError if neither the supervisor nor any component listens. */
-export async function requireRunning(world: World, known: KnownCluster): Promise<void> {
-  if (await isRunning(world, known)) return;
+/** Reports whether the supervisor or any component listens. */
+export async function isListening(world: World, known: KnownCluster): Promise<boolean> {
+  if (await isRunning(world, known)) return true;
   const { cluster, tls } = known;
   const failures = await Promise.all(
     components(cluster).map(({ listen }) => connectFailure(world, listen, tls)),
   );
-  if (failures.includes(undefined)) return;
+  return failures.includes(undefined);
+}
+
+/** Throws UsageError if neither the supervisor nor any component listens. */
+export async function requireRunning(world: World, known: KnownCluster): Promise<void> {
+  if (await isListening(world, known)) return;
+  const { cluster } = known;
   throw cluster.containers === true ? new UsageError(containersAreDown) : new NoSupervisor(cluster);
 }

@@ -73,6 +73,15 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
     : machineAddress(options, instance, port);
 }
 
+/** Returns the endpoint's address, or that of an apiserver while a cluster by hand has no endpoint. */
+export function kubectlAddress(options: ClusterOptions): Address {
+  const all = instancesOf(shapeOf(options));
+  const first = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);
+  const [endpoint, apiserver] = [first('endpoint'), first('apiserver')];
+  if (endpoint !== undefined) return reachableAddress(options, endpoint, 'api');
+  return apiserver === undefined ? local(options.port) : reachableAddress(options, apiserver, 'secure');
+}
+
 export function supervisorAddress(options: ClusterOptions): Address {
   if (options.containers !== true) return ports(options.port).supervisor;
   return isAmongContainers(options)

@@ -53,6 +53,21 @@ const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
   ],
   ['pod web-0', {}, { kind: 'podKill', namespace: 'default', name: 'web-0' }],
   ['pod prod/web-0', {}, { kind: 'podKill', namespace: 'prod', name: 'web-0' }],
+  [
+    'api lose-answer',
+    { user: 'ann', objectName: 'a' },
+    { kind: 'api', effect: 'loseAnswer', user: 'ann', name: 'a' },
+  ],
+  [
+    'pod-delay db-0 / shop/*',
+    { delay: '1s' },
+    {
+      kind: 'podDelay',
+      from: { namespace: 'default', name: 'db-0' },
+      to: { namespace: 'shop' },
+      delayMs: 1_000,
+    },
+  ],
 ];
 
 t.test('a typed fault is parsed', async (t) => {
@@ -66,6 +81,10 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     ['partition leader', {}, /2 to 16 lists/],
     ['link etcd-raft-0', { block: true }, /link\.to: .*'\*' for every component/],
     ['link etcd-raft-0 etcd-raft-1', { delay: '5' }, /link\.delay: must be a time like/],
+    ['api', {}, /one effect after it: fail, lose-answer/],
+    ['api lose-answer', { loss: '5%' }, /api\.loss: .* no such field/],
+    ['pod-partition db-0', {}, /two sets of pods/],
+    ['pod web-0', { namespace: 'shop' }, /--namespace is only for .*NAMESPACE\/NAME/],
     ['disk leader', {}, /full: true/],
     ['clock leader', { skew: 'x' }, /clock\.skew/],
   ];

@@ -30,6 +30,20 @@ t.test('no service depends on a component, so that starting one undoes no other 
   t.same(needed.filter(instanceNamed), []);
 });
 
+t.test('compose-file leaves kinds out, and takes the components from a file', async (t) => {
+  const folder = t.testdir({
+    'a.yaml': 'members: 1\nnodes: [{ memory: 1Gi }]\n',
+    'b.yaml': 'nodes: 1\nport: 7000\n',
+  });
+  const { stdout } = composeFile(`--config=${folder}/a.yaml`, '--without=dashboard');
+  t.match(stdout, '--node-memory=1Gi');
+  t.notMatch(stdout, /dashboard-0|etcd-raft-1|node-2/);
+  t.match(composeFile(`--config=${folder}/b.yaml`), {
+    status: 1,
+    stderr: /line 2.*port is for a cluster of processes/,
+  });
+});
+
 t.test('compose-file replaces only its own files, and refuses sizes beyond the limits', async (t) => {
   const folder = t.testdir({ 'notes.md': 'mine' });
   t.match(composeFile(join(folder, 'notes.md')), { status: 1, stderr: /exists/ });

@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { parse } from 'yaml';
 import { composeFile } from '../src/containers/compose-file.js';
-import { shapeOf } from '../src/topology.js';
 
 /* e2e/containers/nodes.ts tests the same files with Docker. */
 
@@ -25,7 +24,7 @@ interface Service {
 
 const servicesOf = (text: string): Record<string, Service> =>
   parse(text, { merge: true, maxAliasCount: -1 }).services;
-const services = servicesOf(composeFile(shapeOf({ nodes: 3, containers: true })));
+const services = servicesOf(composeFile({ nodes: 3 }));
 
 t.test('only nodes that run containers get more rights than Docker grants by default', async (t) => {
   const { process: forProcesses } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));

@@ -36,7 +36,7 @@ t.test('only set-up and the supervisor see all private keys; each component gets
     else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
     const asked = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
     t.same(
-      asked.filter((file) => !identities.get(owner)?.includes(file)),
+      asked.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
       [],
       `${service} has its files`,
     );

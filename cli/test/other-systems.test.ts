@@ -18,16 +18,16 @@ function on(system: 'darwin' | 'win32', ...args: readonly string[]) {
 const program = `const [library, directory] = process.argv.slice(1);
 const { startCluster } = await import(library);
 const manifests = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }];
-const cluster = await startCluster({ directory, manifests });
+const cluster = await startCluster({ directory, manifests, simulatedNodes: 1, podRules: [{ ready: false }] });
 console.log((await cluster.kubeconfigFor({ user: 'ann' })).object.currentContext);
 await cluster.stop();
 if (process.platform === 'win32') await startCluster({ directory, nodes: 1 }).catch((error) => console.log(error.message));`;
 
-t.test('startCluster() without nodes works on simulated macOS and Windows', async (t) => {
+t.test('startCluster() with simulated nodes works on simulated macOS and Windows', async (t) => {
   const directory = t.testdir();
   for (const [system, output] of [
     ['darwin', /^ann@kubelab\n$/],
-    ['win32', /^ann@kubelab\nnodes must be 0 on Windows.*WSL 2\n$/],
+    ['win32', /^ann@kubelab\nnodes must be 0 on Windows.*WSL 2 or simulated nodes\n$/],
   ] as const) {
     const { stdout, stderr } = on(
       system,

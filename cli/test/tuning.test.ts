@@ -63,7 +63,7 @@ t.test('a wrong value is refused with the name of its option or variable', async
 
 t.test('docker compose and Swarm have a variable for each', async (t) => {
   const shape = shapeOf({ nodes: 2, containers: true });
-  for (const text of [composeFile(shape), swarmFile(inSwarm(shape))]) {
+  for (const text of [composeFile({ nodes: 2 }), swarmFile(inSwarm(shape))]) {
     t.match(text, `--max-size=\${KUBELAB_HISTORY_MIB:-1024}`);
     t.match(text, `--max-age=\${KUBELAB_HISTORY_HOURS:-168}`);
     t.match(text, `--elect-on-disconnect=\${KUBELAB_ELECT_ON_DISCONNECT:-true}`);

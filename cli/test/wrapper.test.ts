@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import {
+  copyFileSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -24,7 +26,7 @@ function machine(t: Test, mocks: readonly string[]) {
   const bin = join(home, 'bin');
   mkdirSync(bin);
   for (const name of mocks) symlinkSync(mock, join(bin, name));
-  for (const name of ['cat', 'dirname', 'mkdir', 'readlink'])
+  for (const name of ['cat', 'dirname', 'mkdir', 'readlink', 'rm'])
     symlinkSync(spawnSync('which', [name], { encoding: 'utf8' }).stdout.trim(), join(bin, name));
   symlinkSync(join(checkout, 'kubelab'), join(bin, 'kubelab'));
   const record = join(home, 'record');
@@ -69,6 +71,31 @@ t.test('with docker-compose 1.29, its reports are left out', async (t) => {
     stdout: 'piped',
     stderr: 'a message\n',
   });
+});
+
+t.test('for a change, it takes the steps that the command leaves, and then runs finish', async (t) => {
+  const { home, run, recorded } = machine(t, []);
+  mkdirSync(join(home, '.compose'));
+  copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
+  const docker = `#!/bin/sh
+[ "$*" != 'compose version' ] || exit 0
+echo "$COMPOSE_FILE|$*" >>"$record"
+case $* in
+  *' add node') for word; do case $word in KUBELAB_STEPS=*) printf "$plan" >"\${word#*=}" ;; esac; done ;;
+  'compose fails') exit 7 ;;
+esac`;
+  writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
+  const add = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
+  t.match(add('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
+  t.match(recorded(), [
+    `--volume ${home}:/work --workdir /work -e`,
+    'a.yml:my b.yml|compose up node-3',
+    'a.yml:my b.yml|volume rm x',
+    /KUBELAB_RESUME=add.node-3 .* kubelab finish$/,
+  ]);
+  t.match(add('compose fails\ncompose never\n'), { status: 7, stderr: "'../kubelab finish' completes" });
+  t.equal(recorded().at(-1), '|compose fails');
+  t.same(readdirSync(join(home, '.compose')), []);
 });
 
 t.test('without Docker, it says where to get it', async (t) => {

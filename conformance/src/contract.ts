@@ -17,7 +17,7 @@ export type Need =
   /** Minutes of waiting (`--slow`). */
   | 'patience';
 
-/** A behaviour that Kubernetes' conformance suite asks for. */
+/** kubelab's own check of a behaviour that Kubernetes' conformance suite asks for. */
 export interface Behaviour {
   readonly area: string;
   /** Unique in its area: with it, a row of docs/conformance.md is compared with the next run. */
@@ -48,14 +48,15 @@ export function areaOf(area: string) {
   });
 }
 
-/** `later`: it fails, and belongs to a newer version than the cluster's. */
-export type State = 'passes' | 'fails' | 'later' | 'not run';
+/** `second try`: it failed beside the other checks, and passed when it was repeated alone. */
+export const states = ['passes', 'second try', 'fails', 'not run'] as const;
+export type State = (typeof states)[number];
 
 export interface Outcome {
   readonly area: string;
   readonly title: string;
   readonly state: State;
-  /** Why it failed or did not run; empty if it passed. */
+  /** Why it failed, if only at first, or why it did not run. Empty if it passed at once. */
   readonly note: string;
   readonly tookMs: number;
 }

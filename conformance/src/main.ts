@@ -7,7 +7,7 @@ import { startCluster } from 'kubelab';
 import { behaviours } from './areas/index.js';
 import { Connection } from './connection.js';
 import { startContainerCluster } from './container-cluster.js';
-import type { Behaviour, Outcome } from './contract.js';
+import { type Behaviour, type Outcome, states } from './contract.js';
 import { factsOf } from './needs.js';
 import { countsByArea, readRecord, recordText, regressions, sameIn } from './record.js';
 import { runBehaviours } from './run.js';
@@ -15,7 +15,7 @@ import { runBehaviours } from './run.js';
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
 const record = join(root, 'docs/conformance.md');
 const areas = [...new Set(behaviours.map(({ area }) => area))];
-const help = `Checks the behaviours that Kubernetes' conformance suite asks for.
+const help = `Runs kubelab's own checks, which are modelled on Kubernetes' conformance suite. This is not the official suite.
 
 Usage: npm run conformance -- [flags] [WORD...]
 
@@ -98,22 +98,31 @@ interface Result {
   readonly outcomes: readonly Outcome[];
 }
 
-/** Behaviours that need real containers run on a second cluster, because the first one has only processes. */
+/** A process has no mounts and no network of its own, so these checks would prove little there. */
+function wantsContainers({ area, needs }: Behaviour): boolean {
+  const startsPods = needs.includes('nodes') || needs.includes('two nodes');
+  return needs.includes('isolated containers') || (startsPods && ['storage', 'network'].includes(area));
+}
+
+/** Runs checks on a cluster with containers if they want one, and the rest on a cluster in this process. */
 async function onOwnClusters(): Promise<Result> {
+  const first = await inContainers(chosen.filter(wantsContainers));
+  const rest = chosen.filter((behaviour) => sameIn(first, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2 });
-  const first = await check(cluster.kubeconfig.path, chosen).finally(() => cluster.stop());
-  const left = chosen.filter(
-    (one) => one.needs.includes('isolated containers') && sameIn(first.outcomes, one)?.state === 'not run',
-  );
-  if (left.length === 0) return first;
-  const containers = startContainerCluster(root);
-  if (typeof containers === 'string') {
-    process.stderr.write(`no cluster with real containers:\n${containers}\n`);
-    return first;
+  const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
+  const all = [...first, ...outcomes];
+  return { version, outcomes: chosen.flatMap((behaviour) => sameIn(all, behaviour) ?? []) };
+}
+
+/** Returns no outcomes if this machine allows no containers. */
+async function inContainers(some: readonly Behaviour[]): Promise<readonly Outcome[]> {
+  if (some.length === 0) return [];
+  const cluster = startContainerCluster(root);
+  if (typeof cluster === 'string') {
+    process.stderr.write(`no cluster with real containers:\n${cluster}\n`);
+    return [];
   }
-  const second = await check(containers.kubeconfig, left).finally(() => containers.remove());
-  const outcomes = first.outcomes.map((one) => sameIn(second.outcomes, one) ?? one);
-  return { ...first, outcomes };
+  return (await check(cluster.kubeconfig, some).finally(() => cluster.remove())).outcomes;
 }
 
 async function check(path: string, some: readonly Behaviour[]): Promise<Result> {
@@ -126,7 +135,7 @@ async function check(path: string, some: readonly Behaviour[]): Promise<Result> 
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => json || show(outcome),
     reportFirst: (outcome) =>
-      json || print(`again   ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
+      json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
     isKnown: (outcome) => sameIn(before, outcome)?.state === 'fails',
   });
   connection.close();
@@ -144,6 +153,7 @@ function finish({ version, outcomes }: Result): number {
   if (json) print(JSON.stringify({ version, outcomes, worse }, null, 2));
   else {
     printTable(outcomes);
+    print("These are kubelab's own checks, not Kubernetes' official suite.");
     print(`${Math.round((performance.now() - startedMs) / 1000)} s`);
     if (writes) print('docs/conformance.md is written');
     for (const { area, title } of worse) print(`passed before: ${area}: ${title}`);
@@ -155,15 +165,15 @@ function show({ area, title, state, note, tookMs }: Outcome): void {
   if (state === 'passes' && chosen.length > 40) return;
   if (state === 'not run' && chosen.length > 40) return;
   const time = tookMs === 0 ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;
-  print(`${state.padEnd(7)} ${area}: ${title}${time}${note === '' ? '' : `\n        ${note}`}`);
+  print(`${state.padEnd(10)} ${area}: ${title}${time}${note === '' ? '' : `\n        ${note}`}`);
 }
 
 function printTable(outcomes: readonly Outcome[]): void {
-  const rows = [...countsByArea(outcomes)].map(([area, { passes, fails, later, 'not run': notRun }]) => [
+  const rows = [...countsByArea(outcomes)].map(([area, counts]) => [
     area,
-    ...[passes, fails, later, notRun].map(String),
+    ...states.map((state) => String(counts[state])),
   ]);
   const sums = [1, 2, 3, 4].map((column) => String(rows.reduce((sum, row) => sum + Number(row[column]), 0)));
-  for (const row of [['AREA', 'PASSES', 'FAILS', 'LATER', 'NOT RUN'], ...rows, ['all', ...sums]])
-    print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(8))).join(''));
+  for (const row of [['area', ...states].map((word) => word.toUpperCase()), ...rows, ['all', ...sums]])
+    print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(12))).join(''));
 }

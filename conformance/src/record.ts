@@ -1,12 +1,10 @@
-import type { Outcome, State } from './contract.js';
-
-const states: readonly State[] = ['passes', 'fails', 'later', 'not run'];
+import { type Outcome, type State, states } from './contract.js';
 
 /** Counts the outcomes of each area, in the order in which areas first occur. */
 export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<State, number>> {
   const areas = new Map<string, Record<State, number>>();
   for (const { area, state } of outcomes) {
-    const counts = areas.get(area) ?? { passes: 0, fails: 0, later: 0, 'not run': 0 };
+    const counts = areas.get(area) ?? { passes: 0, 'second try': 0, fails: 0, 'not run': 0 };
     counts[state] += 1;
     areas.set(area, counts);
   }
@@ -31,12 +29,15 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
   return [
     '# Conformance',
     '',
-    "Behaviours that Kubernetes' conformance suite checks, and whether kubelab has them. `npm run conformance` checks them again and",
-    'writes this page; it exits with code 1 if one fails that passes here. To check another cluster, set KUBECONFIG or use',
-    '`--kubeconfig FILE`.',
+    "These are kubelab's own checks, modelled on Kubernetes' conformance suite. **The official suite was not run,** and kubelab is not certified.",
+    'A check can be wrong in the same way as kubelab, because none was tried against Kubernetes.',
     '',
-    `Checked against ${version}. *Later* means that the behaviour belongs to a newer version of Kubernetes, and *not run* that the`,
-    'cluster lacks something that the check needs.',
+    '`npm run conformance` runs them and writes this page; it exits with code 1 if one fails that passes here. To check another cluster,',
+    'set KUBECONFIG or use `--kubeconfig FILE`. Without these, the checks of storage and network that start pods, and those that need isolation,',
+    'run with containers if the machine allows that. The others run on a cluster inside the checker, whose pods are processes.',
+    '',
+    `Checked against ${version}. *Second try* means that a check failed beside the others, and passed when it was repeated alone.`,
+    '*Not run* means that the cluster lacks something that the check needs. Failures include behaviours of newer versions of Kubernetes.',
     '',
     row(['area', ...states]),
     row(['---', ...states.map(() => '---:')]),
@@ -70,9 +71,8 @@ export function sameIn(
 
 /** Behaviours that fail now and passed in the record. */
 export function regressions(record: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
-  return outcomes.filter(
-    (outcome) => outcome.state === 'fails' && sameIn(record, outcome)?.state === 'passes',
-  );
+  const passed = record.filter(({ state }) => state === 'passes' || state === 'second try');
+  return outcomes.filter((outcome) => outcome.state === 'fails' && sameIn(passed, outcome) !== undefined);
 }
 
 function cellText(cell: string): string {

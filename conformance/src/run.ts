@@ -34,7 +34,8 @@ export async function runBehaviours(
   let count = 0;
   const run = async (behaviour: Behaviour) => {
     count += 1;
-    const outcome = await runOne(servers, facts, behaviour, `conformance-${runId}-${count}`);
+    const latest = await runOne(servers, facts, behaviour, `conformance-${runId}-${count}`);
+    const outcome = afterRetry(outcomes.get(behaviour), latest);
     outcomes.set(behaviour, outcome);
     return outcome;
   };
@@ -53,6 +54,12 @@ export async function runBehaviours(
   for (const behaviour of again) report(await run(behaviour));
   servers.webhooks.stop();
   return behaviours.flatMap((behaviour) => outcomes.get(behaviour) ?? []);
+}
+
+/** A check that passes only when it is repeated keeps the reason of its first failure. */
+export function afterRetry(first: Outcome | undefined, latest: Outcome): Outcome {
+  if (first === undefined || latest.state !== 'passes') return latest;
+  return { ...latest, state: 'second try', note: first.note };
 }
 
 async function runOne(
@@ -78,8 +85,8 @@ async function runOne(
     const why = error instanceof Error ? error.message : String(error);
     const note = why.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
     const tookMs = performance.now() - startedMs;
-    if (isLater) return { area, title, state: 'later', note: `Kubernetes 1.${since}`, tookMs };
-    return { area, title, state: 'fails', note, tookMs };
+    const origin = isLater ? `in the suite since Kubernetes 1.${since}: ` : '';
+    return { area, title, state: 'fails', note: `${origin}${note}`, tookMs };
   } finally {
     stop.abort();
     await Promise.allSettled([limit, lab.end()]);

@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, difference, including } from '../src/match.js';
 import { countsByArea, readRecord, recordText, regressions } from '../src/record.js';
+import { afterRetry } from '../src/run.js';
 
 const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
   ...{ area: 'apps', title, state, note, tookMs: 0 },
@@ -16,7 +17,7 @@ t.test('a record is read as it was written', async (t) => {
   const text = recordText(outcomes, 'v1.33.0');
   t.same(readRecord(text), outcomes);
   t.same(readRecord(text.replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
-  t.match(text, /\| apps \| 1 \| 1 \| 0 \| 0 \|/);
+  t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \|/);
   t.same([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 
@@ -24,6 +25,14 @@ t.test('a behaviour that passed before and fails now is a regression', async (t)
   const before = [outcome('a', 'passes'), outcome('b', 'fails'), outcome('c', 'passes')];
   const now = [outcome('a', 'fails'), outcome('b', 'fails'), outcome('c', 'not run'), outcome('d', 'fails')];
   t.same(regressions(before, now), [outcome('a', 'fails')]);
+});
+
+t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
+  const failure = outcome('a', 'fails', 'too slow');
+  const repeated = afterRetry(failure, outcome('a', 'passes'));
+  t.same(readRecord(recordText([repeated], 'v1.33.0')), [outcome('a', 'second try', 'too slow')]);
+  t.same(afterRetry(failure, failure), failure);
+  t.same(regressions([repeated], [failure]), [failure]);
 });
 
 t.test('the first difference from a pattern is reported', async (t) => {

@@ -60,6 +60,8 @@ services:
       - --key-file=/pki/etcd-raft-0.key
       - --data-dir=/data
       - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:
@@ -85,6 +87,8 @@ services:
       - --key-file=/pki/etcd-raft-1.key
       - --data-dir=/data
       - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:
@@ -110,6 +114,8 @@ services:
       - --key-file=/pki/etcd-raft-2.key
       - --data-dir=/data
       - --initial-cluster=etcd-raft-0=etcd-raft-0:2380,etcd-raft-1=etcd-raft-1:2380,etcd-raft-2=etcd-raft-2:2380
+      - --wait-for-members
+      - --remote-restore
       - --listen-client=0.0.0.0:2379
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:

@@ -55,11 +55,25 @@ const byCommand = faults.map(
   }),
 );
 
+const ofApiClient: Row = {
+  title: 'a fault of the API fails one request, at whichever apiserver',
+  run: async (t, { kubelab, kubectl }) => {
+    const conflict = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
+    const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflict, '-o', 'json'));
+    const create = async () => (await kubectl.result(['create', 'configmap', 'unlucky'])).code;
+    t.same([await create(), await create()], [1, 0]);
+    await kubelab('chaos', 'heal', id);
+    t.match(await kubelab('chaos', 'list'), /command +1 +API for all clients/);
+    await kubectl('delete', 'configmap', 'unlucky');
+  },
+};
+
 const asObjects: Row = {
   title: 'faults of every kind as API objects at once; after healing the verdict is clean',
   run: async (t, cluster) => {
     const { kubectl } = cluster;
-    t.match(await kubectl.result(['apply', '-f', '-'], faultObjects), { code: 0 });
+    const { code, stderr } = await kubectl.result(['apply', '-f', '-'], faultObjects);
+    t.equal(code, 0, 'they are created', { stderr });
     const areInjected = async () => {
       const phases = (await kubectl.json('get', 'faults')).items().map((fault) => fault.at('status.phase'));
       return (
@@ -75,4 +89,4 @@ const asObjects: Row = {
 };
 
 /** They need examples/echo.yaml, and a verdict that has been started. */
-export const chaosFaultRows: readonly Row[] = [...byCommand, asObjects];
+export const chaosFaultRows: readonly Row[] = [...byCommand, ofApiClient, asObjects];

@@ -80,7 +80,11 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
     return out;
   };
   const kubelab = (...args: readonly string[]) =>
-    mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), '--data', data, ...args]);
+    mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), '--data', data, ...args], {
+      // `add` and `remove` run Compose, which must be the version that started the project.
+      env: program.env,
+      timeoutMs: 2 * patienceMs,
+    });
   const kubeconfig = join(data, 'kubeconfig');
   const labels = (service: string) =>
     [`project=${project}`, `service=${service}`].map((label) => `--filter=label=com.docker.compose.${label}`);
@@ -95,7 +99,8 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
     compose,
     container: async (service) => (await docker('ps', '--all', '--quiet', ...labels(service))).trim(),
     kubelab,
-    wrapper: (args, input) => run(join(checkout, 'kubelab'), args, { cwd: checkout, env, input }),
+    wrapper: (args, input) =>
+      run(join(checkout, 'kubelab'), args, { cwd: checkout, env, input, timeoutMs: 2 * patienceMs }),
     kubectl: createKubectl(findKubectls().at(-1) ?? 'kubectl', { kubeconfig, cacheDirectory: scratch }),
     untilReady: async () => {
       await until('all components are ready', () => kubelab('status'), { timeoutMs: patienceMs });

@@ -12,6 +12,7 @@ import { dockerFaultRows } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
 import { nodeRows } from './nodes.js';
+import { replacesDamagedMember, reshapeRows } from './reshape.js';
 import { serviceRows } from './services.js';
 import { windowsCheckout } from './windows-checkout.js';
 
@@ -110,7 +111,7 @@ t.test('the verdict starts', async (t) => {
   t.match(await cluster.kubelab('verdict', 'start'), /./);
 });
 
-runRows([...dockerFaultRows, ...chaosFaultRows]);
+runRows([...dockerFaultRows, ...chaosFaultRows, ...reshapeRows]);
 
 t.test('the state is the same after stop and start, and after down and up', async (t) => {
   await cluster.kubelab('verdict', 'stop');
@@ -166,6 +167,8 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
     const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: second.data, KUBECONFIG: second.kubeconfig };
     await takeSteps(t, fromCheckout, { cwd: checkout.path, env });
   });
+
+  await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, second));
 
   await t.test('one command takes a node away, and one brings it back', async (t) => {
     const untilNode = (state: string) =>

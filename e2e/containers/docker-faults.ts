@@ -20,12 +20,14 @@ async function harmsOf(cluster: ComposeCluster, service: string, ownNetwork: boo
   const { compose, network } = cluster;
   const id = await cluster.container(service);
   const start = () => compose('start', service);
-  const harms = [
+  const harms: Harm[] = [
     { title: 'kill', harm: () => compose('kill', service), mend: start },
     { title: 'stop', harm: () => compose('stop', service), mend: start },
     { title: 'pause', harm: () => pause(cluster, service), mend: () => compose('unpause', service) },
-    { title: 'restart', harm: () => compose('restart', service), mend: async () => undefined },
   ];
+  // It is the same as stop and start, unless others have to notice the short absence.
+  if (/^(etcd-raft|machine|node)-/.test(service))
+    harms.push({ title: 'restart', harm: () => compose('restart', service), mend: async () => undefined });
   if (!ownNetwork) return harms;
   const ip = await docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', id);
   const disconnect = {
@@ -74,7 +76,7 @@ const victims: readonly Victim[] = [
   { target: 'supervisor', ownNetwork: true },
 ];
 
-function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
+export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   const credentials = credentialsOf(cluster.kubeconfig);
   const create = async (name: string) => {
     const json = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { name } };

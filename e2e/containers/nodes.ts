@@ -80,6 +80,34 @@ const network: Row = {
   },
 };
 
+const podFaults: Row = {
+  title: 'a partition and a delay affect pods on different nodes',
+  run: async (t, cluster) => {
+    await startPods(t, cluster, {
+      near: { nodeName: 'node-1', containers: [echo] },
+      far: { nodeName: 'node-2', containers: [echo] },
+    });
+    const url = `http://${await fieldOf(cluster, 'far', 'status.podIP')}:8080`;
+    const untilAnswered = () => until('far answers', () => fetchIn(cluster, 'near', url), patience);
+    const during = async (fault: readonly string[], check: () => Promise<unknown>) => {
+      const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...fault, '-o', 'json'));
+      t.comment(`${fault.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
+      await check().finally(() => cluster.kubelab('chaos', 'heal', id));
+    };
+    await untilAnswered();
+    await during(['pod-partition', 'near', 'far'], () =>
+      t.rejects(fetchIn(cluster, 'near', url), /TimeoutError/),
+    );
+    await untilAnswered();
+    await during(['pod-delay', 'near', 'far', '--delay=500ms'], async () => {
+      const script =
+        'const start = Date.now(); http.get(process.argv[1], { agent: false }, (r) => r.resume() && console.log(Date.now() - start))';
+      const tookMs = Number(await cluster.kubectl('exec', 'near', '--', 'node', '-e', script, url));
+      t.ok(tookMs >= 950, `request and answer are both late: ${tookMs} ms`);
+    });
+  },
+};
+
 const images: Row = {
   title: 'all nodes have the images that kubelab loads and pulls, from a container and from the machine',
   run: async (t, cluster) => {
@@ -164,4 +192,4 @@ const faults: Row = {
 };
 
 /** They need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
-export const nodeRows: readonly Row[] = [isolation, network, images, registryConfig, faults];
+export const nodeRows: readonly Row[] = [isolation, podFaults, network, images, registryConfig, faults];

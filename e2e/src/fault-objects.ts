@@ -14,6 +14,7 @@ const specs: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   },
   disk: { kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '300ms' },
   clock: { kind: 'clock', target: 'scheduler-0', skew: '-10s' },
+  api: { kind: 'api', effect: 'fail', code: 500, resource: 'secrets', name: 'unlucky' },
   pods: {
     ...{ kind: 'podKill', namespace: 'default', selector: 'app=echo' },
     schedule: { every: '2s', times: 2 },

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { MockRegistry } from '@kubelab/registry/mock';
 
 /** An image of programs that are installed on this machine. */
@@ -28,7 +29,7 @@ export interface MachineImage {
   readonly config: object;
 }
 
-const maxBuffer = 64 * 1024 * 1024;
+const maxBuffer = 256 * 1024 * 1024;
 
 /** Returns a layer with programs of this machine and their libraries. */
 export function layerOfPrograms(...names: readonly string[]): Buffer {
@@ -82,9 +83,13 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
   const manifests = Object.entries(images).map(([name, image]) => {
     const layers = [layerOfPrograms(...image.programs), layerOfFiles(image)];
     if (image.folders !== undefined) layers.push(layerOfPaths(image.folders));
+    const digests = layers.map(
+      (layer) => `sha256:${createHash('sha256').update(gunzipSync(layer)).digest('hex')}`,
+    );
+    const rootfs = { type: 'layers', diff_ids: digests };
     const manifest = addJson('manifest.v1+json', {
       schemaVersion: 2,
-      config: addJson('config.v1+json', { config: image.config }),
+      config: addJson('config.v1+json', { config: image.config, rootfs }),
       layers: layers.map((layer) => add('layer.v1.tar+gzip', layer)),
     });
     return { ...manifest, annotations: { 'org.opencontainers.image.ref.name': name } };

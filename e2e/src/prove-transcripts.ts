@@ -10,8 +10,8 @@ function versioned(): string[] {
 }
 
 /**
- * Starts one cluster and runs each transcript in its own namespace, with the newest kubectl or with all older
- * ones. Each step is an assertion.
+ * Starts one cluster and runs each transcript in its own namespace, with the newest kubectl or with every
+ * second older one (all with KUBELAB_KUBECTLS=all). Each step is an assertion.
  */
 export async function proveTranscripts(options: {
   readonly transcripts: readonly string[];
@@ -22,7 +22,8 @@ export async function proveTranscripts(options: {
   const cluster = embeddedCluster({ nodes: 2 });
   t.teardown(() => cluster.remove());
   const all = versioned();
-  const chosen = kubectls === 'newest' ? all.slice(-1) : all.slice(0, -1);
+  const older = all.slice(0, -1).filter((_, at) => at % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
+  const chosen = kubectls === 'newest' ? all.slice(-1) : older;
   await t.test('a cluster, and a kubectl', async (t) => {
     if (chosen.length === 0)
       t.fail('no kubectl.1.NN is on this machine: put some into a folder, and it into KUBECTL_DIRS');

@@ -99,14 +99,10 @@ t.test(
     bytes.fill(0xff, 200, 260);
     writeFileSync(damaged, bytes);
     const { code, stderr } = await cluster.kubelabResult('up', '--detach');
-    t.equal(code, 1);
-    t.match(
-      stderr,
-      /etcd-raft-1 cannot start: .*is damaged at byte \d+.*Stop this member, move its data directory away/s,
-    );
+    t.equal(code, 0);
+    t.match(stderr, /runs without etcd-raft-1.*is damaged at byte \d+.*replace etcd-raft-1/s);
     // Follow the instructions in the error message.
-    rmSync(join(cluster.dataDirectory, 'etcd-raft-1'), { recursive: true });
-    await cluster.up();
+    await cluster.kubelab('replace', 'etcd-raft-1');
     const kubectl = cluster.kubectl();
     t.equal((await kubectl.json('get', 'configmap', 'kept')).at('data.a'), 'b');
   },

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { root, testCluster } from '../src/cluster.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { eventually, Patient } from '../src/patient.js';
 
@@ -23,6 +23,8 @@ const effects: Readonly<Record<string, () => Promise<boolean>>> = {
   link: async () => (await patient.suffers('apiserver-0')).links['node-1']?.[0]?.delayMs === 100,
   disk: async () => (await patient.suffers('etcd-raft-0')).disk?.fsyncDelayMs === 300,
   clock: async () => (await patient.suffers('scheduler-0')).skewMs === -10_000,
+  api: async () =>
+    /InternalError/.test((await cluster.kubectl().result(['get', 'secret', 'unlucky'])).stderr),
 };
 
 t.test('the cluster starts, the API has Fault objects, and the verdict runs', async (t) => {
@@ -31,6 +33,14 @@ t.test('the cluster starts, the API has Fault objects, and the verdict runs', as
   t.match(await cluster.kubectl()('get', 'crd'), /faults\.chaos\.kubelab\.dev/);
   t.match(await cluster.kubectl()('explain', 'fault.spec.duration'), /heals\s+after\s+this\s+time/);
   await patient.runEcho();
+});
+
+t.test('a fault between pods says in its status what it cannot affect', async (t) => {
+  const kubectl = cluster.kubectl();
+  await kubectl('apply', '-f', `${root}/examples/chaos/pod-partition.yaml`);
+  await kubectl('wait', '--for=condition=Injected', 'fault/pod-partition', '--timeout=60s');
+  t.match((await kubectl.json('get', 'fault', 'pod-partition')).at('status.message'), /no pod matches/);
+  await kubectl('delete', 'fault', 'pod-partition', '--timeout=60s');
 });
 
 t.test('faults of all kinds at once; deleting the objects ends them', async (t) => {
@@ -49,7 +59,8 @@ t.test('faults of all kinds at once; deleting the objects ends them', async (t) 
   await eventually('what has a schedule comes again', async () => {
     return (await statusOf('pods', 'injections')) === '2';
   });
-  t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+AGE/);
+  await eventually('the status has the hits', async () => Number(await statusOf('api', 'hits')) > 0);
+  t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
   t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'its own story');
   const patch = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];

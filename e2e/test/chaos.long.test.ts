@@ -121,6 +121,15 @@ t.test('pods', async (t) => {
   });
 });
 
+t.test('requests to the API: both apiservers count together, and the list shows the hits', async (t) => {
+  const conflicts = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
+  const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflicts, '-o', 'json'));
+  const create = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
+  t.same([await create(), await create(), await create()], [1, 1, 0]);
+  await cluster.kubelab('chaos', 'heal', id);
+  t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);
+});
+
 t.test('after all faults the cluster is ready, and clients have seen only correct answers', async (t) => {
   await patient.untilWhole();
   await cluster.untilReady();

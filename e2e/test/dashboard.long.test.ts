@@ -265,6 +265,9 @@ const breakages: Readonly<
   Certificate: { healedBy: 'Heal' },
   DNS: { healedBy: 'Heal' },
   Pods: { typed: { Selector: 'app=victim' } },
+  'Pod partition': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healedBy: 'Heal' },
+  'Pod delay': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healedBy: 'Heal' },
+  API: { typed: { 'Service account': 'default/default' }, healedBy: 'Heal' },
 };
 
 t.test('faults of every kind are injected on the page, shown and healed, with a clean verdict', async (t) => {
@@ -277,7 +280,7 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
   const kinds = page.locator('.fault-kinds button');
   t.same(await kinds.allTextContents(), Object.keys(breakages));
   for (const [title, { typed = {}, healedBy }] of Object.entries(breakages)) {
-    await kinds.filter({ hasText: title }).click();
+    await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     const submit = page.locator('.fault-submit');
     const said = page.locator('.chaos-message', { hasText: `${await submit.textContent()}: done` });

@@ -200,6 +200,22 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   await t.rejects(restoreMember(spoilt), /spoilt\.db is damaged/);
 });
 
+t.test('a bumped revision is compacted, and survives another snapshot', async (t) => {
+  const bumped = { ...(await member('bumped')), snapshot: path('own.db') };
+  const bump = ['--bump-revision', '5000000000'];
+  for (const restoreFlags of [bump, ['--mark-compacted']])
+    await t.rejects(restoreMember({ ...bumped, restoreFlags }), /give both --mark-compacted and/);
+  await restoreMember({ ...bumped, restoreFlags: [...bump, '--mark-compacted'] });
+  const store = await keep(startMember(bumped));
+  const { revision } = await statusOf(path('own.db'));
+  t.equal(await revisionOf(store), revision + 5e9);
+  t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
+  t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
+  await store.etcdctl('snapshot', 'save', path('bumped.db'));
+  const { stdout } = await restoreMember({ ...(await member('bumped-again')), snapshot: path('bumped.db') });
+  t.match(stdout, `restored revision ${revision + 5e9} `);
+});
+
 t.test('a snapshot of an empty store is valid', async (t) => {
   const own = await keep(startMember(await member('empty')));
   await own.etcdctl('snapshot', 'save', path('empty.db'));

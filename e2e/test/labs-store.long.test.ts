@@ -20,6 +20,7 @@ t.test('the labs are listed with their purpose', async (t) => {
     labs.map(({ name }) => name),
     [
       ...['expired-certificate', 'full-disk', 'leader-failover', 'lost-database', 'lost-node'],
+      'moving-disk',
       'rolling-update',
       ...['slow-disk', 'split-brain-that-is-not', 'stuck-rollout', 'watch-storm'],
     ],

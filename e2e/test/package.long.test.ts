@@ -59,6 +59,7 @@ t.test('the file of npm pack contains the command, the library and its types', a
 
   const kubelab = (...args: string[]) =>
     mustRun('npx', ['--no', '--', 'kubelab', ...args], { cwd: project, ...patience });
+  t.match(await kubelab('test', '--simulated-nodes', '1', '--', 'printenv', 'KUBECONFIG'), /kubeconfig\n$/);
   t.teardown(() => kubelab('down', '--wipe'));
   await untilSubnetIsFree(30_443);
   t.match(

@@ -9,8 +9,16 @@ const run = (program: string, ...args: readonly string[]) =>
   spawnSync(process.execPath, [`dist/${program}`, ...args], { cwd: root, encoding: 'utf8' });
 
 t.test('each program in dist prints its description, with the name that starts it', async (t) => {
-  // The library, and programs that only Docker or components start.
-  const silent = ['health.mjs', 'library.mjs', 'log-writer.mjs', 'sleep.mjs'];
+  // The library, and programs that only Docker, components or scripts start.
+  const silent = [
+    'end-pod.mjs',
+    'envtest-apiserver.mjs',
+    'envtest-etcd.mjs',
+    'health.mjs',
+    'library.mjs',
+    'log-writer.mjs',
+    'sleep.mjs',
+  ];
   const programs = readdirSync(join(root, 'dist')).filter(
     (file) => file.endsWith('.mjs') && !silent.includes(file),
   );

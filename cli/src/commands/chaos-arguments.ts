@@ -1,4 +1,4 @@
-import { type Fault, FaultError, faultKinds, parseFault } from '@kubelab/chaos';
+import { apiEffects, type Fault, FaultError, faultKinds, parseFault } from '@kubelab/chaos';
 import { UsageError } from '../output.js';
 
 /** The options as the user typed them. */
@@ -21,14 +21,49 @@ export interface FaultOptions {
   readonly count?: number;
   readonly answer?: string;
   readonly names?: readonly string[];
+  readonly user?: string;
+  readonly group?: string;
+  readonly serviceAccount?: string;
+  readonly userAgent?: string;
+  readonly verbs?: readonly string[];
+  readonly resource?: string;
+  readonly namespace?: string;
+  /** The fault's field `name`. The flag `--name` chooses the cluster. */
+  readonly objectName?: string;
+  readonly skip?: number;
+  readonly code?: number;
+  readonly retryAfterSeconds?: number;
+  readonly revision?: number;
 }
+
+/** Other kinds refuse these options, because a fault that ignored them would hit more than was meant. */
+const apiOptions = [
+  'user',
+  'group',
+  'serviceAccount',
+  'userAgent',
+  'verbs',
+  'resource',
+  'namespace',
+  'objectName',
+  'skip',
+  'code',
+  'retryAfterSeconds',
+  'revision',
+] as const;
 
 /**
  * Converts arguments such as `partition etcd-raft-0 / etcd-raft-1,etcd-raft-2` or `link etcd-raft-0 '*'`,
  * with their options, to a fault. Throws UsageError.
  */
 export function faultOf(words: readonly string[], options: FaultOptions): Fault {
-  const [kind = '', ...rest] = words;
+  const [first = '', ...rest] = words;
+  const kind = nameAmong(faultKinds, first);
+  const misplaced = kind === 'api' ? undefined : apiOptions.find((name) => options[name] !== undefined);
+  if (misplaced !== undefined) {
+    const hint = misplaced === 'namespace' ? '; write pods as NAMESPACE/NAME or NAMESPACE/SELECTOR' : '';
+    throw new UsageError(`--${hyphenated(misplaced)} is only for faults of the kind api${hint}`, 2);
+  }
   try {
     return parseFault(
       { ...faultFields(kind, rest, options), ...given({ duration: options.duration }) },
@@ -61,9 +96,32 @@ function faultFields(kind: string, rest: readonly string[], options: FaultOption
     case 'pod':
     case 'podKill':
       return { kind: 'podKill', ...podsOf(rest), ...given({ count: options.count }) };
+    case 'podPartition':
+    case 'podDelay': {
+      const [from, to, ...more] = rest.filter((word) => word !== '/');
+      if (to === undefined || more.length > 0)
+        throw new UsageError(`${hyphenated(kind)} needs two sets of pods, such as: db-0 shop/app=db`, 2);
+      return { kind, from, to, ...options };
+    }
+    case 'api': {
+      const effect = nameAmong(apiEffects, rest.join(' '));
+      if (!apiEffects.some((known) => known === effect))
+        throw new UsageError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`, 2);
+      const { objectName, ...others } = options;
+      return { kind, effect, ...others, name: objectName };
+    }
     default:
       return { kind, target: rest.join(' '), ...given({ wholeNode: options.wholeNode }) };
   }
+}
+
+/** The command line also accepts `lose-answer` for `loseAnswer`. Returns an unknown word as it is. */
+function nameAmong(names: readonly string[], word: string): string {
+  return names.find((name) => hyphenated(name) === word) ?? word;
+}
+
+function hyphenated(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 /** Parses groups of components: `a,b / c` or `a,b c`. `active scheduler` is one name. */

@@ -1,5 +1,12 @@
 import { parseFirstDocument } from '@kubelab/api';
-import { chaosMethods, type Fault, type FaultRecord, formatDuration, type HealAnswer } from '@kubelab/chaos';
+import {
+  chaosMethods,
+  type Fault,
+  type FaultRecord,
+  formatDuration,
+  type HealAnswer,
+  isTrafficFault,
+} from '@kubelab/chaos';
 import { dialWire, noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type Address, parseUserFile, type TlsMaterial } from '@kubelab/world';
 import { isRecord } from '../cluster-file.js';
@@ -44,6 +51,7 @@ export async function chaosInject(
     }
     host.terminal.print(`${id}: ${record.text}${hit(record)}`);
     if (record.error !== undefined) host.terminal.progress(`only partly injected: ${record.error}`);
+    for (const warning of record.warnings ?? []) host.terminal.progress(`warning: ${warning}`);
     const goesOn = record.state === 'active' && fault.durationMs === undefined && lasts(fault);
     host.terminal.progress(
       goesOn
@@ -72,12 +80,22 @@ export async function chaosList(
     const ago = (ms: number | undefined) =>
       ms === undefined ? '-' : `${formatDuration(Math.max(0, Math.round((nowMs - ms) / 1_000)) * 1_000)} ago`;
     const rows = faults.map((record) => [
-      ...[record.id, record.state, ago(record.injectedAtMs), ago(record.healedAtMs), record.origin],
+      record.id,
+      record.state,
+      ago(record.injectedAtMs),
+      ago(record.healedAtMs),
+      record.origin,
+      String(record.hits ?? '-'),
       `${record.text}${hit(record)}${record.error === undefined ? '' : ` (${record.error})`}`,
     ]);
-    const [head = '', ...lines] = columns([['ID', 'STATE', 'INJECTED', 'HEALED', 'BY', 'FAULT'], ...rows]);
+    const [head = '', ...lines] = columns([
+      ['ID', 'STATE', 'INJECTED', 'HEALED', 'BY', 'HITS', 'FAULT'],
+      ...rows,
+    ]);
     host.terminal.print(styled(host.terminal, 'bold', head));
     for (const line of lines) host.terminal.print(line);
+    for (const { id, warnings = [] } of faults.filter(({ state }) => state === 'active'))
+      for (const warning of warnings) host.terminal.progress(`warning for ${id}: ${warning}`);
   });
 }
 
@@ -104,7 +122,7 @@ export async function chaosHeal(
 
 /** Names the components that a fault hit, for example the one that was `leader` at that time. */
 function hit({ text, targets, fault }: FaultRecord): string {
-  if (fault.kind === 'link') return '';
+  if (fault.kind === 'link' || isTrafficFault(fault)) return '';
   if (fault.kind === 'partition') {
     // The targets have the same order as the groups. A role, such as `leader`, is one instance.
     const [[role = '', ...more] = []] = fault.groups;
@@ -151,7 +169,7 @@ async function whereAndWho(
     throw new UsageError('--engine and --kubeconfig go together', 2);
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
   const [address] = addressesOf(cluster, 'chaos');
-  if (address === undefined) throw new UsageError('this cluster has no chaos-0');
+  if (address === undefined) throw new UsageError("this cluster has no chaos-0; 'kubelab add chaos' adds it");
   return { address, tls };
 }
 

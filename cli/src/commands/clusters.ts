@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import { componentProcesses } from '../by-hand/processes.adapter.js';
 import { clusterPaths, readCluster } from '../cluster-file.js';
 import { isRunning, loadOperatorTls } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
@@ -104,7 +105,10 @@ async function describe(
   if (cluster === undefined) return undefined;
   if (cluster === 'damaged') return { name, state: 'damaged', dataDirectory };
   const tls = await loadOperatorTls(host.world, dataDirectory);
-  const state = tls !== undefined && (await isRunning(host.world, { cluster, tls })) ? 'running' : 'stopped';
+  const runs = cluster.byHand
+    ? (await componentProcesses(dataDirectory)).length > 0
+    : tls !== undefined && (await isRunning(host.world, { cluster, tls }));
+  const state = runs ? 'running' : 'stopped';
   const listed: ListedCluster = {
     name,
     state,

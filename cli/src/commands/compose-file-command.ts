@@ -4,36 +4,48 @@ import type { CommandHost } from '../command-host.js';
 import { examples } from '../help.js';
 import { wholeNumber } from '../option-values.js';
 import { UsageError } from '../output.js';
-import { defaultMembers, defaultNodes, membersMax, nodesMax, shapeOf } from '../topology.js';
+import { defaultMembers, defaultNodes, membersMax, nodesMax } from '../topology.js';
+import type { ShapeChoices } from './compose-file-shape.js';
 
 /** The ports that an apiserver allows as NodePorts. */
 const allNodePorts: PortRange = { first: 30_000, last: 32_767 };
 
-interface ComposeFileOptions {
-  readonly nodes: number;
-  readonly members: number;
+interface ComposeFileOptions extends ShapeChoices {
   readonly nodePorts: string;
 }
+
+const repeated = (text: string, before: readonly string[] = []) => [...before, text];
 
 export function addComposeFile(program: Command, host: CommandHost): void {
   program
     .command('compose-file')
-    .description('write a file for docker compose with other numbers of nodes and members')
+    .description('write a file for docker compose with other nodes, members and components')
     .argument('[file]', 'a file beside docker-compose.yml (default: standard output)')
-    .option('--nodes <n>', `nodes, 1 to ${nodesMax}`, wholeNumber, defaultNodes)
-    .option('--members <n>', `members of the store, 1 to ${membersMax}`, wholeNumber, defaultMembers)
+    .option('--nodes <n>', `nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, wholeNumber)
+    .option(
+      '--members <n>',
+      `members of the store, 1 to ${membersMax} (default: ${defaultMembers})`,
+      wholeNumber,
+    )
+    .option('--without <kind>', 'leave a kind of component out, such as scheduler; can be repeated', repeated)
+    .option('--config <file>', 'a YAML file that describes the components (docs/reshape.md)')
     .option('--node-ports <from-to>', 'NodePorts to publish on 127.0.0.1', rangeText(defaultNodePorts))
     .addHelpText(
       'after',
-      examples('kubelab compose-file --nodes 3 --members 5 large.yml', 'echo COMPOSE_FILE=large.yml >>.env'),
+      examples(
+        'kubelab compose-file --nodes 3 --members 5 large.yml',
+        'kubelab compose-file --config cluster.yaml --without dashboard mine.yml',
+        'echo COMPOSE_FILE=large.yml >>.env',
+      ),
     )
     .action(async (file: string | undefined, options: ComposeFileOptions) => {
-      const { nodes, members } = options;
-      requireRange('--nodes', nodes, nodesMax);
-      requireRange('--members', members, membersMax);
-      const nodePorts = nodePortRange(options.nodePorts);
+      requireRange('--nodes', options.nodes, nodesMax);
+      requireRange('--members', options.members, membersMax);
+      const nodePorts = rangeText(nodePortRange(options.nodePorts));
+      const { chosenInstances } = await import('./compose-file-shape.js');
+      const instances = await chosenInstances(host, options);
       const { composeFile, isComposeFile } = await import('../containers/compose-file.js');
-      const text = composeFile({ ...shapeOf({ nodes, members, containers: true }), nodePorts });
+      const text = composeFile({ ...instances, nodePorts });
       if (file === undefined) return host.terminal.write(new TextEncoder().encode(text));
       const { disk } = host.world;
       const path = host.resolvePath(file);
@@ -53,6 +65,7 @@ function nodePortRange(text: string): PortRange {
   throw new UsageError(`--node-ports must be FROM-TO within ${rangeText(allNodePorts)}, not '${text}'`, 2);
 }
 
-function requireRange(option: string, value: number, max: number): void {
-  if (value < 1 || value > max) throw new UsageError(`${option} must be from 1 to ${max}, not ${value}`, 2);
+function requireRange(option: string, value: number | undefined, max: number): void {
+  if (value !== undefined && (value < 1 || value > max))
+    throw new UsageError(`${option} must be from 1 to ${max}, not ${value}`, 2);
 }

@@ -1,13 +1,11 @@
-import { parseFirstDocument } from '@kubelab/api';
 import { descriptionOf } from '@kubelab/topology';
-import { parseUserFile } from '@kubelab/world';
-import { isRecord } from '../cluster-file.js';
 import { type KnownCluster, requireCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { machineAddress } from '../containers/published-ports.js';
 import { stateDirectory } from '../data-directory.js';
+import { readKubeconfig } from '../kubeconfig/read.js';
 import { UsageError } from '../output.js';
-import { addressText, ports, reachableAddress } from '../topology.js';
+import { addressesOf, addressText, ports, reachableAddress } from '../topology.js';
 import { dashboardToken, hasPlainPage } from './dashboard-token.adapter.js';
 
 export interface DashboardOptions {
@@ -20,6 +18,8 @@ export interface DashboardOptions {
 
 /** Returns a link to the web page that signs the user in once. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {
+  if (addressesOf(cluster, 'dashboard').length === 0)
+    throw new UsageError("this cluster has no web page; 'kubelab add dashboard' adds it");
   const instance = { name: 'dashboard-0', index: 0, description: descriptionOf('dashboard') };
   const { host, port } = reachableAddress(cluster, instance, 'secure');
   const token = await dashboardToken(tls, host, port);
@@ -53,23 +53,7 @@ export async function dashboard(
 
 /** Creates the link from a kubeconfig that kubelab wrote: one cluster, one user, embedded certificates. */
 async function linkBy(host: CommandHost, path: string, port: number | undefined): Promise<string> {
-  const bytes = await host.world.disk.readFile(host.resolvePath(path));
-  const config = parseUserFile(path, bytes, parseFirstDocument);
-  const text = (list: string, part: string, name: string): string => {
-    const [entry] = isRecord(config) && Array.isArray(config[list]) ? config[list] : [];
-    const held: unknown = isRecord(entry) ? entry[part] : undefined;
-    const value = isRecord(held) ? held[name] : undefined;
-    if (typeof value === 'string') return value;
-    throw new UsageError(`${path} has no ${list}[0].${part}.${name}: is it a kubeconfig of kubelab?`);
-  };
-  const pem = (list: string, part: string, name: string) =>
-    Buffer.from(text(list, part, name), 'base64').toString();
-  const tls = {
-    caPem: pem('clusters', 'cluster', 'certificate-authority-data'),
-    certPem: pem('users', 'user', 'client-certificate-data'),
-    keyPem: pem('users', 'user', 'client-key-data'),
-  };
-  const server = new URL(text('clusters', 'cluster', 'server'));
+  const { server, tls } = await readKubeconfig(host, path);
   const securePort = port ?? ports(Number(server.port)).dashboardSecure.port;
   const token = await dashboardToken(tls, server.hostname, securePort);
   const plain = `http://${server.hostname}:${securePort + 1}`;

@@ -40,7 +40,9 @@ export async function down(
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
-  const ended = cluster !== 'damaged' && (await endSupervisor(host, cluster));
+  const ended =
+    cluster !== 'damaged' &&
+    (await (cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster)));
   if (composeRuns && !ended) throw onlyDocker;
   // A cluster that does not answer may still run. Then it still holds the lock, so its
   // pods and data are not removed.
@@ -50,6 +52,8 @@ export async function down(
   });
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
+    // It may have been built by hand. Such components do not end by themselves.
+    if (cluster === 'damaged') await endByHand(host, dataDirectory);
     // Needed when the supervisor was killed: its components then end by themselves, but pods do not,
     // unless the kernel has ended them together with the cluster's own namespaces.
     if ((placement ?? 'machine') === 'machine') await endLeftPods(host, dataDirectory);
@@ -85,6 +89,11 @@ async function requireKubelabDirectory(host: CommandHost, dataDirectory: string)
   throw new UsageError(
     `${dataDirectory} does not look like a kubelab data directory (no cluster.json); it is not changed`,
   );
+}
+
+async function endByHand({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
+  const { stopComponents } = await import('../by-hand/end.js');
+  return stopComponents(world, dataDirectory);
 }
 
 async function endSupervisor(host: CommandHost, cluster: ClusterOptions): Promise<boolean> {

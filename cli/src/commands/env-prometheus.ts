@@ -16,7 +16,7 @@ export async function envPrometheus(host: CommandHost, dataDirectory: string): P
     );
   const targets = targetsByJob(shapeOf(cluster), (instance) => machineAddress(cluster, instance, 'wire'));
   const comment = [
-    'Scrapes all components of a kubelab cluster. Print it again when the number of nodes has changed.',
+    'Scrapes all components of a kubelab cluster. Print it again when components are added or removed.',
     'prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090',
     ...(below === 'checkout' ? ['Its paths are relative, so save it beside docker-compose.yml.'] : []),
   ];

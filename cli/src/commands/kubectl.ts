@@ -3,9 +3,10 @@ import { clusterPaths } from '../cluster-file.js';
 import { type KnownCluster, requireCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { findOnPath } from '../find-on-path.js';
+import type { Server } from '../kubectl/https.adapter.js';
 import { builtInKubectl, overHttps, userFiles } from '../kubectl/index.js';
 import { connectFailure } from '../supervisor/connect-failure.js';
-import { reachableAddress } from '../topology.js';
+import { kubectlAddress, reachableAddress } from '../topology.js';
 
 /**
  * Runs the installed kubectl with this cluster's kubeconfig, or the built-in client if there is no
@@ -48,9 +49,17 @@ async function runKubectl(
       KUBECONFIG: clusterPaths(cluster.dataDirectory).kubeconfig,
     });
   }
-  const endpoint = reachableAddress(cluster, endpointInstance, 'api');
+  const endpoint = kubectlAddress(cluster);
+  return runBuiltInKubectl(host, { url: `https://${endpoint.host}:${endpoint.port}`, tls }, args);
+}
+
+export function runBuiltInKubectl(
+  host: CommandHost,
+  server: Server,
+  args: readonly string[],
+): Promise<number> {
   const context = {
-    reach: (url = `https://${endpoint.host}:${endpoint.port}`) => overHttps({ url, tls }),
+    reach: (url = server.url) => overHttps({ ...server, url }),
     version: host.version,
     command: host.env.KUBELAB_COMMAND ?? 'kubelab',
     terminal: host.terminal,

@@ -1,16 +1,18 @@
 import { dirname } from 'node:path';
 import { adminName, kubeconfig } from '@kubelab/pki/files';
 import { DiskError, type World } from '@kubelab/world';
-import { clusterPaths, readCluster, writeCluster } from '../cluster-file.js';
+import { clusterPaths, writeCluster } from '../cluster-file.js';
 import { lockCluster } from '../cluster-lock.js';
 import type { CommandHost } from '../command-host.js';
 import { everyAddress, prepareContainerPki } from '../containers/certificates.js';
-import { copyKeys, handOutIdentities, identityFiles } from '../containers/identities.js';
+import { noteFile } from '../containers/docker-note.js';
+import { fileShapeVariable } from '../containers/file-shape.js';
+import { handOut } from '../containers/hand-out.js';
+import { copyKeys, identityFiles } from '../containers/identities.js';
 import { chooseRuntime, handOutRuntime, type NodeOptions } from '../containers/node-runtime.js';
-import { writePrometheusTargets } from '../containers/prometheus-targets.js';
+import { chooseInstances, fileShapeRecord } from '../containers/set-up-shape.js';
 import { inSwarm } from '../containers/swarm-layout.js';
-import { UsageError } from '../output.js';
-import { apiUrl, type ClusterOptions, defaultMembers, registryConfigOf, shapeOf } from '../topology.js';
+import { apiUrl, type ClusterOptions, registryConfigOf, shapeOf } from '../topology.js';
 import { requireUsableVariables } from '../tuning.js';
 import { giveToOwnerOf } from './owner.adapter.js';
 
@@ -62,29 +64,36 @@ export async function setUpContainers(
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab set-up-containers'",
     advice: 'Containers need a folder of their own: --data DIR',
+    // The supervisor has the lock while it stores a change.
+    ...(options.folder === undefined ? {} : { waitMs: 30_000 }),
   });
-  const { port, nodes, members } = options;
   const address = options.address === everyAddress ? '127.0.0.1' : options.address;
   const published = { prefix: options.portPrefix, ports: options.published, address, folder: options.folder };
+  // The note of an unfinished change can outlive `down --volumes`.
+  if (!(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile)))
+    await host.world.disk.remove(noteFile(clusterPaths(dirname(options.kubeconfigPath)).compose));
   const cluster: ClusterOptions = {
-    port,
-    nodes,
-    members,
+    port: options.port,
+    ...(await chooseInstances(host, dataDirectory, options)),
     hollowNodes: 0,
     dataDirectory,
     containers: true,
     runtime,
     published,
-    ...((await lacksHistory(host.world, options)) ? { withoutHistory: true } : {}),
+    ...((await lacksHistory(host, options)) ? { withoutHistory: true } : {}),
   };
-  await requireSameMembers(host, cluster);
   const shape = options.anyAddress ? inSwarm(shapeOf(cluster)) : shapeOf(cluster);
   const admin = await prepareContainerPki(host.world, dataDirectory, shape, options);
   await writeCluster(host.world, cluster);
+  if (options.folder !== undefined)
+    await host.world.disk.writeFileAtomic(fileShapeRecord(dataDirectory), host.env[fileShapeVariable] ?? '');
   await handOutRuntime(host, runtime, options);
   if (options.identities !== undefined) {
-    await handOutIdentities(host.world, `${dataDirectory}/pki`, options.identities, shape);
-    await writePrometheusTargets(host.world, `${options.identities}/prometheus`, shape);
+    const { identities } = options;
+    // In a container they exist, as volumes.
+    for (const name of identityFiles(shape).keys())
+      await host.world.disk.makeDirectory(`${identities}/${name}`);
+    await handOut(host.world, { pki: clusterPaths(dataDirectory).pki, identities }, shape);
   }
   await lock.release();
   const server = apiUrl(cluster);
@@ -100,9 +109,12 @@ export async function setUpContainers(
   );
 }
 
-/** A compose file mounts a volume for the keys of each of its components. */
-async function lacksHistory({ disk }: World, { identities, folder }: ContainerOptions): Promise<boolean> {
-  if (identities === undefined || folder === undefined) return false;
+/** A compose file of version 0.7 only tells that by the volumes for keys that it mounts. */
+async function lacksHistory(
+  { world: { disk }, env }: CommandHost,
+  { identities, folder }: ContainerOptions,
+): Promise<boolean> {
+  if (identities === undefined || folder === undefined || fileShapeVariable in env) return false;
   return (await disk.exists(`${identities}/chaos-0`)) && !(await disk.exists(`${identities}/history-0`));
 }
 
@@ -156,14 +168,4 @@ async function runsProcesses({ disk }: World, folder: string): Promise<boolean> 
     if (error instanceof DiskError && error.code === 'inUse') return true;
     throw error;
   }
-}
-
-/** Members keep the list of all members in their volumes, so a different list would split the store. */
-async function requireSameMembers({ world }: CommandHost, cluster: ClusterOptions): Promise<void> {
-  const before = await readCluster(world, cluster.dataDirectory);
-  const stored = before?.members ?? defaultMembers;
-  if (before === undefined || stored === cluster.members) return;
-  throw new UsageError(
-    `the volumes of this project belong to a store with ${stored} members, but this compose file has ${cluster.members}. Use another project (COMPOSE_PROJECT_NAME), or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
-  );
 }

@@ -1,12 +1,13 @@
 import { dialWire } from '@kubelab/wire';
 import { type KnownCluster, requireCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
+import { hasNote } from '../containers/docker-note.js';
 import { withOwnCommands } from '../data-directory.js';
 import { statusTable, UsageError } from '../output.js';
 import { componentStatus } from '../supervisor/component-status.js';
 import type { ClusterStatus, ComponentStatus } from '../supervisor/contract.js';
 import { connectSupervisor, NoSupervisor } from '../supervisor/control.js';
-import { containersAreDown, supervisorIsDown } from '../supervisor/docker-advice.js';
+import { containersAreDown, supervisorIsDown, unfinishedChange } from '../supervisor/docker-advice.js';
 import { addressText, apiUrl, components, isAmongContainers } from '../topology.js';
 
 /** Prints the state of every component. The exit code is 1 while the cluster is not ready. */
@@ -16,13 +17,15 @@ export async function status(
   output: 'table' | 'json',
 ): Promise<number> {
   const { terminal } = host;
-  const now = await clusterStatus(host, await requireCluster(host.world, dataDirectory));
+  const known = await requireCluster(host.world, dataDirectory);
+  const now = await clusterStatus(host, known);
   if (output === 'json') {
     terminal.print(JSON.stringify(now, null, 2));
   } else {
     for (const line of statusTable(terminal, now.components)) terminal.print(line);
     terminal.print('');
-    for (const line of new Set(now.components.flatMap(remedies)))
+    const unfinished = (await hasNote(host.world, known.cluster)) ? [unfinishedChange] : [];
+    for (const line of new Set([...now.components.flatMap(remedies), ...unfinished]))
       terminal.print(withOwnCommands(host, dataDirectory, line));
     terminal.print(`${now.api} is ${now.ready ? 'ready' : 'not ready'}`);
   }
@@ -61,9 +64,9 @@ async function withoutSupervisor(
   const context = host.wireContext('kubelab');
   const specs = components(cluster);
   if (isAmongContainers(cluster)) {
-    const { watchContainers } = await import('../supervisor/watched-container.js');
+    const { WatchedContainers } = await import('../supervisor/watched-container.js');
     return Promise.all(
-      watchContainers(context, tls, specs).map((container) =>
+      new WatchedContainers(context, tls, specs).all.map((container) =>
         container.status().finally(() => container.client.close()),
       ),
     );
@@ -88,8 +91,14 @@ async function withPidsOutside({ pidNamespace, ...status }: ClusterStatus): Prom
   return { ...status, components };
 }
 
-function remedies({ name, certificateExpired, needsDocker }: ComponentStatus): string[] {
+function remedies({ name, certificateExpired, needsDocker, change }: ComponentStatus): string[] {
   if (needsDocker !== undefined) return [needsDocker];
+  if (change !== undefined) {
+    const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';
+    return [
+      `${name} is ${change.phase === 'replacing' ? 'being replaced' : change.phase}: ${change.step}${reason}`,
+    ];
+  }
   // A supervisor of an earlier release does not send this field.
   if (typeof certificateExpired !== 'string') return [];
   return [

@@ -4,7 +4,11 @@ import { type KnownCluster, requireCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { renewContainerCertificate } from '../containers/certificates.js';
 import { supervisorContainer } from '../containers/deployment.js';
+import { joiningServices } from '../containers/docker-plan.js';
 import { copyKeys } from '../containers/identities.js';
+import { isReshaped } from '../containers/set-up-shape.js';
+import { type Reshaper, startReshaper } from '../reshape/reshaper.js';
+import { containerMachinery } from '../supervisor/container-machinery.js';
 import { startContainerSupervisor } from '../supervisor/container-supervisor.js';
 import type { ClusterStatus } from '../supervisor/contract.js';
 import { hasMoved } from '../supervisor/moved.adapter.js';
@@ -15,23 +19,38 @@ import { type Attempt, printWelcome, storeAttempts } from './welcome.js';
 /** After this time, the supervisor names the components that it still waits for. */
 const patienceMs = 60_000;
 
+const unknownToCompose =
+  "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
+
 export interface SuperviseOptions {
   /** See ContainerOptions in set-up-containers.ts. */
   readonly net: string;
   readonly identities: string;
+  /** Compose files of version 0.8 do not set it. */
+  readonly reshapes: boolean;
 }
 
 /** Runs in the container `supervisor` of docker-compose.yml, until a signal ends it. */
 export async function superviseContainers(
   host: CommandHost,
   dataDirectory: string,
-  { net, identities }: SuperviseOptions,
+  { net, identities, reshapes }: SuperviseOptions,
 ): Promise<void> {
   const { world, terminal } = host;
   const startedMs = world.clock.monotonicMs();
   const known = await requireCluster(world, dataDirectory);
   const { cluster, tls } = known;
   const context = host.wireContext('supervisor');
+  const mounted = await world.disk.list(identities);
+  let reshaper: Reshaper | undefined;
+  const current = () => reshaper?.cluster ?? cluster;
+  const reissue = async (name: string) => {
+    await renewContainerCertificate(world, current(), { name, net });
+    const folders = { from: clusterPaths(dataDirectory).pki, to: `${identities}/${name}` };
+    await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
+  };
+  const lacksContainer = (name: string) =>
+    !mounted.includes(name) || joiningServices(current()).includes(name);
   const supervisor = await startContainerSupervisor({
     context,
     tls,
@@ -39,12 +58,18 @@ export async function superviseContainers(
     address: { host: '0.0.0.0', port: supervisorContainer.port },
     api: apiUrl(cluster),
     hasMoved: (name) => hasMoved(net, name),
-    reissue: async (name) => {
-      await renewContainerCertificate(world, cluster, { name, net });
-      const folders = { from: clusterPaths(dataDirectory).pki, to: `${identities}/${name}` };
-      await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
+    lacksContainer,
+    reissue,
+    startReshaper: async (containers) => {
+      if (!reshapes) return undefined;
+      const machinery = containerMachinery({ context, tls, reissue, containers, net, identities });
+      // This container may be the first that has the key volume of a new instance.
+      if (await isReshaped(world, dataDirectory)) await machinery.apply(cluster);
+      reshaper = startReshaper({ context, tls, cluster, machinery });
+      return reshaper;
     },
   });
+  if (components(cluster).some(({ name }) => !mounted.includes(name))) terminal.print(unknownToCompose);
   const interrupted = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );

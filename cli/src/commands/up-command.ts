@@ -6,6 +6,7 @@ import { ipFamilyChoices } from '../ip-families.js';
 import { wholeNumber } from '../option-values.js';
 import { UsageError } from '../output.js';
 import { placements } from '../placement.js';
+import { optionalKinds } from '../reshape/kinds.js';
 import { defaultNodes, ociRuntimeNames, proxyModes, runtimeNames } from '../topology.js';
 import { addTuningOptions } from '../tuning.js';
 import type { UpFlags } from './up-options.js';
@@ -27,6 +28,12 @@ export function addUp(
       '--nodes <n>',
       `number of nodes; each has a kubelet and a kube-proxy (default: ${defaultNodes})`,
       wholeNumber,
+    )
+    .option('--config <file>', 'a YAML file that describes the whole cluster (docs/reshape.md)')
+    .option(
+      '--without <kind>',
+      `leave a kind of component out, until 'kubelab add KIND'; can be repeated: ${optionalKinds.join(', ')}`,
+      (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
     )
     .option('--hollow-nodes <n>', 'number of further nodes whose pods start no processes', wholeNumber)
     .addOption(
@@ -58,6 +65,10 @@ export function addUp(
       ).choices(proxyModes),
     )
     .option('--port <port>', 'port of the API; the other ports follow from it', wholeNumber)
+    .option(
+      '--advertise-address <ip>',
+      "also serve the API and DNS at this address of this machine, for 'kubelab join-command' (default: none)",
+    )
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration for the schedulers')
     .option(
       '--dns-upstream <servers>',
@@ -83,20 +94,28 @@ export function addUp(
         'kubelab up --nodes 3 --port 7443 --data /tmp/lab --detach',
       ),
     )
-    .action(async (flags: UpFlags) => {
-      if (data() === stateDirectory)
-        throw new UsageError(
-          "only Docker can start containers: 'docker compose up -d' starts this cluster. For other numbers of nodes, see 'kubelab compose-file --help'",
-        );
-      const options = { ...flags, startedMs: host.world.clock.monotonicMs() };
-      const [{ clusterOf }, { up, upDetached }] = await Promise.all([
-        import('./up-options.js'),
-        import('./up.js'),
-      ]);
-      const cluster = await clusterOf(host, data(), options);
-      if (options.detach) return upDetached(host, cluster, options);
-      const supervisor = await up(host, cluster, options);
-      await supervisor.done;
-      return exit(0);
+    .action(async () => {
+      if (await start(host, data(), command)) exit(0);
     });
+}
+
+/** Returns true when a cluster in this process has ended. */
+async function start(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
+  if (dataDirectory === stateDirectory)
+    throw new UsageError(
+      "only Docker can start containers: 'docker compose up -d' starts this cluster. For other components, see 'kubelab add --help' and 'kubelab compose-file --help'",
+    );
+  const startedMs = host.world.clock.monotonicMs();
+  const [{ clusterOf }, { up, upDetached }, { readConfigInto }] = await Promise.all([
+    import('./up-options.js'),
+    import('./up.js'),
+    import('../reshape/up-shape.js'),
+  ]);
+  const { config } = command.opts<UpFlags>();
+  const described = config === undefined ? undefined : await readConfigInto(host, command, config);
+  const options = { ...command.opts<UpFlags>(), described, startedMs };
+  const cluster = await clusterOf(host, dataDirectory, options);
+  if (options.detach) await upDetached(host, cluster, options);
+  else await (await up(host, cluster, options)).done;
+  return !options.detach;
 }

@@ -4,14 +4,17 @@ import type { CommandHost } from '../command-host.js';
 import { clusterNameOf } from '../data-directory.js';
 import { chooseIpFamilies } from '../family-choice.js';
 import type { IpFamilies } from '../ip-families.js';
+import { chooseAdvertiseAddress, requireAdvertisable } from '../join/advertise.js';
 import { chooseContainers } from '../machine/containers.js';
 import { requireNodeAddresses, requireSystem } from '../machine/system.js';
 import type { Placement } from '../placement.js';
+import { checkProgram } from '../reshape/program.js';
+import { chooseShape, type ShapeFlags } from '../reshape/up-shape.js';
 import { type Containers, runtimeFor } from '../runtime-choice.js';
+import { NoSupervisor } from '../supervisor/control.js';
 import { requireFittingRuntime, requireUsableOptions } from '../supervisor/preflight.js';
 import {
   type ClusterOptions,
-  defaultNodes,
   defaultPort,
   type OciRuntimeName,
   type ProxyMode,
@@ -19,11 +22,11 @@ import {
 } from '../topology.js';
 import { chooseTuning, type TuningFlags } from '../tuning.js';
 
-export interface UpFlags extends TuningFlags {
+export interface UpFlags extends TuningFlags, ShapeFlags {
   /** `up --detach` has checked the machine for this process, and passes on all that it chose. */
   readonly prepared?: boolean;
   readonly placement?: Placement;
-  readonly nodes?: number;
+  readonly config?: string;
   readonly hollowNodes?: number;
   readonly runtime?: RuntimeName;
   readonly ociRuntime?: OciRuntimeName;
@@ -33,6 +36,7 @@ export interface UpFlags extends TuningFlags {
   readonly port?: number;
   readonly schedulerConfig?: string;
   readonly dnsUpstream?: string;
+  readonly advertiseAddress?: string;
   readonly untilExitOf?: number;
   readonly mergeKubeconfig: boolean;
   readonly detach: boolean;
@@ -50,13 +54,15 @@ export async function clusterOf(
   const { world, terminal } = host;
   requireSystem(host);
   const before = await readCluster(world, dataDirectory);
+  if (before?.byHand) throw new NoSupervisor(before);
   const asked = {
     port: flags.port ?? before?.port ?? (await firstPort(host, dataDirectory)),
-    nodes: flags.nodes ?? before?.nodes ?? defaultNodes,
+    ...(await chooseShape(host, before, flags)),
     hollowNodes: flags.hollowNodes ?? before?.hollowNodes ?? 0,
     schedulerConfig:
       flags.schedulerConfig === undefined ? before?.schedulerConfig : host.resolvePath(flags.schedulerConfig),
     dnsUpstream: flags.dnsUpstream ?? before?.dnsUpstream,
+    advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, before?.advertiseAddress),
     proxyMode: flags.proxyMode ?? before?.proxyMode,
     dataDirectory,
     ...chooseTuning(flags, before),
@@ -86,6 +92,10 @@ export async function clusterOf(
     ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, tell })),
   };
   if (!flags.prepared) await requireFittingRuntime(world, cluster);
+  for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
+    for (const { program } of instances)
+      if (program !== undefined) await checkProgram(cluster, kind, program);
+  if (!flags.prepared) await requireAdvertisable(host, cluster);
   return cluster;
 }
 

@@ -1,15 +1,15 @@
 import type { TlsMaterial, World } from '@kubelab/world';
+import { restoreIfWaiting } from '../backup/waiting.js';
 import { clusterPaths, writeCluster } from '../cluster-file.js';
 import { lockCluster } from '../cluster-lock.js';
 import { type KnownCluster, loadOperatorTls, preparePki, runningInCompose } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { clusterFlag } from '../data-directory.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../kubeconfig/merged.js';
-import { shellQuote, styled, type Terminal, UsageError } from '../output.js';
+import { shellQuote, UsageError } from '../output.js';
 import { placementOf } from '../placement.js';
 import { startInside } from '../rootless/outside.js';
 import { note } from '../runtime-choice.js';
-import type { ClusterStatus } from '../supervisor/contract.js';
 import { connectSupervisor } from '../supervisor/control.js';
 import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../supervisor/preflight.js';
 import { allocatorSettings, supervisorFlags } from '../supervisor/process-settings.js';
@@ -17,13 +17,8 @@ import { type RunningCluster, startSupervisor } from '../supervisor/supervisor.j
 import type { ClusterOptions } from '../topology.js';
 import { tuningArguments } from '../tuning.js';
 import { endWith, type Lifetime } from './lifetime.js';
-import { type Attempt, printWelcome, storeAttempts } from './welcome.js';
-
-const readyDeadlineMs = 120_000;
-/** Delay before the next question if nothing has changed, or if the supervisor does not answer yet. */
-const pollMs = 100;
-/** A component that has ended this many times in a row cannot start, so `up` stops waiting. */
-const exitsMax = 3;
+import { untilReady } from './until-ready.js';
+import { type Attempt, hasPage, printWelcome, storeAttempts } from './welcome.js';
 
 export interface UpOptions extends Lifetime {
   /** Adds a context to the user's own kubeconfig until the cluster ends. */
@@ -46,13 +41,14 @@ export async function up(
   const { world, terminal } = host;
   const { startedMs } = lifetime;
   const { tls, release } = await prepare(host, cluster, lifetime);
-  await writeCluster(world, { ...cluster, startedAtMs: world.clock.nowMs() });
+  const started = { ...cluster, startedAtMs: world.clock.nowMs() };
+  await writeCluster(world, started);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
   const running =
     placementOf(host, cluster) !== 'machine'
       ? await startInside(host, cluster, tls)
-      : await startHere(host, cluster, tls);
+      : await startHere(host, started, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
     await running.shutdown();
@@ -105,6 +101,7 @@ async function prepare(
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
   const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = known ?? (await preparePki(world, cluster));
+  await restoreIfWaiting(host, cluster, tls.caPem);
   const addresses = await claimAddresses(world, cluster, tls);
   if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
     await requireOwnPodRange(world, cluster);
@@ -129,12 +126,14 @@ export async function upDetached(
   const { untilExitOf, startedMs } = options;
   const { world, terminal } = host;
   const { tls, release } = await prepare(host, cluster, options);
+  // The background process reads the components from there.
+  await writeCluster(world, cluster);
   // The background process takes the folder and the addresses again before it writes anything.
   await release();
   const paths = clusterPaths(cluster.dataDirectory);
   const outputPath = `${paths.logs}/up.out`;
   await world.disk.remove(outputPath);
-  const { port, nodes, hollowNodes, schedulerConfig, dnsUpstream, proxyMode, dataDirectory } = cluster;
+  const { port, hollowNodes, schedulerConfig, dnsUpstream, proxyMode, dataDirectory } = cluster;
   const { containerRuntimeEndpoint: endpoint } = cluster;
   const child = await world.processes.spawn({
     command: host.node,
@@ -146,8 +145,6 @@ export async function upDetached(
         '--prepared',
         '--port',
         String(port),
-        '--nodes',
-        String(nodes),
         '--data',
         dataDirectory,
       ],
@@ -157,6 +154,7 @@ export async function upDetached(
       ...(schedulerConfig === undefined ? [] : ['--scheduler-config', schedulerConfig]),
       ...(dnsUpstream === undefined ? [] : ['--dns-upstream', dnsUpstream]),
       ...(proxyMode === undefined ? [] : ['--proxy-mode', proxyMode]),
+      ...['--advertise-address', cluster.advertiseAddress ?? 'none'],
       ...tuningArguments(cluster),
       ...(cluster.ociRuntime === undefined ? [] : ['--oci-runtime', cluster.ociRuntime]),
       ...(cluster.placement === undefined ? [] : ['--placement', cluster.placement]),
@@ -201,44 +199,6 @@ async function linesOf(world: World, path: string): Promise<string[]> {
     .split('\n');
 }
 
-/** Prints each component when it becomes ready. Throws the reason if one cannot start. */
-async function untilReady(
-  world: World,
-  terminal: Terminal,
-  progress: RunningCluster['progress'],
-  startedMs: number,
-): Promise<void> {
-  const shown = new Set<string>();
-  const elapsed = () => world.clock.monotonicMs() - startedMs;
-  let ready = 0;
-  for (;;) {
-    const now = await progress(ready);
-    const before = ready;
-    ready = now?.components.filter((component) => component.ready).length ?? 0;
-    for (const component of now?.components ?? []) {
-      if (!component.ready || shown.has(component.name)) continue;
-      shown.add(component.name);
-      const seconds = (elapsed() / 1000).toFixed(1).padStart(5);
-      const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
-      terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
-    }
-    if (now?.ready === true) return;
-    const broken = now?.components.find((component) => !component.ready && component.restarts >= exitsMax);
-    if (broken !== undefined)
-      throw new UsageError(`${broken.name} cannot start: ${broken.lastError ?? 'it printed no error'}`);
-    if (elapsed() > readyDeadlineMs) throw notReady(now);
-    if (now === undefined || ready === before) await world.timers.sleep(pollMs);
-  }
-}
-
-function notReady(status: ClusterStatus | undefined): UsageError {
-  const waiting = status?.components.filter((component) => !component.ready) ?? [];
-  const names = waiting.map((component) => `${component.name} (${component.state})`).join(', ');
-  return new UsageError(
-    `not ready after ${readyDeadlineMs / 1000} s; still waiting for: ${names}. The logs say more`,
-  );
-}
-
 /** A problem with the user's own kubeconfig does not make the cluster fail, either. */
 async function mergedOrWhy(host: CommandHost, cluster: ClusterOptions) {
   try {
@@ -271,7 +231,7 @@ async function greet(
     // Pods of hollow nodes do not answer.
     ...(cluster.nodes === 0 ? [] : [['curl http://127.0.0.1:30080/', 'each pod answers in turn'] as const]),
     ...storeAttempts(kubelab),
-    [`${kubelab} dashboard --open`, 'the web page, signed in'],
+    ...(hasPage(cluster) ? [[`${kubelab} dashboard --open`, 'the web page, signed in'] as const] : []),
   ];
   const ending = options.detached
     ? `The cluster runs in the background: '${kubelab} status' shows it, '${kubelab} down' ends it.`

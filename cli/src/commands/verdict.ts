@@ -120,9 +120,16 @@ function oneLine({ world }: CommandHost, report: VerdictReport): string {
     `${new Date(world.clock.nowMs()).toISOString().slice(11, 19)}  ${state.padEnd(9)}`,
     `store ${store.operations} (${store.unknown} unknown)`,
     `watches ${watch.events} events, ${watch.gaps + watch.duplicates + watch.backwards} wrong`,
-    `requests ${services.requests}, ${services.failed} failed`,
+    services.skipped === undefined
+      ? `requests ${services.requests}, ${services.failed} failed`
+      : 'no requests',
     waits,
   ].join('   ');
+}
+
+function requestsText({ requests, failed, lastFailure, skipped }: VerdictReport['services']): string {
+  if (skipped !== undefined) return `not checked: ${skipped}`;
+  return `${requests}, ${failed} failed${lastFailure === undefined ? '' : `; last: ${lastFailure}`}`;
 }
 
 /** Formats a verdict as text. */
@@ -135,7 +142,7 @@ export function verdictLines(terminal: Terminal, report: VerdictReport): string[
     `  watches      ${watch.watches} watches, ${watch.events} events: ${watch.gaps} missed, ${watch.duplicates} repeated, ${watch.backwards} out of order`,
     `  controllers  ${controllers.converged ? `all ${controllers.kinds} kinds of objects have reached their desired state` : 'still working'}`,
     ...controllers.waitingFor.map((what) => `    waiting for ${what}`),
-    `  requests     ${services.requests}, ${services.failed} failed${services.lastFailure === undefined ? '' : `; last: ${services.lastFailure}`}`,
+    `  requests     ${requestsText(services)}`,
   ];
   if (state === 'off' && sinceMs === 0) return [lines[0] ?? ''];
   const outage = outageOf(services);

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../cluster-pki.js';
 import { styled, type Terminal, UsageError } from '../output.js';
-import { apiUrl } from '../topology.js';
+import { apiUrl, type ClusterOptions, components } from '../topology.js';
 import { dashboardLink } from './dashboard.js';
 
 export type Attempt = readonly [command: string, about: string];
@@ -20,6 +20,9 @@ export const storeAttempts = (kubelab: string): Attempt[] => [
   [`${kubelab} trace --follow`, 'messages between the components'],
 ];
 
+export const hasPage = (cluster: ClusterOptions): boolean =>
+  components(cluster).some(({ kind }) => kind === 'dashboard');
+
 /** Prints the sign-in link and the next commands of a cluster that has become ready. */
 export async function printWelcome(
   terminal: Terminal,
@@ -33,7 +36,7 @@ export async function printWelcome(
     `kubelab is ready at ${bold(apiUrl(known.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
     '',
     `  ${bold(access)}`,
-    `  ${await linkOrWhy(known)}`,
+    ...(hasPage(known.cluster) ? [`  ${await linkOrWhy(known)}`] : []),
     '',
     'Try:',
     ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),

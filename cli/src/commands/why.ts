@@ -10,6 +10,7 @@ import { connectFailure } from '../supervisor/connect-failure.js';
 import { addressesOf, components } from '../topology.js';
 import { readManifestFile } from './manifest-file.js';
 import { binderText, readBindingEvidence } from './why-binder.js';
+import { volumeLines } from './why-volumes.js';
 
 export interface WhyOptions {
   /** NAME or NAMESPACE/NAME. */
@@ -43,7 +44,18 @@ export async function why(host: CommandHost, dataDirectory: string, options: Why
       for (const line of whyLines(host.terminal, record, options.file !== undefined))
         host.terminal.print(line);
     });
+  if (options.file === undefined) await printVolumes(host, cluster, options);
   return records[0]?.outcome === 'scheduled' ? 0 : 1;
+}
+
+function podKeyOf({ pod = '', namespace }: WhyOptions): string {
+  return pod.includes('/') ? pod : `${namespace}/${pod}`;
+}
+
+/** A pod may wait for its volumes, both before and after it has got its node. */
+async function printVolumes(host: CommandHost, cluster: Cluster, options: WhyOptions): Promise<void> {
+  const lines = options.output === 'json' ? [] : await volumeLines(host, cluster, podKeyOf(options));
+  if (lines.length > 0) for (const line of ['', ...lines]) host.terminal.print(line);
 }
 
 async function remembered(
@@ -51,13 +63,15 @@ async function remembered(
   cluster: Cluster,
   options: WhyOptions,
 ): Promise<DecisionRecord[]> {
-  const given = options.pod ?? '';
-  const name = given.includes('/') ? given : `${options.namespace}/${given}`;
+  const name = podKeyOf(options);
   const { decisions, pod } = await ask<DecisionsAnswer>(host, cluster, 'debug.decisions', { pod: name });
   if (pod !== null && pod.node !== '' && pod.node !== decisions[0]?.node) {
     const evidence = await readBindingEvidence(host, cluster, name);
     const text = evidence === undefined ? noDecision(name, null) : binderText(evidence);
-    if (!options.all || decisions.length === 0) throw new UsageError(text);
+    if (!options.all || decisions.length === 0) {
+      await printVolumes(host, cluster, options);
+      throw new UsageError(text);
+    }
     host.terminal.progress(text);
   }
   if (decisions.length === 0) throw new UsageError(noDecision(name, pod));
@@ -139,7 +153,12 @@ async function dryRun(host: CommandHost, { cluster, tls }: Cluster, pod: KubeObj
 async function ask<T>(host: CommandHost, known: Cluster, method: string, head: unknown): Promise<T> {
   const { cluster, tls } = known;
   const reasons: string[] = [];
-  for (const spec of components(cluster).filter(({ kind }) => kind === 'scheduler')) {
+  const schedulers = components(cluster).filter(({ kind }) => kind === 'scheduler');
+  if (schedulers.length === 0)
+    throw new UsageError(
+      "this cluster has no scheduler, so new pods stay Pending; 'kubelab add scheduler' adds one",
+    );
+  for (const spec of schedulers) {
     const failure = await connectFailure(host.world, spec.listen, tls);
     if (failure === 'timeout') reasons.push(`${spec.name} does not answer`);
     if (failure !== undefined) continue;

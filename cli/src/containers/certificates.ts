@@ -1,6 +1,6 @@
 import { expiredFile } from '@kubelab/component';
 import { adminName, type CertificateRequest, componentCertificates } from '@kubelab/pki/files';
-import { instanceNamed, type Shape } from '@kubelab/topology';
+import { instanceNamed, instancesOf, type Shape } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths } from '../cluster-file.js';
 import { type ClusterOptions, shapeOf } from '../cluster-options.js';
@@ -31,6 +31,26 @@ export async function prepareContainerPki(
 ): Promise<TlsMaterial> {
   const { pki } = clusterPaths(dataDirectory);
   const requests = containerCertificates(shape, addresses);
+  await ensureWithExpired(world, pki, requests);
+  return operatorTls(world, pki);
+}
+
+/** Creates the certificates of instances that were added to a cluster of docker compose. */
+export async function addContainerCertificates(
+  world: World,
+  cluster: ClusterOptions,
+  net: string,
+): Promise<void> {
+  const { pki } = clusterPaths(cluster.dataDirectory);
+  const present = await world.disk.list(pki);
+  // To check all others would keep the supervisor from answering on a busy machine.
+  const isNew = ({ name }: CertificateRequest) =>
+    cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
+  const requests = certificatesInCompose(cluster, net).filter(isNew);
+  if (requests.length > 0) await ensureWithExpired(world, pki, requests);
+}
+
+async function ensureWithExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
   const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
   await ensurePki(world, pki, requests);
   // Components do not have the key of the authority, so faults of certificates need prepared ones.
@@ -38,7 +58,11 @@ export async function prepareContainerPki(
     const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
     await reissueCertificate(world, pki, { ...request, name }, { expired: true });
   }
-  return operatorTls(world, pki);
+}
+
+function certificatesInCompose(cluster: ClusterOptions, net: string): CertificateRequest[] {
+  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? everyAddress };
+  return containerCertificates(shapeOf(cluster), addresses);
 }
 
 /** Gives a component a new certificate in the folder `pki` of the data directory. */
@@ -47,8 +71,7 @@ export async function renewContainerCertificate(
   cluster: ClusterOptions,
   { name, net }: { readonly name: string; readonly net: string },
 ): Promise<void> {
-  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? everyAddress };
-  const request = containerCertificates(shapeOf(cluster), addresses).find((known) => known.name === name);
+  const request = certificatesInCompose(cluster, net).find((known) => known.name === name);
   if (request === undefined) throw new Error(`${name} has no certificate`);
   const { reissueCertificate } = await import('@kubelab/pki');
   await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request);
@@ -62,6 +85,7 @@ function containerCertificates(
     throw new UsageError(`--net must be three numbers like 172.30.64, not '${net}'`, 2);
   if (!/^(\d{1,3}\.){3}\d{1,3}$/.test(address))
     throw new UsageError(`--address must be an IPv4 address of this machine, not '${address}'`, 2);
+  const endpoints = instancesOf(shape).filter(({ description }) => description.kind === 'endpoint');
   const addressesOf = (name: string) => {
     // The supervisor serves with the operator's certificate, as that of processes does.
     if (name === adminName) return [supervisorContainer.host];
@@ -71,6 +95,10 @@ function containerCertificates(
     const isPublished = instance.description.identity.servesUsers && address !== everyAddress;
     return [
       ...(anyAddress ? swarmAddresses(net) : [fixedIp(net, instance)]),
+      // Nodes that join with kubeadm call the API at the endpoint's address.
+      ...(instance.description.identity.servesApi && !anyAddress
+        ? endpoints.map((endpoint) => fixedIp(net, endpoint))
+        : []),
       ...(host === name ? [] : [host]),
       ...(isPublished ? [address] : []),
     ];

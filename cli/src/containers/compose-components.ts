@@ -1,16 +1,19 @@
 import {
   type Deployment,
   dependentsOf,
+  descriptions,
   flagsOf,
   type Instance,
   instancesOf,
   machineOf,
+  mountedPathOf,
+  nameOf,
   programOf,
   type Shape,
 } from '@kubelab/topology';
 import { addressText } from '../addresses.js';
 import { tuningExpressions } from '../tuning.js';
-import { fieldsOnMachine, machineService, nodeSettings } from './compose-nodes.js';
+import { admitted, fieldsOnMachine, machineService, nodeSettings } from './compose-nodes.js';
 import { containerDeployment, fixedIp, machineIp, machineName, supervisorContainer } from './deployment.js';
 import { portExpression, publishedPorts } from './published-ports.js';
 import type { Service } from './yaml-text.js';
@@ -18,8 +21,7 @@ import type { Service } from './yaml-text.js';
 /** The first three numbers of the containers' addresses. */
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
-/** Returns a service for each component, and one for each node's machine before its first component. */
-export function componentServices(shape: Shape): Service[] {
+export function composeDeployment(shape: Shape): Deployment {
   const inContainers = containerDeployment(shape, {
     ownIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
@@ -31,28 +33,48 @@ export function componentServices(shape: Shape): Service[] {
       dnsUpstream: `\${KUBELAB_DNS_UPSTREAM:-}`,
     },
   });
-  const deployment: Deployment = {
-    ...inContainers,
-    published: (port) => `127.0.0.1:${portExpression(port)}`,
-  };
+  return { ...inContainers, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
+}
+
+/**
+ * Returns a service for each component, and one for each node's machine before its first component. No
+ * service depends on which others exist, so that Compose leaves it alone when the shape changes.
+ */
+export function componentServices(shape: Shape): Service[] {
+  const deployment = composeDeployment(shape);
   const all = instancesOf(shape);
   const on = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
   const serviceOf = (instance: Instance) => componentService(deployment, instance);
-  const nodes = Array.from({ length: shape.nodes }, (_, at) => at + 1);
+  const nodes = [...new Set(all.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
   return [
     ...on(undefined).map(serviceOf),
     ...nodes.flatMap((node) => [
-      machineService(node, ownNetwork(shape, machineName(node), machineIp(netExpression, node), on(node))),
+      machineService(
+        node,
+        ownNetwork(shape, machineName(node), machineIp(netExpression, node), guestsOf(node)),
+      ),
       ...on(node).map(serviceOf),
     ]),
   ];
+}
+
+/** Returns the instances that can share a node's network. Its machine has the ports of all of them. */
+function guestsOf(node: number): Instance[] {
+  return descriptions
+    .filter(({ container }) => container.address === 'machine')
+    .map((description) => {
+      const index = description.perNode ? node : node - 1;
+      return { name: nameOf(description, index), index, description };
+    });
 }
 
 function componentService(deployment: Deployment, instance: Instance): Service {
   const { name, index, description } = instance;
   const { keepsData, capabilities, variables } = description.container;
   const machine = machineOf(instance);
+  const program = deployment.shape.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(keepsData ? [`${name}:/data`] : [])];
+  if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);
   const flags = flagsOf(deployment, instance).map(([flag, value]) =>
     value === true ? `--${flag}` : `--${flag}=${value}`,
   );
@@ -61,6 +83,7 @@ function componentService(deployment: Deployment, instance: Instance): Service {
     comment: index === (description.perNode ? 1 : 0) ? [description.about] : [],
     fields: {
       '<<': '*component',
+      entrypoint: admitted(name),
       command: [programOf(description.kind), ...flags],
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', name] },
       volumes,

@@ -1,21 +1,24 @@
-import type { Shape } from '@kubelab/topology';
 import { componentServices, netExpression } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
+import { type FileShape, shapeOfFile } from './file-shape.js';
 import { type Service, servicesText } from './yaml-text.js';
 
 const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. Nothing is privileged.
 # docs/compose.md is the guide, and lists the variables. The file works with Compose v2 and docker-compose 1.29.
 #
 # It is generated from packages/topology. \`./kubelab compose-file\` writes one with other numbers of nodes and members.
+# \`./kubelab add\` and \`remove\` change a cluster that runs.
 
 # All containers have one image, which is built for set-up.
 x-build: &build
   context: .
   args:
     BASE_IMAGE: \${BASE_IMAGE:-node:22-bookworm-slim}
+`;
 
-# A container has only the capabilities that it names. Nodes get more from deploy/compose/rights.yml.
+/** The fields that services share. A file can only refer to its own anchors. */
+export const anchors = `# A container has only the capabilities that it names. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}"]
@@ -49,9 +52,10 @@ x-started: &started { condition: service_started }
 `;
 
 /** Returns docker-compose.yml for a cluster of this shape. Its paths are relative to the checkout. */
-export function composeFile(shape: Shape): string {
-  const services = [...toolServices(shape), ...componentServices(shape), ...profileServices];
+export function composeFile(file: FileShape): string {
+  const services = [...toolServices(file), ...componentServices(shapeOfFile(file)), ...profileServices];
   return `${head}
+${anchors}
 services:
 ${servicesText(services)}networks:
   cluster:
@@ -59,11 +63,11 @@ ${servicesText(services)}networks:
       config: [{ subnet: "${netExpression}.0/24" }]
 
 # \`pki\` has all keys, also that of the authority. \`pki-NAME\` has those of one component.
-volumes:
-${volumeNames(services)
-  .map((name) => `  ${name}:\n`)
-  .join('')}`;
+${volumesText(volumeNames(services))}`;
 }
+
+export const volumesText = (names: readonly string[]): string =>
+  `volumes:\n${names.map((name) => `  ${name}:\n`).join('')}`;
 
 /** Returns whether `composeFile` has written a text, with whatever shape. */
 export function isComposeFile(text: string): boolean {
@@ -71,7 +75,7 @@ export function isComposeFile(text: string): boolean {
 }
 
 /** Returns the named volumes that the services mount. Other sources are paths of the machine. */
-function volumeNames(services: readonly Service[]): string[] {
+export function volumeNames(services: readonly Service[]): string[] {
   const mounts = services.flatMap(({ fields: { volumes } }): unknown[] =>
     Array.isArray(volumes) ? volumes : [],
   );

@@ -11,16 +11,21 @@ const scripts = 'deploy/compose';
 const imageStore = '/images';
 const registryConfig = '/certs.d';
 const registryConfigOfMachine = `\${KUBELAB_DATA:-./.kubelab}/certs.d`;
+const usersOfDisks = ['kubelet', 'cloud-controller-manager'];
 const proxyVariables = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'];
 /** Empty unless the user has chosen one. */
 export const runtimeExpression = `\${KUBELAB_RUNTIME:-}`;
 
 const lockOf = (node: number) => `${nodesFolder}/${machineName(node)}`;
 
+/** Returns the entry point that starts a component once the supervisor admits it. */
+export const admitted = (name: string): string[] => [`${scripts}/admit.sh`, name, './start'];
+
 /** The settings of kubelets. They get their runtime from deploy/compose/kubelet.sh. */
 export const nodeSettings = {
   ociRuntime: `\${KUBELAB_OCI_RUNTIME:-}`,
   clusterCidr: containerRanges.clusterCidr,
+  diskDirectory: '/disks',
   imageStore,
   registryConfig,
   registryConfigName: registryConfigOfMachine,
@@ -49,11 +54,15 @@ export function machineService(node: number, network: Service['fields']): Servic
 }
 
 /** Returns the fields of a component that shares the network of a node. `volumes` are its own ones. */
-export function fieldsOnMachine(node: number, { description }: Instance, volumes: readonly string[]) {
+export function fieldsOnMachine(node: number, { name, description }: Instance, volumes: readonly string[]) {
   const onMachine = [`${scripts}/on-machine.sh`, lockOf(node)];
   const shared = {
-    entrypoint: [...onMachine, './start'],
-    volumes: [...volumes, `${nodesVolume}:ro`],
+    entrypoint: [...onMachine, ...admitted(name)],
+    volumes: [
+      ...volumes,
+      `${nodesVolume}:ro`,
+      ...(usersOfDisks.includes(description.kind) ? ['disks:/disks'] : []),
+    ],
     network_mode: `service:${machineName(node)}`,
     // These variables make Compose create the machine anew. Version 1.29 would not do the same with this
     // container unless its own settings change, and it could never start again.
@@ -61,11 +70,16 @@ export function fieldsOnMachine(node: number, { description }: Instance, volumes
   };
   if (description.kind !== 'kubelet') return shared;
   // kubelet.sh gives them their names. An empty HTTPS_PROXY here would replace that of ~/.docker/config.json.
-  const names = proxyVariables.flatMap((name) => [name, name.toLowerCase()]);
-  const proxies = names.map((name) => [`SHELL_${name}`, `\${${name}:-}`]);
+  const names = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
+  const proxies = names.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
   return {
     ...shared,
-    entrypoint: [...onMachine, `${scripts}/kubelet.sh`, `${nodesFolder}/${runtimeFileName}`, './start'],
+    entrypoint: [
+      ...onMachine,
+      `${scripts}/kubelet.sh`,
+      `${nodesFolder}/${runtimeFileName}`,
+      ...admitted(name),
+    ],
     volumes: [...shared.volumes, `images:${imageStore}`, `${registryConfigOfMachine}:${registryConfig}:ro`],
     environment: {
       '<<': '*environment',

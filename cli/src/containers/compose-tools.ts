@@ -4,6 +4,7 @@ import { tuningEnvironment } from '../tuning.js';
 import { netExpression } from './compose-components.js';
 import { nodesFolder, nodesVolume, runtimeExpression } from './compose-nodes.js';
 import { supervisorContainer } from './deployment.js';
+import { type FileShape, fileShapeVariable, shapeOfFile, shapeText } from './file-shape.js';
 import { identityFiles } from './identities.js';
 import { addressExpression, portExpression } from './published-ports.js';
 import type { Service } from './yaml-text.js';
@@ -15,11 +16,15 @@ export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 const forFilesOfUser = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 
 /** Returns the services that run the command line instead of a component. */
-export function toolServices(shape: Shape): Service[] {
-  return [setUp(shape), supervisor(shape), commandLine()];
+export function toolServices(file: FileShape): Service[] {
+  const shape = shapeOfFile(file);
+  const variables = { [fileShapeVariable]: shapeText(file) };
+  return [setUp(shape, variables), supervisor(shape, variables), commandLine(variables)];
 }
 
-function setUp(shape: Shape): Service {
+type Variables = Readonly<Record<string, string>>;
+
+function setUp(shape: Shape, variables: Variables): Service {
   return {
     name: 'set-up',
     comment: [
@@ -31,13 +36,11 @@ function setUp(shape: Shape): Service {
       build: '*build',
       restart: 'no',
       cap_add: forFilesOfUser,
-      environment: { '<<': '*environment', ...tuningEnvironment },
+      environment: { '<<': '*environment', ...tuningEnvironment, ...variables },
       command: [
         programOf('kubelab'),
         '--data=/state',
         'set-up-containers',
-        `--nodes=${shape.nodes}`,
-        `--members=${shape.etcdMembers}`,
         `--net=${netExpression}`,
         `--address=${addressExpression}`,
         `--port=${portExpression(defaultPort, 'KUBELAB_PORT')}`,
@@ -74,14 +77,14 @@ function movablePorts(shape: Shape): string[] {
   );
 }
 
-const identityVolume = (name: string) => `pki-${name}:/identities/${name}`;
+export const identityVolume = (name: string): string => `pki-${name}:/identities/${name}`;
 
-function supervisor(shape: Shape): Service {
+function supervisor(shape: Shape, variables: Variables): Service {
   const { host: name, port } = supervisorContainer;
   return {
     name,
     comment: [
-      'Carries out `./kubelab kill`, `pause`, `renew` and the like by asking the components, and prints the sign-in link.',
+      'Carries out `./kubelab kill`, `pause`, `add` and the like by asking the components, and prints the sign-in link.',
       'It is healthy once the whole cluster was ready. The cluster also works without it.',
     ],
     fields: {
@@ -92,16 +95,18 @@ function supervisor(shape: Shape): Service {
         'supervise-containers',
         `--net=${netExpression}`,
         '--identities=/identities',
+        '--reshapes',
       ],
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', name] },
       volumes: [
-        'state:/state:ro',
+        'state:/state',
         'pki:/state/pki',
-        ...instancesOf(shape).map((instance) => identityVolume(instance.name)),
+        ...[...instancesOf(shape).map((instance) => instance.name), 'prometheus'].map(identityVolume),
       ],
       // Docker asks other servers for the names of stopped containers, which must not delay other lookups.
       dns_opt: ['timeout:1', 'attempts:1'],
-      environment: { '<<': '*environment', UV_THREADPOOL_SIZE: '32' },
+      // It reads cluster.json once, so another shape has to make Compose create it anew.
+      environment: { '<<': '*environment', UV_THREADPOOL_SIZE: '32', ...variables },
       hostname: name,
       networks: ['cluster'],
       ports: [`127.0.0.1:${portExpression(port)}:${port}`],
@@ -110,7 +115,7 @@ function supervisor(shape: Shape): Service {
   };
 }
 
-function commandLine(): Service {
+function commandLine(variables: Variables): Service {
   return {
     name: 'kubelab',
     comment: ['The command line beside the containers. `./kubelab status` runs it.'],
@@ -122,7 +127,11 @@ function commandLine(): Service {
       cap_add: forFilesOfUser,
       entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
       command: ['status'],
-      environment: { KUBELAB_COMMAND: 'docker compose run --rm kubelab' },
+      environment: {
+        KUBELAB_COMMAND: 'docker compose run --rm kubelab',
+        KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
+        ...variables,
+      },
       volumes: ['state:/state:ro', 'pki-admin:/state/pki:ro', `${outExpression}:/out`],
       networks: ['cluster'],
     },

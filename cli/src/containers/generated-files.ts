@@ -1,4 +1,5 @@
-import { defaultNodes, shapeOf } from '../cluster-options.js';
+import { defaultNodePorts, rangeText } from '@kubelab/topology';
+import { defaultMembers, defaultNodes } from '../cluster-options.js';
 import { composeFile } from './compose-file.js';
 import { prometheusFile } from './prometheus-targets.js';
 import { swarmFile } from './swarm-file.js';
@@ -7,7 +8,11 @@ import { swarmShape } from './swarm-layout.js';
 /** Returns the texts of the files that `npm run generate` writes, by their paths. */
 export function generatedFiles(): Record<string, string> {
   return {
-    'docker-compose.yml': composeFile(shapeOf({ nodes: defaultNodes, containers: true })),
+    'docker-compose.yml': composeFile({
+      nodes: defaultNodes,
+      members: defaultMembers,
+      nodePorts: rangeText(defaultNodePorts),
+    }),
     'deploy/monitoring/prometheus.yml': prometheusFile(),
     'deploy/swarm/stack.yml': swarmFile(swarmShape),
   };

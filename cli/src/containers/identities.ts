@@ -19,18 +19,6 @@ export function identityFiles(shape: Shape): ReadonlyMap<string, readonly string
   ]);
 }
 
-/** Copies to each component's directory below `to` only the files that it needs. */
-export async function handOutIdentities(
-  world: Pick<World, 'disk'>,
-  from: string,
-  to: string,
-  shape: Shape,
-): Promise<void> {
-  await Promise.all(
-    [...identityFiles(shape)].map(([name, files]) => copyKeys(world, files, { from, to: `${to}/${name}` })),
-  );
-}
-
 /** Copies certificates and keys to a directory, which it creates. Only their owner can read the keys. */
 export async function copyKeys(
   { disk }: Pick<World, 'disk'>,

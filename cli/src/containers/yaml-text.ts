@@ -27,7 +27,7 @@ export function servicesText(services: readonly Service[]): string {
 function yamlText(value: unknown): string {
   const document = new Document(value, { version: '1.1', aliasDuplicateObjects: false });
   visit(document, (_key, node) => {
-    if (isCollection(node)) node.flow = isShort(node.toJSON());
+    if (isCollection(node) && node !== document.contents) node.flow = isShort(node.toJSON());
     // Only in quotes can a long list of addresses be folded.
     if (isScalar(node) && typeof node.value === 'string' && node.value.length > lineWidth)
       node.type = 'QUOTE_DOUBLE';

@@ -1,10 +1,9 @@
-import type { IncomingMessage } from 'node:http';
-import { type RequestOptions, request } from 'node:https';
+import type { RequestOptions } from 'node:https';
 import type { Readable, Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { ReadStream, WriteStream } from 'node:tty';
 import { channels, closeChannel, type Status } from '@kubelab/api';
-import type { ApiRequest, ApiTransport } from '@kubelab/client';
+import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
 import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerLink, type StreamRequest } from './contract.js';
@@ -14,6 +13,8 @@ export interface Server {
   /** `https://HOST:PORT` */
   readonly url: string;
   readonly tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>;
+  /** The certificate names the URL's host, and need not have the name `kubernetes`. */
+  readonly isNamedByUrl?: true;
 }
 
 export interface Stdio {
@@ -22,35 +23,14 @@ export interface Stdio {
   readonly stderr: Writable;
 }
 
-/** Longer than the apiserver's own limit of one minute, so that its answer arrives first. */
-const requestTimeoutMs = 70_000;
-/** As in kubectl. */
-const handshakeTimeoutMs = 10_000;
-
 /** Reaches the cluster on the way that kubectl takes: HTTPS, and WebSocket for `exec` and `attach`. */
 export function overHttps(server: Server, stdio: Stdio = process): ServerLink {
-  const transport: ApiTransport = {
-    request: async (given) => {
-      const response = await send(server, { signal: AbortSignal.timeout(requestTimeoutMs), ...given });
-      return {
-        ...headOf(response),
-        body: await buffer(response).catch((error: Error) => Promise.reject(broken(server, error))),
-      };
-    },
-    stream: async (given) => {
-      const response = await send(server, given);
-      const chunks = async function* () {
-        try {
-          for await (const bytes of response) yield { bytes, trace: undefined };
-        } catch (error) {
-          throw error instanceof Error ? broken(server, error) : error;
-        }
-      };
-      return { ...headOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
-    },
-    // Idle connections belong to the global agent of Node.js, and do not keep the process alive.
-    close: () => Promise.resolve(),
-  };
+  const transport = httpsTransport({
+    url: server.url,
+    tls: tlsOptions(server),
+    userAgent: 'kubectl/kubelab',
+    broken: (error) => broken(server, error),
+  });
   return {
     server: server.url,
     transport,
@@ -60,35 +40,13 @@ export function overHttps(server: Server, stdio: Stdio = process): ServerLink {
 }
 
 /** The apiservers' certificates have the name `kubernetes`, at whatever address they are reached. */
-function tlsOptions({ tls }: Server): RequestOptions {
-  return { ca: tls.caPem, cert: tls.certPem, key: tls.keyPem, servername: 'kubernetes' };
-}
-
-function send(server: Server, { method, path, query = {}, body, signal, ...given }: ApiRequest) {
-  const url = new URL(`${server.url}${path}`);
-  for (const [name, value] of Object.entries(query))
-    if (value !== undefined) url.searchParams.set(name, value);
-  const headers = {
-    'user-agent': 'kubectl/kubelab',
-    'content-type': 'application/json',
-    'content-length': body?.byteLength ?? 0,
-    accept: 'application/json, */*',
-    ...given.headers,
+function tlsOptions({ tls, isNamedByUrl }: Server): RequestOptions {
+  return {
+    ca: tls.caPem,
+    cert: tls.certPem,
+    key: tls.keyPem,
+    servername: isNamedByUrl ? undefined : 'kubernetes',
   };
-  return new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, { ...tlsOptions(server), method, headers, signal }, resolve);
-    sent.on('socket', (socket) => {
-      if (!socket.connecting) return;
-      const timer = setTimeout(() => sent.destroy(new Error('TLS handshake timeout')), handshakeTimeoutMs);
-      for (const event of ['secureConnect', 'close']) socket.once(event, () => clearTimeout(timer));
-    });
-    sent.on('error', (error) => reject(broken(server, error))).end(body);
-  });
-}
-
-function headOf({ statusCode = 0, headers }: IncomingMessage) {
-  const texts = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
-  return { code: statusCode, headers: Object.fromEntries(texts) };
 }
 
 function broken(server: Server, error: NodeJS.ErrnoException): ConnectionError {

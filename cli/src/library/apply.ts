@@ -57,7 +57,7 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
  * Finds the kind of an object. Throws ApiError 404 if it is neither built in nor defined
  * by a CustomResourceDefinition.
  */
-async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
+export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const fits = (one: KindInfo) => one.group === group && one.version === version && one.kind === kind;
   const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, fits));

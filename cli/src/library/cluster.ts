@@ -1,23 +1,29 @@
 import {
   type ApiHandler,
+  type ApiserverConfig,
   createInProcessTransport,
   ownTokenConfig,
   type RunningApiserver,
   serveApiserver,
 } from '@kubelab/apiserver';
 import { Client } from '@kubelab/client';
-import type { RunningComponent } from '@kubelab/component';
+import { type DebugOptions, debugService, type RunningComponent } from '@kubelab/component';
 import { controllers, nodeMonitorGraceMsDefault, startControllerManager } from '@kubelab/controller-manager';
 import { openSoloStore } from '@kubelab/etcd-raft/solo';
+import type { RunningHollowKubelet } from '@kubelab/kubelet/hollow';
 import { groups } from '@kubelab/pki';
 import { generateSigningKeyPem, type ServiceAccountKeys, serviceAccountKeys } from '@kubelab/pki/tokens';
 import { startScheduler } from '@kubelab/scheduler';
+import type { Store } from '@kubelab/store';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
-import { applyAll, hasServiceAccount } from './apply.js';
+import { type ApplyTools, applyAll, hasServiceAccount } from './apply.js';
 import type { Cluster } from './contract.js';
-import { ClusterTimeoutError } from './errors.js';
+import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
+import type { FaultObjects } from './fault-objects.js';
+import { FaultInjector, type FaultTargets } from './faults.js';
+import { type Internals, withInternals } from './internals.js';
 import { admin, Credentials } from './kubeconfigs.js';
 import { readDefinitions, readManifests, type SourcedObject } from './manifest-files.js';
 import type { ComponentOf } from './nodes.js';
@@ -28,14 +34,26 @@ const host = '127.0.0.1';
 const readyPollMs = 2;
 const defaultTolerationSeconds = 5;
 
+/** Changes the apiserver beyond the public options, so that it can stand in for kube-apiserver. */
+export interface Adaptation {
+  readonly tokenKeys: ServiceAccountKeys;
+  configure(usual: ApiserverConfig): ApiserverConfig;
+  /** The cluster closes the store. */
+  openStore(world: World, config: ApiserverConfig): Promise<Store>;
+}
+
 /** Where a cluster runs: its own World and the resources of this process that it may use. */
 export interface Host {
   readonly world: World;
   /** An absolute path of an existing, empty directory. stop() deletes it. */
   readonly directory: string;
   readonly imageDirectory: string;
+  /** The folder of the built web page. */
+  readonly siteDirectory: string;
+  readonly processInfo: DebugOptions['processInfo'];
   readonly writeLog: (line: string) => void;
   readonly claimSubnet: ClaimSubnet;
+  readonly adaptation?: Adaptation | undefined;
   /** Called last, when the cluster no longer uses the World. */
   readonly released: () => void;
 }
@@ -53,14 +71,18 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
  */
 export async function runCluster(place: Host, options: CheckedOptions): Promise<Cluster> {
   const { world, directory } = place;
-  const objects = [
-    ...(await readDefinitions(world.disk, options.crds)),
-    ...(await readManifests(world.disk, options.manifests)),
-  ];
   const running: RunningComponent[] = [];
   const subnet = await takeSubnet(world, place.claimSubnet);
   let stopped: Promise<void> | undefined;
+  let controls: Controls | undefined;
+  const whileRunning = () => {
+    if (controls === undefined) throw new Error('the cluster has stopped');
+    return controls;
+  };
   const stopAll = async () => {
+    const settled = controls?.settled();
+    controls = undefined;
+    await settled;
     // Stops in reverse order, because nodes and controllers send their last requests to the apiserver. The
     // list is emptied, so that the caller's Cluster does not keep the memory of a stopped one.
     const [apiserver, ...others] = running.splice(0);
@@ -75,19 +97,39 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
     return stopped;
   };
   try {
+    const objects = [
+      ...(await readDefinitions(world.disk, options.crds)),
+      ...(await readManifests(world.disk, options.manifests)),
+    ];
     const credentials = await Credentials.create(world);
-    const tokenKeys = serviceAccountKeys(generateSigningKeyPem(), '');
-    const started = { ...place, options, credentials, tokenKeys, subnet, running };
-    const { server, handler } = await startControlPlane(started);
+    const tokenKeys = place.adaptation?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
+    const started: Starting = {
+      ...place,
+      options,
+      credentials,
+      tokenKeys,
+      subnet,
+      running,
+      hosts: new Map(),
+      proxies: [],
+    };
+    const { server, ...internals } = await startControlPlane(started);
     const kubeconfigFor: Cluster['kubeconfigFor'] = async (who) =>
       credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(who) });
     const kubeconfig = await kubeconfigFor(admin);
     await untilReady(started);
-    await prepare(started, handler, objects);
-    return {
+    const tools = applyTools(started, internals.handler);
+    controls = controlsOf(started, tools, server, internals);
+    if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
+    await prepare(started, tools, controls, objects);
+    return withInternals(internals, {
       ...{ name: options.name, url: server, kubeconfig, caPem: credentials.caPem, kubeconfigFor, stop },
+      setPodRules: async (rules) => whileRunning().setPodRules(rules),
+      dashboardLink: async () => whileRunning().dashboardLink(),
+      inject: async (fault) => whileRunning().faults.inject(fault),
+      heal: async () => controls?.heal(),
       [Symbol.asyncDispose]: stop,
-    };
+    });
   } catch (error) {
     await stop();
     throw error;
@@ -102,14 +144,17 @@ interface Starting extends Host {
   readonly subnet: Subnet;
   /** The running components. The apiserver is first. */
   readonly running: RunningComponent[];
+  /** The host on which each component listens, by its name. */
+  readonly hosts: Map<string, string>;
+  readonly proxies: FaultTargets['proxies'][number][];
+  hollowKubelet?: RunningHollowKubelet;
+  faultObjects?: FaultObjects;
 }
 
-async function startControlPlane(
-  starting: Starting,
-): Promise<{ readonly server: string; readonly handler: ApiHandler }> {
+async function startControlPlane(starting: Starting): Promise<Internals & { readonly server: string }> {
   const { world, credentials, options, running } = starting;
   const componentOf = componentsOf(starting);
-  const apiserver = await startApi(starting, componentOf);
+  const { apiserver, store } = await startApi(starting, componentOf);
   running.push(apiserver);
   const { port } = apiserver.secureAddress;
   // Waits for the apiserver. Components that start earlier are refused and wait until their next attempt.
@@ -138,11 +183,19 @@ async function startControlPlane(
       }),
     );
   await startNodes(starting, componentOf, apiserver.address);
-  return { server: `https://${host}:${port}`, handler: apiserver.handler };
+  return {
+    server: `https://${host}:${port}`,
+    handler: apiserver.handler,
+    store,
+    apiFaults: apiserver.faults,
+  };
 }
 
-async function startApi(starting: Starting, componentOf: ComponentOf): Promise<RunningApiserver> {
-  const { world, credentials, options, subnet } = starting;
+async function startApi(
+  starting: Starting,
+  componentOf: ComponentOf,
+): Promise<{ readonly apiserver: RunningApiserver } & Pick<Internals, 'store'>> {
+  const { world, credentials, options, subnet, adaptation } = starting;
   const name = 'apiserver-0';
   const names = ['localhost', host, 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];
   const tls = await credentials.issue({ commonName: name, organizations: [groups.apiservers] }, [
@@ -150,63 +203,148 @@ async function startApi(starting: Starting, componentOf: ComponentOf): Promise<R
     'kubernetes.default.svc.cluster.local',
     subnet.kubernetesService,
   ]);
-  const config = componentOf('apiserver', name, tls);
-  const store = openSoloStore(world, config.telemetry);
   const secureListen = { host, port: options.port };
-  return serveApiserver(
-    world,
-    {
-      ...config,
-      ...{ secureListen, advertise: secureListen, serviceCidr: subnet.serviceCidr, defaultTolerationSeconds },
-      tokens: ownTokenConfig(starting.tokenKeys),
-    },
-    store,
-  ).catch(async (error: unknown) => {
+  const usual: ApiserverConfig = {
+    ...componentOf('apiserver', name, tls),
+    secureListen,
+    advertise: secureListen,
+    serviceCidr: subnet.serviceCidr,
+    defaultTolerationSeconds,
+    tokens: ownTokenConfig(starting.tokenKeys),
+  };
+  const config = adaptation?.configure(usual) ?? usual;
+  const store = (await adaptation?.openStore(world, config)) ?? openSoloStore(world, config.telemetry);
+  const apiserver = await serveApiserver(world, config, store).catch(async (error: unknown) => {
     await store.close();
     throw error;
   });
+  return { apiserver, store };
 }
 
 /**
  * Prepares the cluster for the first test: waits for the service account of `default`, if its
- * controller runs, and applies `objects`.
+ * controller runs, and applies `objects`. Those may be Fault objects.
  */
 async function prepare(
-  { world, options }: Starting,
-  handler: ApiHandler,
+  starting: Starting,
+  tools: ApplyTools,
+  { faults }: Controls,
   objects: readonly SourcedObject[],
 ): Promise<void> {
+  if (starting.options.faultObjects) {
+    const { startFaultObjects } = await import('./fault-objects.js');
+    const { telemetry } = componentsOf(starting)(
+      'chaos',
+      'chaos-0',
+      starting.credentials.named('kubelab:chaos-0'),
+    );
+    starting.faultObjects = startFaultObjects(starting.world, telemetry, tools, faults);
+    await starting.faultObjects.untilHandled();
+  }
+  if (tools.makesServiceAccounts)
+    await tools.until('the first service account is there', () => hasServiceAccount(tools.client, 'default'));
+  await applyAll(tools, objects);
+  await starting.faultObjects?.untilHandled();
+}
+
+function applyTools({ world, options }: Starting, handler: ApiHandler): ApplyTools {
   const user = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
-  const client = new Client(createInProcessTransport(world, handler, user));
-  const makesServiceAccounts = options.controllers.some((name) => name === '*' || name === 'serviceaccount');
-  const untilHolds = (what: string, holds: () => Promise<boolean>) => until(world, options, what, holds);
-  if (makesServiceAccounts)
-    await untilHolds('the first service account is there', () => hasServiceAccount(client, 'default'));
-  await applyAll({ client, makesServiceAccounts, until: untilHolds }, objects);
+  return {
+    client: new Client(createInProcessTransport(world, handler, user)),
+    makesServiceAccounts: options.controllers.some((name) => name === '*' || name === 'serviceaccount'),
+    until: (what, holds) => until(world, options, what, holds),
+  };
+}
+
+/** Methods that refer to the components. stop() drops them, so that the components' memory is freed. */
+interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal'> {
+  readonly faults: FaultInjector;
+  /** Resolves when no component is starting, and no fault can hit the last requests of those that stop. */
+  settled(): Promise<unknown>;
+}
+
+function controlsOf(
+  starting: Starting,
+  tools: ApplyTools,
+  server: string,
+  { apiFaults }: Internals,
+): Controls {
+  const faults = new FaultInjector(starting.world, { api: apiFaults, proxies: starting.proxies });
+  let page: Promise<{ link(): string }> | undefined;
+  return {
+    setPodRules: async (rules) => {
+      const { hollowKubelet, world } = starting;
+      if (hollowKubelet === undefined) throw new ClusterOptionError('podRules needs simulatedNodes');
+      const { podRulesText, writePodRules } = await import('./simulated-nodes.js');
+      await writePodRules(tools, hollowKubelet, await podRulesText(world.disk, rules));
+    },
+    dashboardLink: async () => {
+      page ??= addPage(starting, server);
+      return (await page).link();
+    },
+    faults,
+    heal: async () => {
+      await starting.faultObjects?.heal();
+      await faults.heal();
+    },
+    settled: () => Promise.allSettled([starting.faultObjects?.stop(), faults.heal(), page]),
+  };
+}
+
+async function addPage(starting: Starting, server: string): Promise<{ link(): string }> {
+  const { startPage } = await import('./dashboard.js');
+  const components: Record<string, Address> = {};
+  for (const name of starting.hosts.keys()) {
+    const component = componentNamed(starting, name);
+    if (component !== undefined) components[name] = component.address;
+  }
+  const page = await startPage({ ...starting, componentOf: componentsOf(starting), server, components });
+  starting.running.push(page);
+  return page;
 }
 
 /** Starts the nodes and a DNS server for their pods. Their code is only loaded if there are any. */
 async function startNodes(starting: Starting, componentOf: ComponentOf, apiserver: Address): Promise<void> {
-  const { nodes } = starting.options;
+  const { nodes, simulatedNodes } = starting.options;
+  const places = { ...starting, componentOf, apiserver };
+  if (simulatedNodes > 0) {
+    const { startSimulatedNodes } = await import('./simulated-nodes.js');
+    starting.hollowKubelet = await startSimulatedNodes(places, starting.options);
+    starting.running.push(starting.hollowKubelet);
+  }
   if (nodes === 0) return;
   const { startCloudControllers, startDnsServer, startNode } = await import('./nodes.js');
-  const places = { ...starting, componentOf, apiserver };
   const dns = await startDnsServer(places);
   starting.running.push(dns);
-  for (let index = 1; index <= nodes; index += 1)
-    starting.running.push(await startNode({ ...places, dns }, index));
+  for (let index = 1; index <= nodes; index += 1) {
+    const node = await startNode({ ...places, dns }, index);
+    starting.running.push(node);
+    starting.proxies.push(node.faults);
+  }
   if (starting.options.controllers.includes('*')) starting.running.push(await startCloudControllers(places));
 }
 
-function componentsOf({ world, options, writeLog }: Starting): ComponentOf {
-  return (component, name, tls) => ({
-    ...{ name, tls, links: createLinks(), debug: {} },
-    listen: { host: name, port: 0 },
-    telemetry: createTelemetry({
-      ...{ component, instance: name, world, level: options.logLevel },
-      destination: { write: writeLog },
-    }),
-  });
+function componentsOf(starting: Starting): ComponentOf {
+  const { world, options, writeLog, processInfo, hosts } = starting;
+  return (component, name, tls, listenHost = name) => {
+    hosts.set(name, listenHost);
+    const links = createLinks();
+    const destination = { write: writeLog };
+    const telemetry = createTelemetry({
+      component,
+      instance: name,
+      world,
+      level: options.logLevel,
+      destination,
+    });
+    const running = () => componentNamed(starting, name);
+    const debug = debugService({ world, name, component, telemetry, links, running, processInfo });
+    return { name, tls, links, debug, telemetry, listen: { host: listenHost, port: 0 } };
+  };
+}
+
+function componentNamed({ running, hosts }: Starting, name: string): RunningComponent | undefined {
+  return running.find(({ address }) => address.host === hosts.get(name));
 }
 
 function untilReady({ world, options, running }: Starting): Promise<void> {

@@ -1,5 +1,8 @@
+import type { ClusterFaults } from './faults-contract.js';
+import type { PodRule } from './pod-rule.js';
+
 /** A cluster in this process, created by startCluster(). */
-export interface Cluster {
+export interface Cluster extends ClusterFaults {
   readonly name: string;
   /** `https://127.0.0.1:PORT` */
   readonly url: string;
@@ -15,6 +18,18 @@ export interface Cluster {
    *  @throws {ClusterOptionError} if a name is invalid
    */
   kubeconfigFor(who: { readonly user: string; readonly groups?: readonly string[] }): Promise<Kubeconfig>;
+  /**
+   * Replaces the rules of the option `podRules`, also for pods that already run. Resolves when the simulated
+   * nodes have the rules; the statuses of the pods follow.
+   *
+   *  @throws {ClusterOptionError} if a rule is invalid, or the cluster has no simulated nodes
+   */
+  setPodRules(rules: string | readonly PodRule[]): Promise<void>;
+  /**
+   * Returns a link to the cluster's web page that signs the administrator in, once and within 12 hours. The
+   * first call starts the page on 127.0.0.1.
+   */
+  dashboardLink(): Promise<string>;
   /**
    * Stops the cluster: closes connections, kills the processes of pods, cancels timers and deletes the
    * directory. When it resolves, nothing of this cluster is left in the process or on the disk. Idempotent.

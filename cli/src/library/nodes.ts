@@ -1,7 +1,7 @@
 import { startCloudControllerManager, tryPort } from '@kubelab/cloud-controller-manager';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type RunningDns, startDns } from '@kubelab/dns';
-import { startKubeProxy } from '@kubelab/kube-proxy';
+import { type RunningKubeProxy, startKubeProxy } from '@kubelab/kube-proxy';
 import { startKubelet, stopAllPods } from '@kubelab/kubelet';
 import { groups } from '@kubelab/pki';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
@@ -10,8 +10,13 @@ import type { Subnet } from './subnets.js';
 
 const containerRestartBackoffMs = 1_000;
 
-/** Returns the configuration with which a component starts. */
-export type ComponentOf = (component: string, name: string, tls: TlsMaterial) => ComponentConfig;
+/** Returns the configuration with which a component starts. It listens on `host`, or on its name. */
+export type ComponentOf = (
+  component: string,
+  name: string,
+  tls: TlsMaterial,
+  host?: string,
+) => ComponentConfig;
 
 export interface NodeOptions {
   readonly world: World;
@@ -38,7 +43,7 @@ export function startDnsServer({
 }: NodeOptions): Promise<RunningDns> {
   return startDns(world, {
     ...componentOf('dns', 'dns-0', credentials.named('kubelab:dns')),
-    ...{ apiservers: [apiserver], clusterDomain, clusterIp: subnet.dnsService, peers: [] },
+    ...{ apiservers: [apiserver], clusterDomain, clusterIp: subnet.dnsService, peers: {} },
     dnsListen: { host: '127.0.0.1', port: 0 },
     upstreams: { resolvConf: '/etc/resolv.conf' },
   });
@@ -48,22 +53,22 @@ export function startDnsServer({
 export async function startNode(
   options: NodeOptions & { readonly dns: RunningDns },
   index: number,
-): Promise<RunningComponent> {
+): Promise<RunningComponent & Pick<RunningKubeProxy, 'faults'>> {
   const { world, credentials, componentOf, subnet, imageDirectory } = options;
   const nodeName = `node-${index}`;
   const nodeIp = subnet.node(index);
   const dataDirectory = `${options.directory}/${nodeName}`;
   const common = { apiservers: [options.apiserver], nodeName, nodeIp, network: 'loopback' as const };
   const kubelet = await startKubelet(world, {
-    ...componentOf('kubelet', nodeName, credentials.named(`system:node:${nodeName}`, [groups.nodes])),
+    ...componentOf('kubelet', nodeName, credentials.named(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
     ...common,
     ...{ podCidr: subnet.podCidr(index), dataDirectory, imageDirectory, containerRestartBackoffMs },
     localVolumeDirectory: `${options.directory}/volumes`,
+    diskDirectory: `${options.directory}/volumes/disks`,
     clusterDns: {
       ...{ servers: [subnet.dnsService], domain: clusterDomain },
       endpoints: [`${options.dns.dnsAddress.host}:${options.dns.dnsAddress.port}`],
     },
-    listen: { host: nodeIp, port: 0 },
   });
   const proxyName = `kube-proxy-${index}`;
   const proxy = await startKubeProxy(world, {
@@ -73,6 +78,7 @@ export async function startNode(
   });
   return {
     address: kubelet.address,
+    faults: proxy.faults,
     role: () => kubelet.role(),
     ready: () => kubelet.ready() && proxy.ready(),
     stop: async () => {
@@ -90,6 +96,7 @@ export function startCloudControllers(options: NodeOptions): Promise<RunningComp
     ...componentOf('cloud-controller-manager', name, credentials.named('system:cloud-controller-manager')),
     apiservers: [apiserver],
     loadBalancers: { range: subnet.loadBalancerCidr, tryPort },
+    disks: { world, directory: `${options.directory}/volumes/disks`, instance: name },
     ingressHost: '127.0.0.1',
   });
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from './contract.js';
 import { ClusterOptionError } from './errors.js';
+import type { PodRule } from './pod-rule.js';
 
 /**
  * The options of startCluster(). All are optional: `await startCluster()` starts a complete control plane.
@@ -16,12 +17,21 @@ export interface StartOptions {
    */
   readonly nodes?: number | undefined;
   /**
+   * The number of simulated nodes, 0 to 1,000. Their pods become ready without images and processes. Beside
+   * `nodes`, they only get pods that tolerate the taint `hollow.kubelab.dev/node`. Default: 0.
+   */
+  readonly simulatedNodes?: number | undefined;
+  /** The behaviour of pods on simulated nodes: at most 200 rules, or the path of a YAML file with them. */
+  readonly podRules?: string | readonly PodRule[] | undefined;
+  /**
    * The controllers that run: all (true, the default), none (false), or a list of names (`deployment`,
    * `garbage-collector`, ...).
    */
   readonly controllers?: boolean | readonly string[] | undefined;
   /** Whether the scheduler assigns pods to nodes. Default: true. */
   readonly scheduler?: boolean | undefined;
+  /** Whether clients can inject faults by creating Fault objects (docs/chaos.md). Default: false. */
+  readonly faultObjects?: boolean | undefined;
   /**
    * The HTTPS port on 127.0.0.1. Default: 0, so the system chooses a free port and any number of
    * clusters can run at the same time.
@@ -60,9 +70,13 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
 export interface CheckedOptions {
   readonly name: string;
   readonly nodes: number;
+  readonly simulatedNodes: number;
+  /** They are checked when the simulated nodes have started. */
+  readonly podRules: StartOptions['podRules'];
   /** If empty, no controller-manager runs. */
   readonly controllers: readonly string[];
   readonly scheduler: boolean;
+  readonly faultObjects: boolean;
   readonly port: number;
   readonly logLevel: LogLevel;
   readonly directory: string | undefined;
@@ -73,14 +87,18 @@ export interface CheckedOptions {
 }
 
 export const nodesMax = 20;
-const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent'];
+export const simulatedNodesMax = 1_000;
+export const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent'];
 
 type Known = { readonly [K in keyof Required<StartOptions>]: true };
 const known: Known = {
   name: true,
   nodes: true,
+  simulatedNodes: true,
+  podRules: true,
   controllers: true,
   scheduler: true,
+  faultObjects: true,
   port: true,
   logLevel: true,
   directory: true,
@@ -101,14 +119,21 @@ export function checkOptions(options: StartOptions, controllerNames: readonly st
       throw new ClusterOptionError(
         `there is no option '${key}'; there are: ${Object.keys(known).join(', ')}`,
       );
-  const { name = 'kubelab', logLevel = 'silent', scheduler = true } = options;
+  const { name = 'kubelab', logLevel = 'silent', scheduler = true, faultObjects = false } = options;
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
     throw wrong('name', 'a DNS label (lower case, digits, inner dashes; at most 63 characters)', name);
   if (!logLevels.includes(logLevel)) throw wrong('logLevel', `one of ${logLevels.join(', ')}`, logLevel);
   if (typeof scheduler !== 'boolean') throw wrong('scheduler', 'true or false', scheduler);
+  if (typeof faultObjects !== 'boolean') throw wrong('faultObjects', 'true or false', faultObjects);
   return {
-    ...{ name, logLevel, scheduler },
+    name,
+    logLevel,
+    scheduler,
+    faultObjects,
     nodes: whole('nodes', options.nodes ?? 0, 0, nodesMax),
+    simulatedNodes: whole('simulatedNodes', options.simulatedNodes ?? 0, 0, simulatedNodesMax),
+    // An empty list creates the ConfigMap, so that tests can always patch it.
+    podRules: options.podRules ?? ((options.simulatedNodes ?? 0) > 0 ? [] : undefined),
     controllers: checkControllers(options.controllers ?? true, controllerNames),
     port: whole('port', options.port ?? 0, 0, 65_535),
     directory: path('directory', options.directory),

@@ -1,4 +1,6 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
+import { Changing } from '@kubelab/wire';
+import type { Address } from '@kubelab/world';
 import { clusterPaths } from '../cluster-file.js';
 import { knownCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
@@ -6,7 +8,8 @@ import { UsageError } from '../output.js';
 import { startSupervisor } from '../supervisor/supervisor.js';
 import { addressesOf } from '../topology.js';
 import { channelToParent } from './channel.adapter.js';
-import { egressSocketOf } from './contract.js';
+import { ComponentPorts } from './component-ports.js';
+import { egressSocketOf, type PublishedAddress } from './contract.js';
 import { groupOfPods } from './control-groups.adapter.js';
 import { serveOutside } from './gateway.adapter.js';
 import { ownPidNamespace } from './pids.adapter.js';
@@ -31,15 +34,23 @@ export async function runInside(host: CommandHost, dataDirectory: string): Promi
   const context = host.wireContext('supervisor', paths.supervisorLog);
   const { log } = context.telemetry;
   const { node, root, childEnv: env } = host;
+  const publish = (address: PublishedAddress) => channel.send({ type: 'publish', address });
+  const componentPorts = new ComponentPorts(cluster, publish);
+  const apiservers = new Changing<readonly Address[]>(addressesOf(cluster, 'apiserver'));
   const supervisor = await startSupervisor({
-    ...{ cluster, tls, context, pidNamespace: await ownPidNamespace() },
+    cluster,
+    tls,
+    context,
+    pidNamespace: await ownPidNamespace(),
+    reshaped: (next) => {
+      componentPorts.follow(next);
+      apiservers.set(addressesOf(next, 'apiserver'));
+    },
     host: { world, node, root, env, logDirectory: paths.logs, log },
   });
-  const transport = connectApiserver(context, { addresses: addressesOf(cluster, 'apiserver'), tls });
+  const transport = connectApiserver(context, { addresses: apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelab' });
-  const publish = (address: Parameters<ServicePublisher['published']>[0]) =>
-    channel.send({ type: 'publish', address });
   const publisher = new ServicePublisher({ world, log, client, events, publish });
   const end = async () => {
     publisher.stop();
@@ -53,7 +64,7 @@ export async function runInside(host: CommandHost, dataDirectory: string): Promi
       case 'port': {
         if (socket === undefined) return;
         const close = serveOutside(world, socket, message.address);
-        if (message.address.service !== '') publisher.published(message.address, close);
+        (message.address.service === '' ? componentPorts : publisher).published(message.address, close);
         return;
       }
       case 'refused':

@@ -6,8 +6,9 @@ import { placementOf } from '../placement.js';
 import { note } from '../runtime-choice.js';
 import { connectSupervisor } from '../supervisor/control.js';
 import type { RunningCluster } from '../supervisor/supervisor.js';
-import { type ClusterOptions, components, networkOf, ports } from '../topology.js';
-import { egressSocketOf, type PublishedAddress } from './contract.js';
+import { type ClusterOptions, networkOf } from '../topology.js';
+import { componentAddresses } from './component-ports.js';
+import { egressSocketOf } from './contract.js';
 import { serveEgress } from './egress.adapter.js';
 import { availableIds } from './ids.adapter.js';
 import { serveInside } from './outside.adapter.js';
@@ -45,7 +46,7 @@ export async function startInside(
   });
   if (unlimitedUntil !== undefined)
     terminal.progress(`${note}CPU limits of containers have no effect until ${unlimitedUntil}`);
-  const inside = serveInside(child, addressesOf(cluster));
+  const inside = serveInside(child, componentAddresses(cluster));
   const wayOut = inside.started.then(() => openWayOut(inside.pid, placement));
   void wayOut.then((reason) => {
     if (reason !== undefined) terminal.progress(noWayOut(reason));
@@ -76,13 +77,6 @@ export async function startInside(
     },
     done,
   };
-}
-
-/** The addresses of the cluster's own components, which are the same inside and outside. */
-function addressesOf(cluster: ClusterOptions): PublishedAddress[] {
-  const supervisor = ports(cluster.port).supervisor.port;
-  const all = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
-  return all.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
 }
 
 function noWayOut(reason: string): string {

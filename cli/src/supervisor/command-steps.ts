@@ -2,7 +2,9 @@ import { failureOf, type StepCause, type Tracer } from '@kubelab/telemetry';
 import type { Identity } from '@kubelab/world';
 import type { ControlAction } from './contract.js';
 
-const phrases: Readonly<Record<ControlAction, (names: string) => string>> = {
+type Action = ControlAction | 'remove' | 'replace';
+
+const phrases: Readonly<Record<Action, (names: string) => string>> = {
   kill: (names) => `kills ${names} (SIGKILL)`,
   pause: (names) => `pauses ${names} (SIGSTOP)`,
   stop: (names) => `stops ${names}`,
@@ -11,19 +13,23 @@ const phrases: Readonly<Record<ControlAction, (names: string) => string>> = {
   renew: (names) => `restarts ${names} with a new certificate`,
   resume: (names) => `lets ${names} continue (SIGCONT)`,
   start: (names) => `starts ${names}`,
+  remove: (names) => `removes ${names}`,
+  replace: (names) => `stops ${names} to give it an empty disk`,
 };
 
 interface Command {
-  readonly action: ControlAction;
+  readonly action: Action;
   readonly targets: readonly string[];
   readonly wholeNode: boolean;
-  readonly caller: Identity;
+  /** Unknown for the steps of a change, which go on after a restart. */
+  readonly caller?: Identity;
 }
 
 /** Records a command for the stories of incidents, before it is carried out. */
 export function recordCommand(tracer: Tracer, { action, targets, wholeNode, caller }: Command): void {
   const isMending = action === 'start' || action === 'resume' || action === 'renew';
-  const isFault = caller.commonName.startsWith('kubelab:chaos-');
+  const isFault = caller?.commonName.startsWith('kubelab:chaos-') === true;
+  const asker = isFault ? 'chaos-0' : caller?.commonName;
   const withPods = wholeNode && (action === 'kill' || action === 'stop');
   const names = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
@@ -31,7 +37,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   tracer.step({
     kind: isMending ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
-    text: `${phrases[action](names)}, as ${isFault ? 'chaos-0' : caller.commonName} asks`,
+    text: `${phrases[action](names)}${asker === undefined ? '' : `, as ${asker} asks`}`,
     targets,
     causes: isFault || isMending ? targets.map(causeOf) : [],
   });

@@ -31,7 +31,7 @@ export async function componentStatus(
 
 /** Converts an answer to `debug.status`. Without one, the component is `unresponsive`. */
 export function statusFrom({ name, kind, listen }: ComponentSpec, answer: unknown): ComponentStatus {
-  const { role, ready, pid, memoryBytes, startTime } = isRecord(answer) ? answer : {};
+  const { role, ready, pid, memoryBytes, startTime, lastError } = isRecord(answer) ? answer : {};
   const answering = ready === true ? 'running' : 'starting';
   return {
     name,
@@ -43,7 +43,7 @@ export function statusFrom({ name, kind, listen }: ComponentSpec, answer: unknow
     ready: ready === true,
     restarts: 0,
     memoryBytes: typeof memoryBytes === 'number' ? memoryBytes : null,
-    lastError: null,
+    lastError: typeof lastError === 'string' ? lastError : null,
     certificateExpired: null,
     ...(typeof startTime === 'string' ? { startTime } : {}),
   };

@@ -1,11 +1,12 @@
 import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
+import type { Reshaper } from '../reshape/reshaper.js';
 import type { ComponentSpec } from '../topology.js';
 import { type ControlParts, controlContainers } from './container-control.js';
 import type { ClusterStatus, ComponentStatus } from './contract.js';
-import { movedAdvice, onlyDockerEnds } from './docker-advice.js';
+import { movedAdvice, onlyDockerEnds, unfinishedChange } from './docker-advice.js';
 import { supervisorService } from './service.js';
-import { type WatchedContainer, watchContainers } from './watched-container.js';
+import { type WatchedContainer, WatchedContainers } from './watched-container.js';
 
 const pollMs = 200;
 
@@ -16,6 +17,10 @@ export interface ContainerSupervisorOptions extends ControlParts {
   readonly api: string;
   /** Tells whether a container that runs has lost its fixed address. Default: none has. */
   readonly hasMoved?: (name: string) => Promise<boolean>;
+  /** Tells whether Compose may have no container for a component yet. Default: it has one for each. */
+  readonly lacksContainer?: (name: string) => boolean;
+  /** Without it, the shape cannot change. */
+  readonly startReshaper?: (containers: WatchedContainers) => Promise<Reshaper | undefined>;
 }
 
 export interface ContainerSupervisor {
@@ -31,14 +36,18 @@ export async function startContainerSupervisor(
 ): Promise<ContainerSupervisor> {
   const { context, tls, specs, address, api } = options;
   const { timers } = context.world;
-  const containers = watchContainers(context, tls, specs);
-  const status = () => statusOfContainers(containers, api, options.hasMoved);
+  const containers = new WatchedContainers(context, tls, specs);
+  const reshaper = await options.startReshaper?.(containers);
+  const status = () => statusOfContainers(containers.all, api, options);
   const service = supervisorService(context, {
-    specs,
+    get specs() {
+      return containers.all.map(({ spec }) => spec);
+    },
+    ...(reshaper && { reshaper }),
     status,
     progress: () => timers.sleep(pollMs).then(status),
     control: (names, action, wholeNode) => {
-      const targets = names.flatMap((name) => containers.filter(({ spec }) => spec.name === name));
+      const targets = names.flatMap((name) => containers.named(name) ?? []);
       return controlContainers(options, targets, action, wholeNode);
     },
     shutdown: () => {
@@ -47,30 +56,34 @@ export async function startContainerSupervisor(
   });
   const server = await serveWire(context, { address, tls, services: [service] });
   let isClosed = false;
+  const isAwaited = (container: WatchedContainer) => !isClosed && containers.all.includes(container);
   return {
     status,
     untilReady: async () => {
       // One component is asked at a time, to leave the processor to those that start.
       do {
-        for (const container of containers)
-          while (!isClosed && !(await container.reported()).ready) await timers.sleep(pollMs);
+        for (const container of containers.all)
+          while (isAwaited(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
       } while (!isClosed && !(await status()).ready);
     },
     close: async () => {
       isClosed = true;
-      await Promise.all([server.close(0), ...containers.map(({ client }) => client.close())]);
+      await reshaper?.stop();
+      await Promise.all([server.close(0), ...containers.all.map(({ client }) => client.close())]);
     },
   };
 }
 
-export async function statusOfContainers(
+async function statusOfContainers(
   containers: readonly WatchedContainer[],
   api: string,
-  hasMoved?: ContainerSupervisorOptions['hasMoved'],
+  { hasMoved, lacksContainer }: ContainerSupervisorOptions,
 ): Promise<ClusterStatus> {
   const names = containers.map(({ spec }) => spec.name);
   const statusOf = async (container: WatchedContainer): Promise<ComponentStatus> => {
     const status = await container.status();
+    if (status.needsDocker !== undefined && lacksContainer?.(status.name))
+      return { ...status, needsDocker: unfinishedChange };
     const runs = status.state === 'running' || status.state === 'starting';
     if (!runs || !(await hasMoved?.(status.name))) return status;
     return { ...status, ready: false, needsDocker: movedAdvice(status.name, names) };

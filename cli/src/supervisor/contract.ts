@@ -1,4 +1,6 @@
-import type { ComponentKind, ComponentSpec } from '../topology.js';
+import type { OwnSettings } from '@kubelab/topology';
+import type { Change, ChangeProgress } from '../reshape/contract.js';
+import type { ClusterOptions, ComponentKind, ComponentSpec } from '../topology.js';
 import type { ProcessState } from './managed-process.js';
 
 /** The status of a component in `kubelab status`. */
@@ -25,10 +27,18 @@ export interface ComponentStatus {
   readonly startTime?: string;
   /** Set if only Docker can bring the component back: the problem, and the command for it. */
   readonly needsDocker?: string;
+  /** Set while it is added, removed or replaced. See ChangeProgress. */
+  readonly change?: {
+    readonly phase: NonNullable<OwnSettings['phase']>;
+    readonly step: string;
+    readonly waitsFor?: string | undefined;
+  };
+  /** The path of the program that runs in the place of kubelab's. */
+  readonly program?: string;
 }
 
 export interface ClusterStatus {
-  /** Whether all components are ready. */
+  /** Whether all components are ready, and none is still joining. */
   readonly ready: boolean;
   /** The URL for kubectl. */
   readonly api: string;
@@ -40,9 +50,24 @@ export interface ClusterStatus {
 /** `renew` and `expire` give the component a valid or an expired certificate, and restart it if it runs. */
 export type ControlAction = 'kill' | 'pause' | 'resume' | 'restart' | 'stop' | 'start' | 'renew' | 'expire';
 
+export interface Reshaping {
+  /** Checks and stores a change. Returns the instances that it concerns. Rejects with WireError. */
+  accept(change: Change): Promise<readonly string[]>;
+  progress(name: string): ChangeProgress;
+  /** Stores another shape without any steps. Steps of a phase that it no longer has are given up. */
+  rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
+  /** Lets an instance start that a step keeps down. */
+  admit(name: string): Promise<void>;
+  /** Adds the unfinished changes to a status. */
+  describe(status: ClusterStatus): ClusterStatus;
+}
+
 /** The components of a cluster, as processes or in containers. The supervisor's wire service acts on them. */
 export interface Supervised {
+  /** The present components. */
   readonly specs: readonly ComponentSpec[];
+  /** Without it, the cluster's shape cannot change. */
+  readonly reshaper?: Reshaping;
   status(): Promise<ClusterStatus>;
   /** See supervisorMethods. */
   progress(ready: number): Promise<ClusterStatus>;
@@ -64,6 +89,10 @@ export const supervisorMethods = {
   progress: 'supervisor.progress',
   /** { name, action, wholeNode } -> { names, states }: the affected components, and their states before. */
   control: 'supervisor.control',
+  /** Change -> { names }, when the change is stored (reshape/contract.ts). */
+  reshape: 'supervisor.reshape',
+  /** { name } -> ChangeProgress */
+  changeProgress: 'supervisor.changeProgress',
   /** {} -> {} after every component and pod process has ended. The supervisor then ends too. */
   shutdown: 'supervisor.shutdown',
 } as const;

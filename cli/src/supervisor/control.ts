@@ -2,11 +2,14 @@ import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '../cluster-file.js';
 import { UsageError } from '../output.js';
+import type { Change, ChangeProgress } from '../reshape/contract.js';
 import { type ClusterOptions, supervisorAddress } from '../topology.js';
 import { type ClusterStatus, type ControlAction, supervisorMethods } from './contract.js';
 import { supervisorIsDown } from './docker-advice.js';
 
 const deadlineMs = 15_000;
+/** Before it accepts a change, the supervisor may wait 30 s for a list of pods. */
+const reshapeMs = 45_000;
 /** A supervisor on this machine either answers immediately or does not run. */
 const connectDeadlineMs = 2_000;
 /** The supervisor of containers takes longer to examine silent components, and it waits for restarts. */
@@ -30,6 +33,9 @@ export interface SupervisorClient {
   /** See supervisorMethods. */
   progress(ready: number): Promise<ClusterStatus>;
   control(request: ControlRequest): Promise<readonly Controlled[]>;
+  /** Returns the instances that the change concerns. */
+  reshape(change: Change): Promise<readonly string[]>;
+  changeProgress(name: string): Promise<ChangeProgress>;
   shutdown(): Promise<void>;
   close(): Promise<void>;
 }
@@ -70,9 +76,15 @@ export function connectSupervisor(
     progress: (ready) => statusFrom(supervisorMethods.progress, { ready }),
     control: async (request) => {
       const head = await call(supervisorMethods.control, request, deadlineMs);
-      const names: unknown[] = isRecord(head) && Array.isArray(head.names) ? head.names : [];
-      const states: unknown[] = isRecord(head) && Array.isArray(head.states) ? head.states : [];
-      return names.map((name, at) => ({ name: String(name), before: String(states[at] ?? '') }));
+      const states = textsIn(head, 'states');
+      return textsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
+    },
+    reshape: async (change) => textsIn(await call(supervisorMethods.reshape, change, reshapeMs), 'names'),
+    changeProgress: async (name) => {
+      const head = await call(supervisorMethods.changeProgress, { name }, deadlineMs);
+      const { done, waitsFor } = isRecord(head) ? head : {};
+      const reason = typeof waitsFor === 'string' ? { waitsFor } : {};
+      return { name, steps: textsIn(head, 'steps'), done: done === true, ...reason };
     },
     shutdown: async () => {
       await call(supervisorMethods.shutdown, {}, connectDeadlineMs);
@@ -83,13 +95,21 @@ export function connectSupervisor(
 
 /** Thrown when the supervisor cannot be reached. */
 export class NoSupervisor extends UsageError {
-  constructor({ containers }: ClusterOptions) {
+  constructor({ containers, byHand }: ClusterOptions) {
+    const ofProcesses = byHand
+      ? "this cluster is built by hand and has no supervisor; 'kubelab by-hand check' shows its state, and 'kubelab by-hand --help' lists its commands"
+      : "no cluster runs here; start one with 'npm start' (or 'kubelab up')";
     super(
       containers === true
         ? `${supervisorIsDown}. 'docker compose up -d' starts the whole cluster`
-        : "no cluster runs here; start one with 'npm start' (or 'kubelab up')",
+        : ofProcesses,
     );
   }
+}
+
+function textsIn(head: unknown, field: string): string[] {
+  const list = isRecord(head) ? head[field] : undefined;
+  return Array.isArray(list) ? list.map(String) : [];
 }
 
 function isClusterStatus(head: unknown): head is ClusterStatus {

@@ -19,6 +19,9 @@ export const containersAreDown =
 export const supervisorIsDown =
   "the container 'supervisor' does not answer: 'docker compose start supervisor' starts it, or 'docker compose unpause supervisor' if it is paused";
 
+export const unfinishedChange =
+  "components are being added, removed or replaced. If that command has ended, 'kubelab finish' completes its work";
+
 export const onlyDockerEnds =
   "this cluster runs in containers, which only Docker can end: 'docker compose stop' stops them, 'docker compose down' also removes them, and both keep the cluster's state";
 

@@ -32,7 +32,8 @@ export interface ProcessHost {
 
 /** Runs the process of one component and restarts it when it ends, unless it is stopped. */
 export class ManagedProcess {
-  readonly spec: ComponentSpec;
+  /** Its arguments change with the cluster's shape, for the next start. */
+  spec: ComponentSpec;
   restarts = 0;
   /**
    * The number of exits since the process last ran for a longer time. `up` uses it to detect

@@ -9,6 +9,8 @@ import type { ManagedProcess } from './managed-process.js';
 /** Asks components for their status over their debug service. */
 export interface Prober {
   componentStatus(managed: ManagedProcess): Promise<ComponentStatus>;
+  /** Closes the connection to a component that was removed. */
+  forget(name: string): void;
   close(): void;
 }
 
@@ -32,6 +34,10 @@ export function createProber(
       const expired =
         answer === undefined ? await certificateExpired(context.world, cluster, managed.spec.name) : null;
       return { ...describe(managed, answer), certificateExpired: expired };
+    },
+    forget: (name) => {
+      void clients.get(name)?.close();
+      clients.delete(name);
     },
     close: () => {
       for (const client of clients.values()) void client.close();

@@ -2,9 +2,11 @@ import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import { instanceNamed, namesOnNode } from '@kubelab/topology';
 import { noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
+import { restoreMethods } from '../backup/supervisor-methods.js';
 import { isRecord } from '../cluster-file.js';
+import { reshapeMethods } from '../reshape/wire-methods.js';
 import { recordCommand } from './command-steps.js';
-import { type ControlAction, type Supervised, supervisorMethods } from './contract.js';
+import { type ClusterStatus, type ControlAction, type Supervised, supervisorMethods } from './contract.js';
 import { instancesOf } from './targets.js';
 
 const controlActions: readonly ControlAction[] = [
@@ -20,13 +22,17 @@ const controlActions: readonly ControlAction[] = [
 
 /** Returns the wire service of a supervisor (see supervisorMethods). */
 export function supervisorService({ world, telemetry }: WireContext, cluster: Supervised): WireService {
+  const { reshaper } = cluster;
+  const described = (status: ClusterStatus) => reshaper?.describe(status) ?? status;
   return {
     authorize: requireOperator,
     stream: { [journalMethod]: journalStream(world, telemetry.journal) },
     unary: {
-      [supervisorMethods.status]: async () => ({ head: await cluster.status(), payload: noBytes }),
+      ...restoreMethods(telemetry.tracer, cluster),
+      ...(reshaper && reshapeMethods(reshaper)),
+      [supervisorMethods.status]: async () => ({ head: described(await cluster.status()), payload: noBytes }),
       [supervisorMethods.progress]: async ({ head }) => ({
-        head: await cluster.progress(isRecord(head) ? Number(head.ready) : 0),
+        head: described(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
         payload: noBytes,
       }),
       [supervisorMethods.control]: async (request, { peer }) => {

@@ -1,17 +1,16 @@
-import { stopAllPods } from '@kubelab/kubelet';
 import { stopStageOf } from '@kubelab/topology';
 import { serveWire, type WireContext } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { replaceCertificate } from '../cluster-pki.js';
-import { apiUrl, type ClusterOptions, components, ports } from '../topology.js';
+import { startReshaper } from '../reshape/reshaper.js';
+import { apiUrl, type ClusterOptions, ports } from '../topology.js';
 import type { ClusterStatus, ControlAction } from './contract.js';
-import { ManagedProcess, type ProcessHost } from './managed-process.js';
+import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, reportedStatus } from './prober.js';
+import { Processes, stopGraceMs } from './processes.js';
 import { createProgress } from './progress.js';
 import { supervisorService } from './service.js';
 
-/** The time that a component has to end before it gets SIGKILL. */
-const stopGraceMs = 4_000;
 /** The next components are stopped after this time, even if earlier ones have not ended. */
 const stageMsMax = 1_000;
 
@@ -22,6 +21,8 @@ export interface SupervisorOptions {
   readonly tls: TlsMaterial;
   /** See ClusterStatus. */
   readonly pidNamespace?: string;
+  /** Called when components have been added or removed. */
+  readonly reshaped?: (cluster: ClusterOptions) => void;
 }
 
 /** A cluster that this process runs, or that runs for it in other namespaces (rootless/contract.ts). */
@@ -43,14 +44,12 @@ export interface Supervisor extends RunningCluster {
  * waits for those that it needs.
  */
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
-  const { cluster, context, tls } = options;
-  const reported = () => [...processes.values()].map(reportedStatus);
+  const { cluster, context, tls, reshaped = () => undefined } = options;
+  const reported = () => processes.all.map(reportedStatus);
   const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
   const host = { ...options.host, tracer: context.telemetry.tracer, changed: progress.changed };
-  const processes = new Map(
-    components(cluster).map((spec) => [spec.name, new ManagedProcess(host, spec)] as const),
-  );
   const prober = createProber(context, { tls, cluster });
+  const processes: Processes = new Processes(host, { cluster, prober, reshaped });
   let stopped: Promise<void> | undefined;
   let announceDone: () => void = () => {};
   const done = new Promise<void>((resolve) => {
@@ -58,7 +57,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   });
 
   const status = async () => {
-    const now = await clusterStatus(cluster, processes, prober);
+    const now = await clusterStatus(processes, prober);
     const { pidNamespace } = options;
     return pidNamespace === undefined ? now : { ...now, pidNamespace };
   };
@@ -67,19 +66,24 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     return stopped;
   };
   const stopEverything = async () => {
-    await stopInOrder(context.world, [...processes.values()]);
-    await endPods(cluster, host);
+    await reshaper.stop();
+    await stopInOrder(context.world, processes.all);
+    await Promise.all(processes.all.map((managed) => processes.endPodsOf(managed)));
     prober.close();
     await server.close(0);
   };
+  const reshaper = startReshaper({ context, tls, cluster, machinery: processes });
   const service = supervisorService(context, {
-    specs: [...processes.values()].map(({ spec }) => spec),
+    get specs() {
+      return processes.all.map(({ spec }) => spec);
+    },
+    reshaper,
     status,
     progress: progress.next,
     control: async (names, action, wholeNode) => {
-      const targets = names.flatMap((name) => processes.get(name) ?? []);
+      const targets = names.flatMap((name) => processes.named(name) ?? []);
       const states = targets.map((managed) => managed.state);
-      await control({ cluster, host }, targets, action, wholeNode);
+      await control({ processes, host }, targets, action, wholeNode);
       return states;
     },
     // The answer is sent first, because closing the server would cut it off.
@@ -90,8 +94,9 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     tls,
     services: [service],
   });
-  await Promise.all([...processes.values()].map((managed) => managed.start()));
-  return { address: server.address, progress: progress.next, shutdown, done };
+  await processes.startAll();
+  const next = async (ready: number) => reshaper.describe(await progress.next(ready));
+  return { address: server.address, progress: next, shutdown, done };
 }
 
 /**
@@ -115,24 +120,8 @@ async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): P
   await Promise.all(stops);
 }
 
-/**
- * Kills the pods. A kubelet leaves its pods running when it stops, as in Kubernetes, but
- * pods must end with the cluster.
- */
-async function endPods(cluster: ClusterOptions, host: ProcessHost): Promise<void> {
-  const directories = components(cluster)
-    .filter((spec) => spec.kind === 'kubelet')
-    .map((spec) => `${cluster.dataDirectory}/${spec.name}`);
-  await Promise.all(
-    directories.map(async (dataDirectory) => {
-      const left = await stopAllPods(host.world, { dataDirectory });
-      if (left !== undefined) host.log.warn({ dataDirectory }, left);
-    }),
-  );
-}
-
 interface ControlParts {
-  readonly cluster: ClusterOptions;
+  readonly processes: Processes;
   readonly host: ProcessHost;
 }
 
@@ -173,9 +162,7 @@ async function control(
   }
   // Stopping a whole node also kills its pods. Stopping only the kubelet does not.
   if (!wholeNode || (action !== 'kill' && action !== 'stop')) return;
-  for (const { spec } of targets)
-    if (spec.kind === 'kubelet')
-      await stopAllPods(parts.host.world, { dataDirectory: `${parts.cluster.dataDirectory}/${spec.name}` });
+  for (const managed of targets) await parts.processes.endPodsOf(managed);
 }
 
 /**
@@ -183,28 +170,24 @@ async function control(
  * certificate and its key at its start.
  */
 async function withNewCertificate(
-  { host, cluster }: ControlParts,
+  { host, processes }: ControlParts,
   managed: ManagedProcess,
   expired: boolean,
 ): Promise<void> {
   const wasStopped = managed.state === 'stopped';
   await managed.stop(stopGraceMs);
   try {
-    await replaceCertificate(host.world, cluster, { name: managed.spec.name, expired });
+    await replaceCertificate(host.world, processes.cluster, { name: managed.spec.name, expired });
   } finally {
     if (!wasStopped) await managed.start();
   }
 }
 
-async function clusterStatus(
-  cluster: ClusterOptions,
-  processes: ReadonlyMap<string, ManagedProcess>,
-  prober: Prober,
-): Promise<ClusterStatus> {
-  const all = await Promise.all([...processes.values()].map((managed) => prober.componentStatus(managed)));
+async function clusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
+  const all = await Promise.all(processes.all.map((managed) => prober.componentStatus(managed)));
   return {
     ready: all.every((component) => component.ready),
-    api: apiUrl(cluster),
+    api: apiUrl(processes.cluster),
     components: all,
   };
 }

@@ -25,13 +25,18 @@ export class WatchedContainer {
   readonly client: WireClient;
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
-  readonly #allNames: readonly string[];
+  readonly #allNames: () => readonly string[];
   #restarts = 0;
   #startTime: string | undefined;
   #lostAtMs = Number.NEGATIVE_INFINITY;
   #announced: { readonly atMs: number; readonly counts: boolean } | undefined;
 
-  constructor(context: WireContext, tls: TlsMaterial, spec: ComponentSpec, allNames: readonly string[]) {
+  constructor(
+    context: WireContext,
+    tls: TlsMaterial,
+    spec: ComponentSpec,
+    allNames: () => readonly string[],
+  ) {
     this.spec = spec;
     this.#context = context;
     this.#tls = tls;
@@ -95,7 +100,7 @@ export class WatchedContainer {
 
   #silent(silence: Silence | undefined): ComponentStatus {
     if (silence === undefined) return this.#without('starting');
-    const needsDocker = dockerAdvice(this.spec.name, silence, this.#allNames);
+    const needsDocker = dockerAdvice(this.spec.name, silence, this.#allNames());
     if (silence === 'refusesTls' || silence === 'unknown')
       return { ...this.#without('unresponsive'), needsDocker };
     if (silence === 'frozen') return { ...this.#without('paused'), needsDocker };
@@ -116,11 +121,36 @@ function silenceOf(failure: NetworkErrorCode | undefined): Silence | undefined {
   return failure === 'timeout' ? 'frozen' : 'ended';
 }
 
-export function watchContainers(
-  context: WireContext,
-  tls: TlsMaterial,
-  specs: readonly ComponentSpec[],
-): WatchedContainer[] {
-  const names = specs.map(({ name }) => name);
-  return specs.map((spec) => new WatchedContainer(context, tls, spec, names));
+/** The containers of a cluster whose shape can change. */
+export class WatchedContainers {
+  readonly #context: WireContext;
+  readonly #tls: TlsMaterial;
+  #all: readonly WatchedContainer[] = [];
+
+  constructor(context: WireContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
+    this.#context = context;
+    this.#tls = tls;
+    this.#all = specs.map((spec) => this.#watch(spec));
+  }
+
+  get all(): readonly WatchedContainer[] {
+    return this.#all;
+  }
+
+  named(name: string): WatchedContainer | undefined {
+    return this.#all.find(({ spec }) => spec.name === name);
+  }
+
+  /** Watches exactly these components from now on. */
+  async follow(specs: readonly ComponentSpec[]): Promise<void> {
+    const before = this.#all;
+    this.#all = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
+    await Promise.all(
+      before.filter((known) => !this.#all.includes(known)).map(({ client }) => client.close()),
+    );
+  }
+
+  #watch(spec: ComponentSpec): WatchedContainer {
+    return new WatchedContainer(this.#context, this.#tls, spec, () => this.#all.map(({ spec }) => spec.name));
+  }
 }

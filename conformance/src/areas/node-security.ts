@@ -30,10 +30,10 @@ export const security: readonly Behaviour[] = [
   ),
   secured('an unprivileged container adds no network device', async (lab) => {
     const securityContext = { privileged: false };
-    const text = await output(lab, ['sh', '-c', 'ip link add lab type dummy || echo refused'], {
+    const text = await output(lab, ['sh', '-c', 'ip link add lab type dummy 2>&1 || true'], {
       container: { securityContext },
     });
-    expect(text, /refused/);
+    expect(text, /not permitted/);
   }),
   secured('a container cannot gain privileges', async (lab) => {
     const securityContext = { runAsUser: 1_000, allowPrivilegeEscalation: false };

@@ -13,6 +13,7 @@ import type {
   Volume,
 } from './generated/types.js';
 import { deepClone, isObject, type JsonObject } from './json.js';
+import { hasPodLevelResources } from './quota.js';
 import { conditionalDefaults, templateLabels } from './rules/conditions.js';
 import { rulesOf, shortType } from './rules/index.js';
 import { kindRules } from './rules/kinds.js';
@@ -291,10 +292,13 @@ function volume(item: Volume): void {
 /**
  * Returns the QoS class of a pod. Guaranteed: the limits and requests of cpu and memory are set and equal in
  * all containers. BestEffort: no container has any. Burstable: all others. An amount of zero counts as none.
+ * If the pod has resources of its own, only they count.
  */
 export function qosClass(spec: PodSpec): string {
   const { containers = [], initContainers = [] } = spec;
-  const all = [...containers, ...initContainers].map((item) => item.resources ?? {});
+  const all = (hasPodLevelResources(spec) ? [spec] : [...containers, ...initContainers]).map(
+    (item) => item.resources ?? {},
+  );
   const named = (list: Record<string, string> | undefined) =>
     ['cpu', 'memory'].filter((name) => (list?.[name] ?? '0') !== '0');
   if (all.every(({ limits, requests }) => named(limits).length + named(requests).length === 0))

@@ -6,6 +6,7 @@ export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions.js';
 export { jsonText, parseExact } from './exact-json.js';
+export { hasForeignKubelet, joinConfig } from './foreign-kubelet.js';
 export type * from './generated/types.js';
 export * from './host-ports.js';
 export {
@@ -59,7 +60,9 @@ export {
 } from './quantity.js';
 export {
   addResources,
+  containerResources,
   countedBy,
+  isPodLevelResource,
   matchesQuotaScopes,
   missingOfQuota,
   podResources,
@@ -68,6 +71,7 @@ export {
   subtractResources,
 } from './quota.js';
 export { compilePattern, programSize } from './regex.js';
+export { roundResources } from './round-resources.js';
 export { rulesOf } from './rules/index.js';
 export { type Field, type FieldType, hasType, objectType } from './schema.js';
 export * from './schema-structural/index.js';

@@ -191,3 +191,11 @@ export function setField(object: JsonObject, name: string, value: unknown): void
   if (name !== '__proto__') object[name] = value;
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
 }
+
+/** Reads a field whose name a client has chosen. Every object inherits some, such as `constructor`. */
+export function getField<T>(object: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
+  const value = object?.[name];
+  // No inherited field is a string, and most look-ups are for labels.
+  if (object === undefined || value === undefined || typeof value === 'string') return value;
+  return Object.hasOwn(object, name) ? value : undefined;
+}

@@ -130,3 +130,12 @@ function combined(a: string, b: string, sign: bigint): string {
   const form = left === 0n ? b : a;
   return form.endsWith('i') ? binaryQuantity(nanos).text : decimalText(nanos);
 }
+
+/** Rounds away from zero to whole thousandths: `100u` -> `1m`. */
+export function roundUpToMilli(text: string): string {
+  const milli = 1_000_000n;
+  const nanos = parseQuantity(text)?.nanos ?? 0n;
+  if (nanos % milli === 0n) return text;
+  const rounded = (nanos / milli + (nanos < 0n ? -1n : 1n)) * milli;
+  return text.includes('e') ? exponentText(rounded) : decimalText(rounded);
+}

@@ -9,6 +9,7 @@ import type {
   ScopedResourceSelectorRequirement,
   Service,
 } from './generated/types.js';
+import { getField } from './json.js';
 import { qualifiedResource } from './kinds.js';
 import { addQuantities, compareQuantities, subtractQuantities } from './quantity.js';
 
@@ -21,7 +22,7 @@ export type Resources = Readonly<Record<string, string>>;
 
 export function addResources(a: Resources, b: Resources): Resources {
   const sum: Record<string, string> = { ...a };
-  for (const [name, value] of Object.entries(b)) sum[name] = addQuantities(sum[name] ?? '0', value);
+  for (const [name, value] of Object.entries(b)) sum[name] = addQuantities(getField(sum, name) ?? '0', value);
   return sum;
 }
 
@@ -94,12 +95,30 @@ function podUsage({ spec, status }: Pod): Resources {
   return used;
 }
 
+/** Whether `spec.resources` may name the resource (KEP-2837). */
+export function isPodLevelResource(name: string): boolean {
+  return name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
+}
+
+export function hasPodLevelResources({ resources }: PodSpec): boolean {
+  return Object.keys({ ...resources?.requests, ...resources?.limits }).some(isPodLevelResource);
+}
+
+/** Returns the resources that a pod needs. Amounts in `spec.resources` replace those of the containers. */
+export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
+  const own = Object.entries(spec.resources?.[which] ?? {}).filter(([name]) => isPodLevelResource(name));
+  return addResources(
+    { ...containerResources(spec, which), ...Object.fromEntries(own) },
+    spec.overhead ?? {},
+  );
+}
+
 /**
- * Returns the resources that a pod needs. Containers run at the same time, and init containers
+ * Returns the resources that a pod's containers need. They run at the same time, and init containers
  * run before them, one after the other. Restartable init containers (sidecars) continue to run
  * beside the following ones (KEP-753).
  */
-export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
+export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
   const of = (container: Container): Resources => container.resources?.[which] ?? {};
   let lasting: Resources = {};
   let peak: Resources = {};
@@ -109,9 +128,9 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
       peak = greater(peak, lasting);
     } else peak = greater(peak, addResources(lasting, of(container)));
   }
-  const together = spec.containers.reduce((sum, one) => addResources(sum, of(one)), lasting);
-  const most = greater(together, peak);
-  return addResources(most, spec.overhead ?? {});
+  // A pod that is not validated yet may lack `containers`.
+  const together = (spec.containers ?? []).reduce((sum, one) => addResources(sum, of(one)), lasting);
+  return greater(together, peak);
 }
 
 function greater(a: Resources, b: Resources): Resources {
@@ -189,7 +208,7 @@ function podInScope(
 }
 
 function isBestEffort(spec: PodSpec): boolean {
-  return [...spec.containers, ...(spec.initContainers ?? [])].every(({ resources }) =>
+  return [spec, ...spec.containers, ...(spec.initContainers ?? [])].every(({ resources }) =>
     [resources?.limits, resources?.requests].every(
       (list) => list?.cpu === undefined && list?.memory === undefined,
     ),
@@ -216,6 +235,7 @@ const mustBeSaid: Readonly<Record<string, readonly ['requests' | 'limits', strin
 
 /** Returns `must specify limits.cpu for: a,b; ...`, or undefined if nothing is missing. */
 export function missingOfQuota(names: readonly string[], pod: Pod): string | undefined {
+  if (pod.spec !== undefined && hasPodLevelResources(pod.spec)) return undefined;
   const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const missing = [...names].sort().flatMap((name) => {
     const rule = mustBeSaid[name];

@@ -1,4 +1,5 @@
 import type { KindInfo } from './contract.js';
+import { getField } from './json.js';
 import { statusErrors } from './status-errors.js';
 
 export interface SelectorLike {
@@ -54,7 +55,7 @@ function knownOperator(text: string): Requirement['operator'] {
 }
 
 export function matchesAll(requirements: readonly Requirement[], labels: Labels): boolean {
-  return requirements.every((one) => matchesOne(one, labels?.[one.key]));
+  return requirements.every((one) => matchesOne(one, getField(labels, one.key)));
 }
 
 function matchesOne({ operator, values }: Requirement, value: string | undefined): boolean {
@@ -203,7 +204,7 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 function fieldText(object: object, field: string): string {
-  const path = aliases[field] ?? field;
+  const path = getField(aliases, field) ?? field;
   let value: unknown = object;
   for (const key of path.split('.'))
     value = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;

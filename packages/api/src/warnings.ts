@@ -1,6 +1,6 @@
 import type { KindInfo, KubeObject } from './contract.js';
 import type { Container, PodSpec, PodTemplateSpec, Service } from './generated/types.js';
-import { isObject } from './json.js';
+import { getField, isObject } from './json.js';
 import { parseQuantity } from './quantity.js';
 import { isQualifiedFinalizer, nameDetails } from './validate/common.js';
 import { valueAt } from './validate/structure.js';
@@ -130,7 +130,7 @@ function podWarnings(
   const found: string[] = [];
   const at = `${prefix}spec`;
   for (const key of Object.keys(spec.nodeSelector ?? {})) {
-    const label = oldLabels[key];
+    const label = getField(oldLabels, key);
     if (label !== undefined)
       found.push(`${at}.nodeSelector[${key}]: deprecated since ${label[0]}; use "${label[1]}" instead`);
   }

@@ -1,5 +1,15 @@
 import t from 'tap';
-import { compareQuantities, parseQuantity, quantityValue } from '../src/index.js';
+import {
+  compareQuantities,
+  deploymentKind,
+  type KindInfo,
+  type KubeObject,
+  parseQuantity,
+  quantityValue,
+  replicaSetKind,
+  roundResources,
+} from '../src/index.js';
+import { accepted, podWith } from './support.js';
 
 const text = (input: string) => parseQuantity(input)?.text;
 
@@ -69,4 +79,19 @@ t.test('the value of an absent quantity is 0', async (t) => {
   t.equal(quantityValue(undefined), 0);
   t.equal(quantityValue('250m'), 0.25);
   t.equal(quantityValue('1Ki'), 1024);
+});
+
+t.test('resources are rounded up to thousandths, unless that would change a stored template', async (t) => {
+  const workload = (kind: KindInfo, cpu: string, metadata = {}) =>
+    accepted(kind, { metadata, spec: { template: podWith({}, { resources: { limits: { cpu } } }) } });
+  const rounded = (kind: KindInfo, object: KubeObject, old?: KubeObject) => {
+    roundResources(kind, object, old);
+    return /"cpu":"(.*?)"/.exec(JSON.stringify(object))?.[1];
+  };
+  const stored = workload(deploymentKind, '100u');
+  t.equal(rounded(deploymentKind, workload(deploymentKind, '1e-4')), '1e-3');
+  t.equal(rounded(deploymentKind, workload(deploymentKind, '1.0001'), stored), '1001m');
+  t.equal(rounded(deploymentKind, workload(deploymentKind, '0.0001'), stored), '100u');
+  const owned = { ownerReferences: [{ kind: 'Deployment' }] };
+  t.equal(rounded(replicaSetKind, workload(replicaSetKind, '100u', owned)), '100u');
 });

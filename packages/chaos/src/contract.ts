@@ -5,6 +5,9 @@
  * at the moment of the injection.
  */
 
+import type { ApiFault } from './api-fault.js';
+import type { PodNetworkFault } from './pod-fault.js';
+
 interface Lasting {
   /** The fault heals by itself after this time. Absent: it lasts until somebody heals it. */
   readonly durationMs?: number;
@@ -116,7 +119,9 @@ export type Fault =
   | ClockFault
   | CertificateFault
   | DnsFault
-  | PodFault;
+  | PodFault
+  | PodNetworkFault
+  | ApiFault;
 export type FaultKind = Fault['kind'];
 
 export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';
@@ -165,6 +170,10 @@ export interface FaultRecord {
   readonly healedAtMs?: number;
   /** Why the fault could not be injected, or is not healed yet. */
   readonly error?: string;
+  /** For faults of API clients and between pods: the sum of the hits that components have reported. */
+  readonly hits?: number;
+  /** Sentences about requests or pods that the fault cannot affect. */
+  readonly warnings?: readonly string[];
   readonly report?: FailoverReport;
 }
 
@@ -252,6 +261,8 @@ export interface VerdictReport {
      * such outage was shorter than 10 s.
      */
     readonly outageMs?: number;
+    /** The reason why no requests are sent: the cluster lacks a component that the Service needs. */
+    readonly skipped?: string;
   };
 }
 

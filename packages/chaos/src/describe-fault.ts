@@ -1,10 +1,17 @@
-import type { DnsFault, Fault, LinkFault } from './contract.js';
+import type { DnsFault, Fault, FaultRecord, LinkFault } from './contract.js';
+import { describeApiFault } from './kinds/api.js';
+import { describePodNetworkFault } from './kinds/pod-network.js';
 import { formatBandwidth, formatDuration, formatRate } from './quantities.js';
 
 /** Formats a fault as one line: `partition etcd-raft-0 | etcd-raft-1, etcd-raft-2`. */
 export function describeFault(fault: Fault): string {
   const duration = fault.durationMs === undefined ? '' : ` for ${formatDuration(fault.durationMs)}`;
   return `${what(fault)}${duration}`;
+}
+
+/** Returns `1 hit` or `3 hits`, or undefined for a fault whose hits are not counted. */
+export function describeHits({ hits }: Pick<FaultRecord, 'hits'>): string | undefined {
+  return hits === undefined ? undefined : `${hits} ${hits === 1 ? 'hit' : 'hits'}`;
 }
 
 function what(fault: Fault): string {
@@ -43,6 +50,11 @@ function what(fault: Fault): string {
       if (name !== undefined) return `kill pod ${namespace}/${name}`;
       return `kill ${count === 1 ? 'a pod' : `${count} pods`} of ${namespace}/${selector ?? ''}`;
     }
+    case 'podPartition':
+    case 'podDelay':
+      return describePodNetworkFault(fault);
+    case 'api':
+      return describeApiFault(fault);
     default:
       return fault satisfies never;
   }

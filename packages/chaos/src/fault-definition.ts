@@ -1,17 +1,10 @@
 import { dnsAnswers } from './contract.js';
 import { faultGroup, faultVersion } from './fault-object.js';
-import { faultKinds, faultLimits } from './parse-fault.js';
-
-const text = (description: string) => ({ type: 'string', description });
-const time = (description: string) => ({
-  ...text(`${description} 500ms, 30s, 5m`),
-  pattern: '^[+-]?([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$',
-});
-const flag = (description: string) => ({ type: 'boolean', description });
-const rate = (description: string) => ({ type: 'number', minimum: 0, maximum: 1, description });
-const list = (items: object, maxItems: number, description: string) => ({
-  ...{ type: 'array', items, maxItems, description },
-});
+import { faultLimits } from './fields.js';
+import { apiFaultProperties, apiFaultRules } from './kinds/api.js';
+import { podNetworkFaultRules } from './kinds/pod-network.js';
+import { faultKinds } from './parse-fault.js';
+import { flag, list, rate, text, time, whole } from './schema.js';
 
 const spec = {
   type: 'object',
@@ -26,9 +19,15 @@ const spec = {
     { rule: "self.kind != 'partition' || has(self.groups)", message: 'a partition has groups' },
     { rule: "self.kind != 'link' || (has(self.from) && has(self.to))", message: 'a link has from and to' },
     {
-      rule: "self.kind in ['partition', 'link', 'podKill'] || has(self.target)",
+      rule: "self.kind in ['partition', 'link', 'podKill', 'podPartition', 'podDelay', 'api'] || has(self.target)",
       message: 'this kind of fault needs a target: an instance, a kind, leader, or active scheduler',
     },
+    {
+      rule: `self.kind != 'podKill' || !has(self.count) || self.count <= ${faultLimits.podsMax}`,
+      message: `a fault deletes at most ${faultLimits.podsMax} pods`,
+    },
+    ...podNetworkFaultRules,
+    ...apiFaultRules,
   ],
   properties: {
     kind: { type: 'string', enum: [...faultKinds], description: 'The kind of fault.' },
@@ -41,10 +40,14 @@ const spec = {
       faultLimits.groupsMax,
       'For a partition.',
     ),
-    oneWay: flag('For a partition: only messages from the first group to the others are lost.'),
-    from: text("For a link: the sender; '*' means every component."),
-    to: text("For a link: the receiver; '*' means every component."),
-    delay: time('For a link or a DNS server: the delay of each message or answer. Examples:'),
+    oneWay: flag(
+      'For a partition: only messages from the first group to the others are lost. Between pods: only from `from` to `to`.',
+    ),
+    from: text(
+      "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*.",
+    ),
+    to: text("For a link: the receiver; '*' means every component. Between pods: the other pods."),
+    delay: time('For link, dns, podDelay and api: the delay of each message, answer or request. Examples:'),
     jitter: time('For a link: a random delay in addition, up to this time. Examples:'),
     lossRate: rate('For a link: the share of lost messages, from 0 to 1.'),
     duplicateRate: rate('For a link: the share of datagrams, from 0 to 1.'),
@@ -65,15 +68,11 @@ const spec = {
     },
     names: list({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
     skew: time('For a clock: sets it ahead by this time, or behind if the time begins with -. Examples:'),
-    namespace: text('For pods: their namespace.'),
+    namespace: text('For pods: their namespace. For api: only requests in this namespace.'),
     selector: text('For pods: a label selector such as app=web.'),
-    name: text('For a pod: its name.'),
-    count: {
-      type: 'integer',
-      minimum: 1,
-      maximum: faultLimits.podsMax,
-      description: 'For pods: how many are deleted.',
-    },
+    name: text('For a pod: its name. For api: only objects with this name; a final * matches any rest.'),
+    count: whole(1, 'For pods: how many are deleted. For api: how many requests are hit; all if absent.'),
+    ...apiFaultProperties,
     schedule: {
       type: 'object',
       description: 'If absent, the fault is injected once, immediately.',
@@ -100,6 +99,19 @@ const status = {
     injectedAt: { type: 'string', format: 'date-time' },
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
+    hits: whole(0, 'The requests, or packets and connections, that the last injection has hit.'),
+    conditions: list(
+      {
+        type: 'object',
+        properties: {
+          type: { type: 'string' },
+          status: { type: 'string' },
+          lastTransitionTime: { type: 'string', format: 'date-time' },
+        },
+      },
+      1,
+      'Injected is True from the first injection on, also after the fault has ended.',
+    ),
   },
 } as const;
 
@@ -129,6 +141,7 @@ export const faultDefinition = {
           column('Target', '.status.target'),
           column('Phase', '.status.phase'),
           column('Injections', '.status.injections', 'integer'),
+          column('Hits', '.status.hits', 'integer'),
           column('Age', '.metadata.creationTimestamp', 'date'),
         ],
         schema: {
@@ -136,7 +149,7 @@ export const faultDefinition = {
             type: 'object',
             required: ['spec'],
             description:
-              'Breaks a part of the cluster on purpose: a process, a link, a disk, a clock, a certificate, DNS, or pods.',
+              'Breaks a part of the cluster on purpose: a process, a link, a disk, a clock, a certificate, DNS, pods, their network, or requests to the API.',
             properties: { spec, status },
           },
         },

@@ -1,5 +1,8 @@
 import type { Fault } from './contract.js';
-import { FaultError, parseFault } from './parse-fault.js';
+import { FaultError, isRecord } from './fields.js';
+import { describeClients } from './kinds/api.js';
+import { describePodSet } from './kinds/pod-network.js';
+import { parseFault } from './parse-fault.js';
 import { parseDuration } from './quantities.js';
 
 export const faultGroup = 'chaos.kubelab.dev';
@@ -28,6 +31,14 @@ export interface FaultObjectStatus {
   readonly healedAt?: string;
   /** The id of the last injection, as in `kubelab chaos list`. */
   readonly id?: string;
+  /** The hits of the last injection, for faults of API clients and between pods. */
+  readonly hits?: number;
+  /** `Injected` stays true after the fault has ended, so a client that waits for it misses no short fault. */
+  readonly conditions?: readonly {
+    readonly type: 'Injected';
+    readonly status: 'True';
+    readonly lastTransitionTime: string;
+  }[];
 }
 
 export interface FaultIntent {
@@ -87,11 +98,12 @@ export function targetText(fault: Fault): string {
       return `${fault.from} -> ${fault.to}`;
     case 'podKill':
       return `${fault.namespace}/${fault.name ?? fault.selector ?? ''}`;
+    case 'podPartition':
+    case 'podDelay':
+      return `${describePodSet(fault.from)} ${fault.oneWay === true ? '->' : '<->'} ${describePodSet(fault.to)}`;
+    case 'api':
+      return describeClients(fault);
     default:
       return fault.target;
   }
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,8 +1,12 @@
+export * from './api-fault.js';
 export * from './components.js';
 export * from './contract.js';
-export { describeFault } from './describe-fault.js';
+export { describeFault, describeHits } from './describe-fault.js';
 export { faultDefinition } from './fault-definition.js';
 export * from './fault-object.js';
-export { FaultError, faultKinds, faultLimits, parseFault } from './parse-fault.js';
+export { FaultError, faultLimits } from './fields.js';
+export { faultKinds, parseFault } from './parse-fault.js';
+export * from './pod-fault.js';
 export * from './quantities.js';
+export * from './traffic.js';
 export { outageOf, violationOf } from './violation.js';

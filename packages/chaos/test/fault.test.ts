@@ -92,6 +92,39 @@ const read: readonly (readonly [object, Fault, string])[] = [
     { kind: 'podKill', namespace: 'prod', name: 'web-0' },
     'kill pod prod/web-0',
   ],
+  [
+    {
+      kind: 'api',
+      effect: 'delay',
+      delay: '2s',
+      user: 'ann',
+      verbs: ['get'],
+      resource: 'pods',
+      skip: 1,
+      count: 3,
+    },
+    {
+      kind: 'api',
+      effect: 'delay',
+      delayMs: 2_000,
+      user: 'ann',
+      verbs: ['get'],
+      resource: 'pods',
+      skip: 1,
+      count: 3,
+    },
+    'API for user ann (get pods): requests are 2s late, 3 times, after skipping 1',
+  ],
+  [
+    { kind: 'podPartition', from: 'shop/db-0', to: 'app.kubernetes.io/name=db', oneWay: true },
+    {
+      kind: 'podPartition',
+      from: { namespace: 'shop', name: 'db-0' },
+      to: { namespace: 'default', selector: 'app.kubernetes.io/name=db' },
+      oneWay: true,
+    },
+    'partition pods shop/db-0 -x-> default/app.kubernetes.io/name=db',
+  ],
 ];
 
 t.test('a fault that is formatted and parsed again is the same, and has a short description', async (t) => {
@@ -128,6 +161,20 @@ const refused: readonly (readonly [unknown, string, RegExp])[] = [
   [{ kind: 'podKill' }, 'fault.selector', /either/],
   [{ kind: 'podKill', name: 'a', selector: 'b=c' }, 'fault.selector', /either/],
   [{ kind: 'podKill', name: 'a', count: 0 }, 'fault.count', /1 to 1000/],
+  [{ kind: 'api', effect: 'fail', code: 404 }, 'fault.code', /409, 429, 500, not 404/],
+  [{ kind: 'api', effect: 'fail', code: 409, verbs: ['get'] }, 'fault.verbs', /409 is possible for create/],
+  [{ kind: 'api', effect: 'lagWatch' }, 'fault.delay', /needs a time/],
+  [{ kind: 'api', effect: 'holdWatch', resource: 'pods/status' }, 'fault.resource', /subresources/],
+  [{ kind: 'api', effect: 'loseAnswer', code: 500 }, 'fault.code', /only for the effect fail/],
+  [{ kind: 'api', effect: 'loseAnswer', user: '' }, 'fault.user', /not ""/],
+  [{ kind: 'api', effect: 'loseAnswer', user: 'a\nb' }, 'fault.user', /name of a user/],
+  [{ kind: 'api', effect: 'loseAnswer', user: 'kubelab:chaos-0' }, 'fault.user', /never hit/],
+  [{ kind: 'api', effect: 'loseAnswer', resource: 'ConfigMap' }, 'fault.resource', /plural in lower case/],
+  [{ kind: 'podPartition', from: 'a' }, 'fault.to', /shop\/app=db/],
+  [{ kind: 'podPartition', from: 'a', to: 'default/a' }, 'fault.to', /other pods/],
+  [{ kind: 'podPartition', from: 'a', to: 'shop/' }, 'fault.to.selector', /label selector/],
+  [{ kind: 'podPartition', from: 'a', to: { labels: 'b=c' } }, 'fault.to.labels', /selector or name/],
+  [{ kind: 'podDelay', from: 'a', to: 'b' }, 'fault.delay', /200ms/],
 ];
 
 t.test('for an invalid fault, the error has the field and its expected value', async (t) => {

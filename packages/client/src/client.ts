@@ -11,7 +11,7 @@ import {
   type WatchEvent,
 } from '@kubelab/api';
 import type { Traceparent } from '@kubelab/telemetry';
-import type { ApiRequest, ApiTransport } from './transport.js';
+import type { ApiRequest, ApiResponse, ApiTransport } from './transport.js';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -188,13 +188,17 @@ export class KindClient<T extends KubeObject> {
       query,
       signal,
     });
+    // A chunk may end inside a character, so each watch has a decoder of its own.
+    const chunks = new TextDecoder();
     let rest = '';
     for await (const { bytes, trace } of stream) {
-      const lines = `${rest}${decoder.decode(bytes, { stream: true })}`.split('\n');
+      rest += chunks.decode(bytes, { stream: true });
+      if (stream.code >= 400) continue;
+      const lines = rest.split('\n');
       rest = lines.pop() ?? '';
-      if (stream.code >= 400) throw toApiError(stream.code, bytes);
       for (const line of lines) if (line !== '') yield this.#event(line, trace);
     }
+    if (stream.code >= 400) throw toApiError(stream, rest);
   }
 
   #event(line: string, trace: Traceparent | undefined): TracedEvent<T> {
@@ -239,8 +243,11 @@ export class KindClient<T extends KubeObject> {
       typeof value === 'object' && value !== null ? Reflect.get(value, 'metadata') : undefined;
     if (!Array.isArray(items) || typeof metadata !== 'object' || metadata === null)
       throw statusErrors.internal('a list was not understood');
+    // Kubernetes names the kind and its version only in the list, not in the items.
+    const type = { apiVersion: Reflect.get(Object(value), 'apiVersion'), kind: this.kind.kind };
+    const typed = items.map((item) => (isKubeObject(item) ? item : { ...type, ...item }));
     return {
-      items: items.filter((item) => this.#isMine(item)),
+      items: typed.filter((item) => this.#isMine(item)),
       resourceVersion: String(Reflect.get(metadata, 'resourceVersion')),
     };
   }
@@ -295,9 +302,10 @@ export class Client {
 }
 
 async function send(transport: ApiTransport, request: ApiRequest): Promise<unknown> {
-  const { code, body } = await transport.request(request);
-  if (code >= 400) throw toApiError(code, body);
-  return JSON.parse(decoder.decode(body));
+  const response = await transport.request(request);
+  const text = decoder.decode(response.body);
+  if (response.code >= 400) throw toApiError(response, text);
+  return JSON.parse(text);
 }
 
 function asScale(value: unknown): Scale {
@@ -313,22 +321,23 @@ function encode(value: unknown): Uint8Array {
   return encoder.encode(jsonText(value));
 }
 
-function toApiError(code: number, body: Uint8Array): ApiError {
-  const text = decoder.decode(body);
+/** The header Retry-After becomes `details.retryAfterSeconds`. */
+function toApiError({ code, headers }: Omit<ApiResponse, 'body'>, text: string): ApiError {
+  const status = statusIn(text, code);
+  const retryAfterSeconds = Number(headers['retry-after']);
+  return new ApiError(
+    retryAfterSeconds > 0 ? { ...status, details: { ...status.details, retryAfterSeconds } } : status,
+  );
+}
+
+function statusIn(text: string, code: number): Status {
   try {
     const value: unknown = JSON.parse(text);
-    if (isStatus(value)) return new ApiError(value);
+    if (isStatus(value)) return value;
   } catch {
     // Not JSON: use the text as the message.
   }
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message: text,
-    code,
-  });
+  return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message: text, code };
 }
 
 function statusOf(object: object): ApiError {

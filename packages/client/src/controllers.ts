@@ -37,6 +37,8 @@ export interface ControllerOf<Context> {
   start(context: Context, queue: WorkQueue): Reconcile;
 }
 
+type AnyInformer = Pick<Informer<KubeObject>, 'synced' | 'whenSynced' | 'whenSettled' | 'stop'>;
+
 /**
  * Informers by kind, which start on first use. One map contains informers of different types; the cast is
  * safe because each kind has exactly one type.
@@ -45,10 +47,7 @@ class SharedInformers {
   readonly #world: World;
   readonly #log: Logger;
   readonly #client: Client;
-  readonly #byKind = new Map<
-    KindInfo,
-    { readonly informer: object; whenSynced(): Promise<void>; stop(): void }
-  >();
+  readonly #byKind = new Map<KindInfo, AnyInformer>();
 
   constructor({ world, log, client }: ControllerBase) {
     this.#world = world;
@@ -58,14 +57,14 @@ class SharedInformers {
 
   get<T extends KubeObject>(kind: KindInfo): Informer<T> {
     const known = this.#byKind.get(kind);
-    if (known !== undefined) return known.informer as Informer<T>;
-    const informer = new Informer<T>(this.#client, kind, { world: this.#world, log: this.#log });
-    informer.start();
-    this.#byKind.set(kind, {
-      informer,
-      whenSynced: () => informer.whenSynced(),
-      stop: () => informer.stop(),
+    if (known !== undefined) return known as Informer<T>;
+    const informer = new Informer<T>(this.#client, kind, {
+      world: this.#world,
+      log: this.#log,
+      mayBeAbsent: kind.custom === undefined,
     });
+    informer.start();
+    this.#byKind.set(kind, informer);
     return informer;
   }
 
@@ -74,8 +73,8 @@ class SharedInformers {
     this.#byKind.delete(kind);
   }
 
-  whenSynced(): Promise<unknown> {
-    return Promise.all([...this.#byKind.values()].map((informer) => informer.whenSynced()));
+  whenSettled(): Promise<unknown> {
+    return Promise.all([...this.#byKind.values()].map((informer) => informer.whenSettled()));
   }
 
   stop(): void {
@@ -83,7 +82,10 @@ class SharedInformers {
   }
 }
 
-/** Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. */
+/**
+ * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If a
+ * kind is forbidden, only the controllers wait that have asked for its informer in `start`.
+ */
 export async function runControllers<Base extends ControllerBase>(
   controllers: readonly ControllerOf<Base & ControllerRun>[],
   base: Base,
@@ -92,31 +94,41 @@ export async function runControllers<Base extends ControllerBase>(
   const { log, tracer } = base;
   const traced = tracer === undefined ? {} : { tracer };
   const informers = new SharedInformers(base);
+  let asked: Map<KindInfo, AnyInformer> | undefined;
   const run: ControllerRun = {
-    informer: (kind) => informers.get(kind),
+    informer: <T extends KubeObject>(kind: KindInfo) => {
+      const informer = informers.get<T>(kind);
+      asked?.set(kind, informer);
+      return informer;
+    },
     release: (kind) => informers.release(kind),
     stopping: signal,
   };
   const started = controllers.map((controller) => {
     const queue = new WorkQueue(base.world, base.queueMetrics?.of(controller.name));
     const events = base.events.as(controller.eventSource ?? `${controller.name}-controller`);
-    return { controller, queue, reconcile: controller.start({ ...base, ...run, events }, queue) };
+    asked = new Map();
+    const reconcile = controller.start({ ...base, ...run, events }, queue);
+    return { controller, queue, reconcile, needs: [...asked] };
   });
+  asked = undefined;
   const stop = () => {
     for (const { queue } of started) queue.stop();
     informers.stop();
   };
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
-  else await Promise.race([informers.whenSynced(), aborted(signal)]);
+  const stopped = aborted(signal);
+  await Promise.race([informers.whenSettled(), stopped]);
   await Promise.all(
-    started.map(({ controller, queue, reconcile }) =>
-      runWorkers(queue, reconcile, {
-        workers: controller.workers,
-        log,
-        name: controller.name,
-        ...traced,
-      }),
-    ),
+    started.map(async ({ controller: { name, workers }, queue, reconcile, needs }) => {
+      const missing = needs.filter(([, informer]) => !informer.synced);
+      if (missing.length > 0 && !signal.aborted) {
+        const resources = missing.map(([{ resource }]) => resource);
+        log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
+        await Promise.race([Promise.all(missing.map(([, informer]) => informer.whenSynced())), stopped]);
+      }
+      await runWorkers(queue, reconcile, { workers, log, name, ...traced });
+    }),
   );
 }

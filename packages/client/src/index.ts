@@ -8,6 +8,7 @@ export {
   type PatchType,
   type TracedEvent,
 } from './client.js';
+export { connectCluster } from './connect.js';
 export {
   type ControllerBase,
   type ControllerOf,

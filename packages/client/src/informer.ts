@@ -5,6 +5,10 @@ import type { Client, KindClient, ListOptions } from './client.js';
 
 const retryDelayMinMs = 50;
 const retryDelayMaxMs = 5_000;
+/** A longer Retry-After is shortened to this. */
+const retryAfterMaxMs = 60_000;
+/** A kind counts as forbidden when it was refused for this long. A new cluster gets its roles sooner. */
+const forbiddenAfterMs = 5_000;
 
 export interface InformerHandlers<T> {
   /**
@@ -18,6 +22,8 @@ export interface InformerHandlers<T> {
 export interface InformerOptions extends Omit<ListOptions, 'resourceVersion'> {
   readonly world: World;
   readonly log: Logger;
+  /** For built-in kinds: if the server does not serve the kind, the informer is synced and empty. */
+  readonly mayBeAbsent?: boolean;
 }
 
 /** `default/web`, or `node-1` for objects without a namespace. */
@@ -84,7 +90,10 @@ export class Informer<T extends KubeObject> {
   readonly #indexes: ObjectIndex<T>[] = [this.#byNamespace];
   readonly #stopping = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
+  readonly #settleWaiters: (() => void)[] = [];
   #synced = false;
+  #isForbidden = false;
+  #firstRefusedMs: number | undefined;
 
   constructor(client: Client, kind: KindInfo, options: InformerOptions) {
     this.#client = client.for<T>(kind);
@@ -106,6 +115,12 @@ export class Informer<T extends KubeObject> {
 
   whenSynced(): Promise<void> {
     return this.#synced ? Promise.resolve() : new Promise((resolve) => this.#syncWaiters.push(resolve));
+  }
+
+  /** Resolves when it is synced, or when the server keeps forbidding the list. */
+  whenSettled(): Promise<void> {
+    if (this.#synced || this.#isForbidden) return Promise.resolve();
+    return new Promise((resolve) => this.#settleWaiters.push(resolve));
   }
 
   /** Calls the handlers for all existing objects, then for changes. */
@@ -146,20 +161,26 @@ export class Informer<T extends KubeObject> {
     let delayMs = retryDelayMinMs;
     let version: string | undefined;
     while (!signal.aborted) {
+      let askedMs = 0;
       try {
         version ??= await this.#list();
-        delayMs = retryDelayMinMs;
         for await (const event of this.#client.watch(
           { ...this.#options, resourceVersion: version },
           signal,
         )) {
+          delayMs = retryDelayMinMs;
           version = event.object.metadata.resourceVersion ?? version;
           if (event.type === 'DELETED') this.#remove(event.object, event.trace);
           else if (event.type !== 'BOOKMARK') this.#put(event.object, event.trace);
         }
+        delayMs = retryDelayMinMs;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (signal.aborted) return;
+        if (!this.#synced) this.#noteRefusal(error);
+        // A watch that reaches no server burdens none, and must continue as soon as one is back.
+        if (version !== undefined && error.code === 503) delayMs = retryDelayMinMs;
+        askedMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
         // 410: the changes since this version are no longer available, so list again.
         if (error.code === 410) version = undefined;
         log.debug(
@@ -168,7 +189,8 @@ export class Informer<T extends KubeObject> {
         );
       }
       if (signal.aborted) return;
-      await world.timers.sleep(delayMs * (0.5 + world.random.next() / 2));
+      // The sleep rejects only when the informer stops, which ends the loop.
+      await world.timers.sleep(askedMs + delayMs * (0.5 + world.random.next() / 2), signal).catch(() => {});
       delayMs = Math.min(retryDelayMaxMs, delayMs * 2);
     }
   }
@@ -180,9 +202,28 @@ export class Informer<T extends KubeObject> {
     const present = new Set(items.map(keyOf));
     for (const [key, object] of [...this.#objects]) if (!present.has(key)) this.#remove(object, undefined);
     for (const item of items) this.#put(item, undefined);
-    this.#synced = true;
-    for (const wake of this.#syncWaiters.splice(0)) wake();
+    this.#markSynced();
     return resourceVersion;
+  }
+
+  #markSynced(): void {
+    this.#synced = true;
+    for (const wake of [...this.#syncWaiters.splice(0), ...this.#settleWaiters.splice(0)]) wake();
+  }
+
+  #noteRefusal({ code, message }: ApiError): void {
+    const { world, log, mayBeAbsent } = this.#options;
+    const { resource, group, version } = this.#client.kind;
+    if (code === 404 && mayBeAbsent === true) {
+      log.warn({ resource, group, version }, 'the apiserver does not serve this kind; it counts as empty');
+      this.#markSynced();
+    } else if (code === 403 && !this.#isForbidden) {
+      this.#firstRefusedMs ??= world.clock.monotonicMs();
+      if (world.clock.monotonicMs() - this.#firstRefusedMs < forbiddenAfterMs) return;
+      log.warn({ resource, error: message }, 'this kind may not be listed; the work that needs it waits');
+      this.#isForbidden = true;
+      for (const wake of this.#settleWaiters.splice(0)) wake();
+    }
   }
 
   #put(object: T, trace: Traceparent | undefined): void {

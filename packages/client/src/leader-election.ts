@@ -1,6 +1,6 @@
 import { ApiError, type Lease, leaseKind, microTimestamp } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
-import { ObservedTime, type World } from '@kubelab/world';
+import { type Address, ObservedTime, type World } from '@kubelab/world';
 import { type Client, isConflict, isNotFound, type KindClient } from './client.js';
 import { recordLeaseLost, recordTakeover } from './lease-steps.js';
 import type { ProcessWatch, WatchableProcess } from './process-watch.js';
@@ -36,6 +36,32 @@ const releaseDeadlineMs = 5_000;
 const namespace = 'kube-system';
 /** Annotation of the Lease with its holder's address, HOST:PORT. */
 const holderAddress = 'kubelab.dev/holder-address';
+/**
+ * Annotation with the identity to which that address belongs. client-go keeps all annotations when it takes
+ * a Lease, so the address may be that of an earlier holder, whose end says nothing about the present one.
+ */
+const addressOwner = 'kubelab.dev/holder-address-of';
+/** Annotation with the name of the holder's instance, if its program has chosen another identity. */
+const holderName = 'kubelab.dev/holder-name';
+
+/** Returns the annotations that let standbys take over as soon as nobody listens at the address. */
+export function holderAnnotations(
+  identity: string,
+  { host, port }: Address,
+  name = identity,
+): Record<string, string> {
+  const named: Record<string, string> = name === identity ? {} : { [holderName]: name };
+  return { [holderAddress]: `${host}:${port}`, [addressOwner]: identity, ...named };
+}
+
+/** Returns the name of the instance that holds the Lease, or else its identity. Undefined: it is free. */
+export function holderNameOf(lease: Lease): string | undefined {
+  return annotationOfHolder(lease, holderName) ?? (lease.spec?.holderIdentity || undefined);
+}
+
+function annotationOfHolder({ metadata: { annotations }, spec }: Lease, key: string): string | undefined {
+  return annotations?.[addressOwner] === spec?.holderIdentity ? annotations?.[key] : undefined;
+}
 
 export interface ElectionOptions {
   readonly world: World;
@@ -50,7 +76,7 @@ export interface ElectionOptions {
    * Without it, this instance neither watches others nor can be watched. A holder that has ended is then
    * replaced only when its lease expires.
    */
-  readonly watchable?: WatchableProcess;
+  readonly watchable?: WatchableProcess | undefined;
   /** Does the leader's work until the signal aborts. Called again for each later term. */
   readonly lead: (signal: AbortSignal) => Promise<void>;
   /**
@@ -257,12 +283,12 @@ export class LeaderElector {
     const now = microTimestamp(this.#options.world.clock.nowMs());
     const mine = lease.spec?.holderIdentity === this.#options.identity;
     const { address } = this.#options.watchable ?? {};
-    const { [holderAddress]: _, ...annotations } = lease.metadata.annotations ?? {};
-    const told: Record<string, string> =
-      address === undefined ? {} : { [holderAddress]: `${address.host}:${address.port}` };
+    const annotations = { ...lease.metadata.annotations };
+    for (const key of [holderAddress, addressOwner, holderName]) delete annotations[key];
+    const own = address === undefined ? {} : holderAnnotations(this.#options.identity, address);
     return {
       ...lease,
-      metadata: { ...lease.metadata, annotations: { ...annotations, ...told } },
+      metadata: { ...lease.metadata, annotations: { ...annotations, ...own } },
       spec: {
         holderIdentity: this.#options.identity,
         leaseDurationSeconds: Math.ceil(this.#ownTimes().leaseDurationMs / 1000),
@@ -275,7 +301,7 @@ export class LeaderElector {
 
   #observe(lease: Lease): void {
     this.#lease = lease;
-    this.#lastHolder = lease.spec?.holderIdentity || this.#lastHolder;
+    this.#lastHolder = holderNameOf(lease) ?? this.#lastHolder;
     this.#options.observed?.();
     const version = lease.metadata.resourceVersion ?? '';
     const atMs = this.#time.look();
@@ -284,7 +310,7 @@ export class LeaderElector {
   }
 
   #watchHolder(lease: Lease | undefined): void {
-    const address = lease?.metadata.annotations?.[holderAddress];
+    const address = lease && annotationOfHolder(lease, holderAddress);
     if (this.#holder?.address === address) return;
     this.#holder?.watch.close();
     this.#holder = undefined;
@@ -294,7 +320,7 @@ export class LeaderElector {
       return;
     const watch = watchable.watch({
       address: { host, port: Number(port) },
-      to: lease?.spec?.holderIdentity ?? '',
+      to: this.#lastHolder ?? '',
       ended: () => this.#waking.abort(),
     });
     this.#holder = { address, watch };

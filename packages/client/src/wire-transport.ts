@@ -2,6 +2,7 @@ import { ApiError, type Status, statusErrors } from '@kubelab/api';
 import {
   dialWire,
   FailoverSteps,
+  type MayChange,
   type Message,
   noBytes,
   type StreamMessage,
@@ -25,7 +26,7 @@ const retryDelayMs = 100;
  */
 export function connectApiserver(
   context: WireContext,
-  options: { readonly addresses: readonly Address[]; readonly tls: TlsMaterial },
+  options: { readonly addresses: MayChange<readonly Address[]>; readonly tls: TlsMaterial },
 ): ApiTransport {
   const steps = new FailoverSteps(context.telemetry, 'apiserver', { isUrgent: true });
   const client: WireClient = dialWire(context, {
@@ -37,7 +38,7 @@ export function connectApiserver(
   });
   return {
     request: (request) => send(context, client, request),
-    stream: (request) => open(client, request),
+    stream: (request) => open(client, request, Number.POSITIVE_INFINITY),
     close: () => client.close(),
   };
 }
@@ -72,6 +73,8 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
       return { ...answerHead(head), body: payload };
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
+      if (isRead && error.code === 'resourceExhausted' && error.mayHaveExecuted)
+        return readInPieces(client, request, Math.max(1, untilMs - world.clock.monotonicMs()));
       const repeat = error.retryable || (isRead && error.code === 'unavailable');
       if (!repeat || world.clock.monotonicMs() + retryDelayMs >= untilMs || request.signal?.aborted === true)
         throw asApiError(error);
@@ -80,13 +83,21 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
   }
 }
 
-async function open(client: WireClient, request: ApiRequest): Promise<ApiStream> {
+/** Reads an answer that does not fit into one message, such as the list of a large kind. */
+async function readInPieces(
+  client: WireClient,
+  request: ApiRequest,
+  deadlineMs: number,
+): Promise<ApiResponse> {
+  const stream = await open(client, request, deadlineMs);
+  const pieces: Uint8Array[] = [];
+  for await (const { bytes } of stream) pieces.push(bytes);
+  return { code: stream.code, headers: stream.headers, body: Buffer.concat(pieces) };
+}
+
+async function open(client: WireClient, request: ApiRequest, deadlineMs: number): Promise<ApiStream> {
   const { signal, trace } = request;
-  const stream = client.openStream('api.stream', messageOf(request), {
-    deadlineMs: Number.POSITIVE_INFINITY,
-    signal,
-    trace,
-  });
+  const stream = client.openStream('api.stream', messageOf(request), { deadlineMs, signal, trace });
   const iterator = stream[Symbol.asyncIterator]();
   let first: IteratorResult<StreamMessage>;
   try {

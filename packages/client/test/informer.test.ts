@@ -50,3 +50,47 @@ t.test('changes during an interruption are reported as if there was none', async
   t.same(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
   informer.stop();
 });
+
+/** Returns the times in ms at which an informer opens watches that are all answered with `refusal`. */
+async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('scheduler');
+  const { log } = silentTelemetry(world, 'scheduler', 'scheduler-0');
+  const list = { kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: [] };
+  const startMs = simulation.nowMs;
+  const times: number[] = [];
+  const transport: ApiTransport = {
+    request: async () => ({ code: 200, headers: {}, body: encode(list) }),
+    stream: async () => {
+      times.push(simulation.nowMs - startMs);
+      return { ...refusal, cancel: () => undefined, [Symbol.asyncIterator]: async function* () {} };
+    },
+    close: async () => undefined,
+  };
+  const informer = new Informer<ConfigMap>(new Client(transport), configMapKind, { world, log });
+  informer.start();
+  await simulation.run({ untilMs: startMs + 30_000 });
+  informer.stop();
+  return times;
+}
+
+t.test('refused watches are opened less and less often, and not before Retry-After', async (t) => {
+  const plain = await watchTimes({ code: 429, headers: {} });
+  t.ok(plain.length > 5 && plain.length < 20, `${plain.length} watches in 30 s`);
+  const asked = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
+  t.same(
+    asked.map((timeMs) => Math.floor(timeMs / 1000)),
+    [0, 8, 16, 24],
+  );
+});
+
+t.test('items without kind and apiVersion get those of their list', async (t) => {
+  const { metadata } = map('plain', 'a', 1);
+  const list = { apiVersion: 'v1', kind: 'ConfigMapList', metadata: {}, items: [{ metadata }] };
+  const client = new Client({
+    request: async () => ({ code: 200, headers: {}, body: encode(list) }),
+    stream: async () => expired,
+    close: async () => undefined,
+  });
+  t.same((await client.for(configMapKind).list()).items, [map('plain', 'a', 1)]);
+});

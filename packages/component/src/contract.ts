@@ -10,6 +10,8 @@ export interface ComponentConfig {
   /** Address of the component's wire server, which serves its API, if it has one, and the debug service. */
   readonly listen: Address;
   readonly tls: TlsMaterial;
+  /** It runs outside of a kubelab cluster and has no certificate, so it must not listen. */
+  readonly isStandalone?: boolean;
   readonly telemetry: Telemetry;
   readonly links: Links;
   /** The debug service; the component serves it together with its own services. */
@@ -28,6 +30,14 @@ export interface RunningComponent {
    * synced. A standby counts as ready.
    */
   ready(): boolean;
+  /** Another program that does the component's work, as a child of this process. */
+  readonly program?: {
+    readonly name: string;
+    readonly pid: number;
+    memoryBytes(): number;
+    /** Its last output, after it has ended. */
+    failure(): string | undefined;
+  };
   /** Time limit for stop(). Default 5 s. */
   readonly stopGraceMs?: number;
   /**
@@ -55,7 +65,8 @@ export interface ComponentFaults {
 /**
  * Members of this group may use the debug service, which every component serves
  * together with its own services:
- * - unary `debug.status`: {} -> { name, component, pid, role, ready, uptimeMs, startTime, memoryBytes }
+ * - unary `debug.status`: {} -> { name, component, pid, role, ready, uptimeMs, startTime, memoryBytes },
+ *   and the name of a `program` that runs in the component's place, with its `lastError` once it has ended
  * - unary `debug.ready`: {} -> boolean, for health checks; every certificate of the cluster may call it
  * - stream `debug.messages`: { follow? } -> heads are arrays of MessageRecord: first the latest ones, then,
  *   unless `follow` is false, new ones in batches every 50 ms

@@ -20,7 +20,7 @@ export interface DebugOptions {
   /** Faults of the component's World (faulty-world.ts). Absent: its disk and clock cannot have faults. */
   readonly worldFaults?: WorldFaults;
   /** Undefined until the component serves. */
-  readonly running: () => Pick<RunningComponent, 'role' | 'ready'> | undefined;
+  readonly running: () => Pick<RunningComponent, 'role' | 'ready' | 'program'> | undefined;
   /** Describes this process. */
   readonly processInfo: () => { readonly pid: number; readonly memoryBytes: number };
 }
@@ -37,6 +37,7 @@ export function debugService(options: DebugOptions): WireService {
     unary: {
       'debug.status': () => {
         const running = options.running();
+        const { pid, memoryBytes } = options.processInfo();
         return answer({
           name: options.name,
           component: options.component,
@@ -44,7 +45,12 @@ export function debugService(options: DebugOptions): WireService {
           ready: running?.ready() ?? false,
           uptimeMs: Math.round(world.clock.monotonicMs() - startedAtMs),
           startTime,
-          ...options.processInfo(),
+          pid,
+          memoryBytes: memoryBytes + (running?.program?.memoryBytes() ?? 0),
+          ...(running?.program && {
+            program: running.program.name,
+            lastError: running.program.failure() ?? null,
+          }),
         });
       },
       'debug.ready': () => answer(options.running()?.ready() ?? false),

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { Changing } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 
 /** The kind of a flag determines how its text is parsed and the type that start() receives. */
@@ -21,6 +22,8 @@ export interface FlagSpec {
    * The default as text. A flag without a default is required, except for booleans, which default to false.
    */
   readonly default?: string;
+  /** It names other components, so it follows --peers-file. Its value is a `Changing`. */
+  readonly changes?: true;
 }
 
 interface FlagValues {
@@ -39,7 +42,9 @@ interface FlagValues {
 }
 
 export type Flags<S extends Readonly<Record<string, FlagSpec>>> = {
-  readonly [N in keyof S]: FlagValues[S[N]['kind']];
+  readonly [N in keyof S]: S[N] extends { readonly changes: true }
+    ? Changing<FlagValues[S[N]['kind']]>
+    : FlagValues[S[N]['kind']];
 };
 
 /** The command line is invalid. The process prints one line and exits with code 2. */
@@ -47,20 +52,42 @@ export class FlagError extends Error {
   override readonly name = 'FlagError';
 }
 
-/** Parses a command line. Throws FlagError with the name of the flag and the expected value. */
+/**
+ * Parses a command line. The texts in `fromFile` replace its values. Throws FlagError with the name of the
+ * flag and the expected value.
+ */
 export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   specs: S,
   args: readonly string[],
+  fromFile?: Readonly<Record<string, string>>,
 ): Flags<S> {
   const given = split(specs, args);
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs)) {
-    const text = given[name] ?? spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
+    const fallback = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
+    // The command line may be older than the file, so a flag that the file leaves out has its default.
+    const isStale = fromFile !== undefined && spec.changes === true && fallback !== undefined;
+    const text = fromFile?.[name] ?? (isStale ? fallback : (given[name] ?? fallback));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
-    values[name] = read(name, spec.kind, text);
+    const value = read(name, spec.kind, text);
+    values[name] = spec.changes === true ? new Changing(value) : value;
   }
   if (!isComplete(specs, values)) throw new FlagError('a flag is missing');
   return values;
+}
+
+/** Gives the flags that follow --peers-file the values of `later`. Returns the names of changed ones. */
+export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
+  flags: Flags<S>,
+  later: Flags<S>,
+): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => {
+    const next: unknown = later[name];
+    if (!(value instanceof Changing && next instanceof Changing)) return [];
+    const before: unknown = value.current;
+    value.set(next.current);
+    return value.current === before ? [] : [name];
+  });
 }
 
 function isComplete<S extends Readonly<Record<string, FlagSpec>>>(

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { fstatSync } from 'node:fs';
 import { relative } from 'node:path';
 import { expiryOf, loadTls } from '@kubelab/pki/load';
@@ -13,14 +14,16 @@ import {
 import { createLinks, type WireService } from '@kubelab/wire';
 import { createRealWorld, type World } from '@kubelab/world';
 import { chunkCollector } from './chunk-collection.js';
+import { withKubeconfigDefaults } from './client-flags.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
 import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
-import { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
+import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
 import { collectGarbage } from './garbage-collector.adapter.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectWhenQuiet } from './idle-collection.adapter.js';
 import { recordCrash, withLifeSteps } from './life-steps.js';
+import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
 import { sampleUsage } from './usage-samples.js';
@@ -36,6 +39,12 @@ export const commonFlags = {
   'ca-file': { kind: 'path', description: "the cluster's CA certificate" },
   'cert-file': { kind: 'path', description: "this instance's certificate" },
   'key-file': { kind: 'path', description: "this instance's key" },
+  'peers-file': {
+    kind: 'path',
+    description:
+      'JSON file with the flags that name other components; it replaces their values, and is followed',
+    default: '',
+  },
   'log-level': { kind: 'string', description: `one of ${logLevels.join(', ')}`, default: 'info' },
   'log-file': {
     kind: 'path',
@@ -78,7 +87,9 @@ export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>
 export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
 ): Promise<void> {
-  const args = process.argv.slice(2);
+  const given = process.argv.slice(2);
+  const uniqueName = () => `${definition.component}_${randomUUID()}`;
+  const args = 'program' in definition.flags ? withKubeconfigDefaults(given, uniqueName) : given;
   const command = `node ${relative('', process.argv[1] ?? '')}`;
   const specs = { ...commonFlags, ...definition.flags };
   if (args.includes('--help')) {
@@ -88,8 +99,11 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   }
   try {
     const common = parseFlags(commonFlags, ownArgs(args, specs, commonFlags));
-    const flags = parseFlags(definition.flags, ownArgs(args, specs, definition.flags));
-    await run(definition, common, flags);
+    const path = common['peers-file'];
+    const own = ownArgs(args, specs, definition.flags);
+    const fromFile = () => (path === '' ? undefined : readPeersFile(path, Object.keys(definition.flags)));
+    const readFlags = () => parseFlags(definition.flags, own, fromFile());
+    await run(definition, common, readFlags);
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     process.stderr.write(`${definition.component}: ${error.message} (see --help)\n`);
@@ -126,8 +140,9 @@ const terminal = {
 async function run<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
   common: Flags<typeof commonFlags>,
-  flags: Flags<S>,
+  readFlags: () => Flags<S>,
 ): Promise<void> {
+  const flags = readFlags();
   const world = createRealWorld({ host: common.name });
   const level = logLevels.find((known) => known === common['log-level']);
   if (level === undefined)
@@ -146,6 +161,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   });
   process.on('uncaughtException', (error) => dieLoudly(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => dieLoudly(telemetry, 'unhandled rejection', error));
+  followPeers(common['peers-file'], telemetry, () => updateFlags(flags, readFlags()));
   processMetrics(telemetry.metrics);
   collectWhenQuiet(world);
   telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
@@ -156,12 +172,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   let running: RunningComponent | undefined;
   let health: HealthFiles | undefined;
   try {
-    const tls = await loadTls(world, {
-      caFile: common['ca-file'],
-      certFile: common['cert-file'],
-      keyFile: common['key-file'],
-    });
-    warnOfExpiry(telemetry, expiryOf(tls.certPem), world.clock.nowMs());
+    const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
+    const tls = isStandalone ? noCertificate : await loadOwnTls(world, telemetry, common);
     const files = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
     const self = selfControlService({
       context: { world, telemetry, links: createLinks() },
@@ -182,19 +194,21 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
       name: common.name,
       listen: common.listen,
       tls,
+      isStandalone,
       telemetry,
       links,
       debug: joined(debug, self),
     };
+    // Before the start: members of a new store wait for each other, and Swarm only resolves healthy ones.
+    const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
+    const readiness = { ready: () => running?.ready() ?? false };
+    if (directory !== '')
+      health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
     running = await withLifeSteps(world, telemetry, () =>
       definition.start(faulty.world, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
     );
-    const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
-    if (directory !== '')
-      health = keepHealthFiles({ directory, name: common.name, running, log: telemetry.log });
   } catch (error) {
     cannotStart(definition.component, common.name, telemetry, error, level === 'debug');
-    return;
   }
   telemetry.log.info(
     { address: `${running.address.host}:${running.address.port}`, pid: process.pid },
@@ -205,6 +219,27 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   stopOnSignals(telemetry, running, exporter);
   void running.failed?.then((error) => dieLoudly(telemetry, 'cannot go on', error));
   if (common['exit-with-parent']) stopWithParent();
+}
+
+/** Begins before the component starts, because its start may wait for a peer that is only added then. */
+function followPeers(path: string, { log }: Telemetry, update: () => readonly string[]): void {
+  if (path === '') return;
+  followPeersFile(path, log, () => {
+    const changed = update();
+    if (changed.length > 0) log.info({ flags: changed }, 'the peers have changed');
+  });
+}
+
+const noCertificate = { caPem: '', certPem: '', keyPem: '', identity: { commonName: '', organizations: [] } };
+
+async function loadOwnTls(world: World, telemetry: Telemetry, common: Flags<typeof commonFlags>) {
+  const tls = await loadTls(world, {
+    caFile: common['ca-file'],
+    certFile: common['cert-file'],
+    keyFile: common['key-file'],
+  });
+  warnOfExpiry(telemetry, expiryOf(tls.certPem), world.clock.nowMs());
+  return tls;
 }
 
 function warnOfExpiry({ log }: Telemetry, expiryMs: number, nowMs: number): void {
@@ -226,7 +261,7 @@ function cannotStart(
   telemetry: Telemetry,
   error: unknown,
   withStack: boolean,
-): void {
+): never {
   const message = error instanceof Error ? error.message : String(error);
   telemetry.log.error({ error }, 'cannot start');
   process.stderr.write(`${component} ${name} cannot start: ${message}\n`);

@@ -208,6 +208,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
     ...{ 'ca-file': files.ca, 'cert-file': files.cert, 'key-file': files.key },
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
+  args.push(`--program-pid=${options.running()?.program?.pid ?? 0}`);
   const child = spawn(process.execPath, [entry, ...args], {
     stdio: ['pipe', 'pipe', 'ignore'],
     detached: true,

@@ -15,6 +15,7 @@ const flags = parseFlags(
     name: { kind: 'string', description: 'name of this helper' },
     listen: { kind: 'address', description: 'address for the request to continue the process' },
     pid: { kind: 'int', description: 'id of the process to pause' },
+    'program-pid': { kind: 'int', description: 'id of its child, which pauses with it', default: '0' },
     'ca-file': { kind: 'path', description: "the cluster's CA certificate" },
     'cert-file': { kind: 'path', description: "the sleeper's certificate" },
     'key-file': { kind: 'path', description: "the sleeper's key" },
@@ -60,6 +61,7 @@ function wake(): void {
 function signal(what: NodeJS.Signals | 0): void {
   try {
     process.kill(flags.pid, what);
+    if (flags['program-pid'] > 0 && what !== 0) process.kill(flags['program-pid'], what);
   } catch {
     process.exit(0); // The process was killed.
   }

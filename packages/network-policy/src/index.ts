@@ -1,7 +1,15 @@
 export { allowed } from './allowed.js';
 export type { Peer, Ports, Rule } from './compile.js';
 export type * from './contract.js';
-export { filterTableName, packetFilterCondition, serviceTableName } from './packet-filter.js';
+export { faultNames, filterTableName, packetFilterCondition, serviceTableName } from './packet-filter.js';
 export { type ObjectCopy, PolicyFeed, type PolicyFeedOptions } from './policy-feed.js';
-export { includesPort, isSelected, type PodFacts, PolicyIndex } from './policy-index.js';
+export {
+  addressesOf,
+  hasOwnNetwork,
+  includesPort,
+  isOver,
+  isSelected,
+  type PodFacts,
+  PolicyIndex,
+} from './policy-index.js';
 export { ingressControllerAt, type ServerPod } from './server-pods.js';

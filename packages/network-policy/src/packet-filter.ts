@@ -17,3 +17,12 @@ export function filterTableName(podCidr: string): string {
 export function serviceTableName(nodeIp?: string): string {
   return nodeIp === undefined ? 'kube-proxy' : `kube-proxy_${nodeIp}`;
 }
+
+/**
+ * The name of the nftables tables and of the interface with which kube-proxy applies faults between pods, and
+ * the number of its routing table. `podCidr` is the node's range of IPv4 addresses.
+ */
+export function faultNames(podCidr: string): { readonly name: string; readonly routeTable: string } {
+  const number = podCidr.split(/[./]/, 4).reduce((sum, part) => sum * 256 + Number(part), 0);
+  return { name: `klfault${number.toString(16).padStart(8, '0')}`, routeTable: String(number) };
+}

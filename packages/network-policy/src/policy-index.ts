@@ -144,7 +144,7 @@ export function hasOwnNetwork({ spec }: Pod): boolean {
 }
 
 /** The addresses of pods that have ended can belong to other pods already. */
-function isOver({ status }: Pod): boolean {
+export function isOver({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 

@@ -1,4 +1,12 @@
-import { dialWire, FailoverSteps, type Message, noBytes, type WireContext, WireError } from '@kubelab/wire';
+import {
+  dialWire,
+  FailoverSteps,
+  type MayChange,
+  type Message,
+  noBytes,
+  type WireContext,
+  WireError,
+} from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { decodeRangeResponse, decodeTxnResponse, encodeRange, encodeTxn } from './codec.js';
 import type {
@@ -39,7 +47,7 @@ const tryDeadlineMs = 1_500;
 
 export interface StoreClientOptions {
   /** Addresses of all members. The client learns the members' names from their responses. */
-  readonly addresses: readonly Address[];
+  readonly addresses: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;
 }
 
@@ -227,6 +235,7 @@ class StoreClient implements Store {
       return await member.client.request(method, message, { deadlineMs, signal, trace });
     } finally {
       member.underWay -= 1;
+      member.closeIfRetired();
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { WireClient, WireError } from '@kubelab/wire';
+import { currentOf, type MayChange, onChange, type WireClient, type WireError } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { storeError } from './errors.js';
 
@@ -31,6 +31,7 @@ export class Member {
   #tryingSinceMs: number | undefined;
   /** Number of requests that wait for a response. */
   underWay = 0;
+  #isRetired = false;
 
   constructor(address: Address, dial: (address: Address) => WireClient) {
     this.address = address;
@@ -81,6 +82,16 @@ export class Member {
     this.#tryingSinceMs = undefined;
   }
 
+  /** The member was taken off the list. Its watches move to another one once its requests are answered. */
+  retire(): void {
+    this.#isRetired = true;
+    this.closeIfRetired();
+  }
+
+  closeIfRetired(): void {
+    if (this.#isRetired && this.underWay === 0) void this.close();
+  }
+
   async close(): Promise<void> {
     await this.#client?.close();
   }
@@ -94,7 +105,9 @@ export class Member {
  */
 export class Members {
   readonly #world: Clock;
-  readonly #members: readonly Member[];
+  readonly #dial: (address: Address) => WireClient;
+  readonly #stopFollowing: () => void;
+  #members: readonly Member[];
   #home: number;
   /** The leader's name, as another member reported it. */
   #leader: string | undefined;
@@ -107,13 +120,30 @@ export class Members {
   #unreachable: { readonly leader: string; readonly untilMs: number } | undefined;
   #closed = false;
 
-  constructor(world: Clock, addresses: readonly Address[], dial: (address: Address) => WireClient) {
+  constructor(world: Clock, listed: MayChange<readonly Address[]>, dial: (address: Address) => WireClient) {
+    const addresses = currentOf(listed);
     if (addresses.length === 0)
       throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
     this.#world = world;
     this.#members = addresses.map((address) => new Member(address, dial));
     this.#home = world.random.int(addresses.length);
     this.#at(this.#home).dial();
+    this.#dial = dial;
+    this.#stopFollowing = onChange(listed, (later) => this.#replace(later));
+  }
+
+  /** An empty list is ignored, because a store always has a member. */
+  #replace(addresses: readonly Address[]): void {
+    if (addresses.length === 0) return;
+    const [before, home] = [this.#members, this.#at(this.#home)];
+    const known = ({ host, port }: Address) =>
+      before.find(({ address }) => address.host === host && address.port === port);
+    this.#members = addresses.map((address) => known(address) ?? new Member(address, this.#dial));
+    for (const member of before) if (!this.#members.includes(member)) member.retire();
+    const stays = this.#members.indexOf(home);
+    this.#home = stays >= 0 ? stays : this.#world.random.int(addresses.length);
+    // The leader that could not be found may be among the new members.
+    this.#unreachable = undefined;
   }
 
   /**
@@ -191,6 +221,7 @@ export class Members {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#stopFollowing();
     await Promise.all(this.#members.map((member) => member.close()));
   }
 

@@ -1,6 +1,6 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createLinks, serveWire, type WireService } from '@kubelab/wire';
-import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
+import { Changing, createLinks, type MayChange, serveWire, type WireService } from '@kubelab/wire';
+import { type Address, createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import {
   connectStore,
@@ -16,6 +16,7 @@ import {
 
 const port = 2380;
 const hosts = ['a', 'b', 'c'];
+const addressesOf = (names: readonly string[]): readonly Address[] => names.map((host) => ({ host, port }));
 const bytes = (text: string) => Buffer.from(text);
 const put = { type: 'put', key: bytes('k'), value: bytes('v') } as const;
 const write = { compare: [], success: [put], failure: [] };
@@ -89,7 +90,7 @@ class Cluster {
     };
   }
 
-  client(name: string): Store {
+  client(name: string, addresses: MayChange<readonly Address[]> = addressesOf(hosts)): Store {
     const world = this.simulation.world(name);
     const network = {
       listen: world.network.listen,
@@ -99,7 +100,6 @@ class Cluster {
       },
     };
     const telemetry = silentTelemetry(world, 'client', name);
-    const addresses = hosts.map((host) => ({ host, port }));
     return connectStore(
       { world: { ...world, network }, telemetry, links: createLinks() },
       { addresses, tls: tlsOf(name) },
@@ -242,6 +242,24 @@ t.test('when its member dies, a client uses another within two seconds, and watc
       await store.close();
     });
   }
+});
+
+t.test('a client leaves a member that is taken off its list, and its watch continues', async (t) => {
+  const cluster = new Cluster(1);
+  await cluster.run(async () => {
+    const addresses = new Changing(addressesOf(['a']));
+    const store = cluster.client('client', addresses);
+    const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
+    await watch.next();
+    cluster.leader = 'a';
+    const inFlight = store.txn(write);
+    addresses.set(addressesOf(['c']));
+    await Promise.all([inFlight, watch.next()]);
+    cluster.leader = 'c';
+    await store.txn(write);
+    t.same(cluster.answered, ['a', 'a', 'c', 'c']);
+    await store.close();
+  });
 });
 
 t.test('a client leaves a silent member within two seconds', async (t) => {

@@ -63,6 +63,8 @@ export interface RaftMemberStatus {
   readonly appliedIndex: number;
   readonly lastIndex: number;
   readonly firstIndex: number;
+  /** The members that vote, according to this member. A recording may lack them. */
+  readonly voters?: readonly string[] | undefined;
   /** Progress of the other members; only set on a leader. */
   readonly followers?: readonly RaftFollowerStatus[] | undefined;
   /** The terms of the latest entries, oldest first. A recording may lack them. */

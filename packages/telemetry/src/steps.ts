@@ -18,6 +18,7 @@ export type StepKind =
   | 'component.ready'
   | 'component.silent'
   | 'component.answering'
+  | 'component.removed'
   | 'history.stopped'
   | 'history.resumed'
   // Subject `link/FROM/TO`, where TO is a kind of component.

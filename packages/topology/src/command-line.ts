@@ -16,11 +16,24 @@ export interface Deployment {
   dataDirectory(instance: Instance): string;
   /** The folder of certificates and keys. */
   readonly pki: string;
+  /**
+   * The place of the flags in `peerFlagNames`. Default: `flags`, the command line alone. With `file`, only
+   * the instance's file of peers has them, so its command line stays the same when the shape changes.
+   */
+  readonly peersIn?: 'flags' | 'flagsAndFile' | 'file';
 }
 
+type Flag = [name: string, value: string | true];
+
 /** Returns the flags that all components have, and then the instance's own. None of them is undefined. */
-export function flagsOf(deployment: Deployment, instance: Instance): [name: string, value: string | true][] {
+export function flagsOf(deployment: Deployment, instance: Instance): Flag[] {
+  const flags = allFlagsOf(deployment, instance);
+  return deployment.peersIn === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
+}
+
+function allFlagsOf(deployment: Deployment, instance: Instance): Flag[] {
   const { name, description } = instance;
+  const { peersIn = 'flags' } = deployment;
   const site = siteOf(deployment, instance);
   const flags: Flags = {
     name,
@@ -28,9 +41,34 @@ export function flagsOf(deployment: Deployment, instance: Instance): [name: stri
     'ca-file': site.keyFile('ca.crt'),
     'cert-file': site.keyFile(`${name}.crt`),
     'key-file': site.keyFile(`${name}.key`),
+    'peers-file': peersIn === 'flags' ? undefined : site.keyFile(peersFileOf(name)),
     ...description.flags(site),
   };
   return Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [[flag, value]]));
+}
+
+/** The flags whose values change when instances are added or removed. */
+export const peerFlagNames: readonly string[] = [
+  'apiserver',
+  'cluster-dns-endpoints',
+  'components',
+  'etcd-servers',
+  'forward',
+  'has-standby',
+  'initial-cluster',
+  'initial-cluster-state',
+  'nodes',
+  'peers',
+];
+
+/** Returns the name of an instance's file in the folder `pki` that has the current values of these flags. */
+export const peersFileOf = (name: string): string => `${name}.peers.json`;
+
+/** Returns the content of that file, without its format. */
+export function peerFlagsOf(deployment: Deployment, instance: Instance): Record<string, string | true> {
+  return Object.fromEntries(
+    allFlagsOf(deployment, instance).filter(([flag]) => peerFlagNames.includes(flag)),
+  );
 }
 
 /** Returns the bundled program of a kind, relative to the project's root. */
@@ -47,7 +85,10 @@ function siteOf(deployment: Deployment, instance: Instance): Site {
     address: deployment.address(other, port),
     containerIp: deployment.containerIp(other),
   });
+  const serves = ({ name, description }: Instance) =>
+    name === instance.name || description.perNode || shape.own?.[name]?.phase === undefined;
   return {
+    own: shape.own?.[instance.name] ?? {},
     name: instance.name,
     index: instance.index,
     shape,
@@ -59,7 +100,9 @@ function siteOf(deployment: Deployment, instance: Instance): Site {
     advertised: (port) => deployment.advertised(instance, port),
     published: (port) => deployment.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>
-      all.filter(({ description }) => description.kind === kind).map((other) => peer(other, port)),
+      all
+        .filter((other) => other.description.kind === kind && serves(other))
+        .map((other) => peer(other, port)),
     others: () => all.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
     keyFile: (name) => `${deployment.pki}/${name}`,
   };

@@ -9,7 +9,7 @@ export interface Description<Kind extends string = string> {
   readonly about: string;
   /** The compiled module that runs it, relative to the project's root. */
   readonly main: string;
-  /** The number of instances in a cluster. They are numbered from 0. */
+  /** The number of instances in a new cluster, numbered from 0. `Shape.numbers` replaces it. */
   readonly count: (shape: Shape) => number;
   /** Each node has one instance. They have the number of their node, from 1. */
   readonly perNode?: true;
@@ -54,6 +54,40 @@ export interface Shape {
   readonly withoutHistory?: boolean;
   /** The machines over which the containers are spread, any one of which may fail. Default: 1. */
   readonly machines?: number;
+  /**
+   * The numbers of the instances of each kind that `kubelab add`, `remove` or `up --without` have changed:
+   * `{ scheduler: [1, 2] }`. Kinds with `perNode` follow `kubelet`, unless they have an entry.
+   */
+  readonly numbers?: Readonly<Record<string, readonly number[]>> | undefined;
+  /** The settings of single instances, by their names. */
+  readonly own?: Readonly<Record<string, OwnSettings>> | undefined;
+}
+
+/** The differences between one instance and the others of its kind. */
+export interface OwnSettings extends NodeSettings {
+  /** Set while it is added, removed or replaced. Clients do not call such a member or apiserver. */
+  readonly phase?: 'joining' | 'leaving' | 'replacing';
+  /** A member of a store whose members have changed, so it must not found a new one. */
+  readonly joins?: true;
+  /** Another program runs in the place of kubelab's. */
+  readonly program?: Program;
+}
+
+export interface NodeSettings {
+  /** The node's capacity, as quantities: `2`, `500m`; `4Gi`. Default: that of the machine. */
+  readonly cpu?: string;
+  readonly memory?: string;
+  /** They include the zone, as `topology.kubernetes.io/zone`. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** `KEY=VALUE:EFFECT` or `KEY:EFFECT`. */
+  readonly taints?: readonly string[];
+}
+
+export interface Program {
+  /** An absolute path. */
+  readonly path: string;
+  /** The user's own arguments. */
+  readonly args: readonly string[];
 }
 
 /** Both ends belong to the range. */
@@ -101,6 +135,7 @@ export interface Site {
   readonly name: string;
   readonly index: number;
   readonly shape: Shape;
+  readonly own: OwnSettings;
   /** Returns the HOST:PORT on which it listens with one of its own ports. */
   listen(port: string): string;
   /** Returns the IP:PORT at which others reach one of its own ports. */
@@ -109,7 +144,10 @@ export interface Site {
   published(port: number): string;
   /** The address of its container. Undefined for a process. */
   readonly containerIp: string | undefined;
-  /** Returns the instances of a kind, with the HOST:PORT of one of their ports (default: `wire`). */
+  /**
+   * Returns the instances of a kind, with the HOST:PORT of one of their ports (default: `wire`). Other
+   * members and apiservers are left out while they join or leave.
+   */
   peers(kind: string, port?: string): readonly Peer[];
   /** All other instances of the cluster, with their wire ports. */
   others(): readonly Peer[];
@@ -153,7 +191,9 @@ export interface Settings {
   readonly hollowNodes?: string | undefined;
   readonly egressSocket?: string | undefined;
   readonly cgroupRoot?: string | undefined;
-  /** The range of all pods, if each node has a network of its own. */
+  /** A further HOST:PORT of the endpoint, for nodes on other machines. */
+  readonly advertisedApi?: string | undefined;
+  /** The range of all pods, if some are behind other nodes' addresses. */
   readonly clusterCidr?: string | undefined;
   /** The range of Services for which kubelets set a local route. */
   readonly localServiceCidr?: string | undefined;
@@ -167,6 +207,8 @@ export interface Settings {
   readonly registryConfigName?: string | undefined;
   /** The folder of persistent volumes. */
   readonly volumeDirectory: string;
+  /** The folder of disks, which all nodes and cloud-controller-managers share. Swarm has none. */
+  readonly diskDirectory?: string | undefined;
   /** The address at which kube-proxies meet that share a network. */
   readonly proxyMeeting?: string | undefined;
   /** The supervisor to which chaos-0 leaves it to kill and pause processes. */

@@ -4,3 +4,4 @@ export { groups } from './groups.js';
 export * from './instances.js';
 export * from './kinds.js';
 export * from './node-ports.js';
+export { mountedPathOf } from './program.js';

@@ -11,13 +11,25 @@ export interface Instance {
 
 const prefixOf = ({ kind, instancePrefix }: Description) => instancePrefix ?? kind;
 
+export const nameOf = (description: Description, index: number): string =>
+  `${prefixOf(description)}-${index}`;
+
+/** Returns the numbers that the instances of a kind have, in ascending order. */
+export function numbersOf(shape: Shape, description: Description): readonly number[] {
+  const chosen = shape.numbers?.[description.kind];
+  if (chosen !== undefined) return chosen;
+  const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
+  const nodes = shape.numbers?.kubelet ?? upTo(shape.nodes, 1);
+  if (description.perNode) return nodes;
+  const count = description.count(shape);
+  const isOnNodes = shape.containers === true && description.container.address === 'machine';
+  return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);
+}
+
 /** Returns the instances of a cluster in the order of the kinds. Those of one node stand together. */
 export function instancesOf(shape: Shape): Instance[] {
   const all = descriptions.flatMap((description) =>
-    Array.from({ length: description.count(shape) }, (_, at): Instance => {
-      const index = description.perNode ? at + 1 : at;
-      return { name: `${prefixOf(description)}-${index}`, index, description };
-    }),
+    numbersOf(shape, description).map((index) => ({ name: nameOf(description, index), index, description })),
   );
   const ofNodes = all.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
   return all.map((instance) => (instance.description.perNode ? (ofNodes.shift() ?? instance) : instance));
@@ -32,7 +44,7 @@ export function instanceNamed(name: string): Instance | undefined {
 
 /** Returns the names of the instances that a node has: `node-1` and `kube-proxy-1` for node 1. */
 export function namesOnNode(node: number): string[] {
-  return descriptions.filter(({ perNode }) => perNode).map((kind) => `${prefixOf(kind)}-${node}`);
+  return descriptions.filter(({ perNode }) => perNode).map((kind) => nameOf(kind, node));
 }
 
 /** Returns the number of the node whose network its container shares, or undefined if it has its own. */

@@ -162,6 +162,10 @@ export class ClientSession {
     this.#retireIfIdle();
   }
 
+  failStreams(error: WireError): void {
+    for (const { end } of [...this.#streams.values()]) end.fail(error);
+  }
+
   #retireIfIdle(): void {
     if (this.#retiring && this.running === 0) this.close(1000, 'done');
   }

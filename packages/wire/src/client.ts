@@ -1,4 +1,5 @@
-import { type Connection, NetworkError, type Timer } from '@kubelab/world';
+import { type Address, type Connection, NetworkError, type Timer } from '@kubelab/world';
+import { currentOf, onChange } from './changing.js';
 import { ClientSession, failPending, type PendingRequest, type PendingStream } from './client-session.js';
 import {
   type CallOptions,
@@ -28,6 +29,9 @@ class Client implements WireClient {
   readonly #context: WireContext;
   readonly #options: DialOptions;
   #nextAddress: number;
+  /** The address of the latest attempt to connect. */
+  #address: Address | undefined;
+  readonly #stopFollowing: () => void;
   /** The connection for new requests. Its server has introduced itself. */
   #session: ClientSession | undefined;
   /**
@@ -49,7 +53,13 @@ class Client implements WireClient {
   constructor(context: WireContext, options: DialOptions) {
     this.#context = context;
     this.#options = options;
-    this.#nextAddress = context.world.random.int(options.addresses.length);
+    this.#nextAddress = context.world.random.int(this.#count);
+    this.#stopFollowing = onChange(options.addresses, () => this.#addressesChanged());
+  }
+
+  /** The number of attempts in a round. */
+  get #count(): number {
+    return Math.max(1, currentOf(this.#options.addresses).length);
   }
 
   get connected(): boolean {
@@ -125,6 +135,7 @@ class Client implements WireClient {
 
   close(): Promise<void> {
     this.#closed = true;
+    this.#stopFollowing();
     this.#redialTimer?.cancel();
     this.#waitingSweep?.cancel();
     this.#dialing?.abort();
@@ -187,8 +198,10 @@ class Client implements WireClient {
   /* ------------------------------------------------------------ connection */
 
   async #dial(): Promise<void> {
-    const { addresses, tls } = this.#options;
+    const { tls } = this.#options;
+    const addresses = currentOf(this.#options.addresses);
     const address = addresses[this.#nextAddress % addresses.length];
+    this.#address = address;
     if (address === undefined || this.#closed) return;
     this.#nextAddress = (this.#nextAddress + 1) % addresses.length;
     const controller = new AbortController();
@@ -218,11 +231,11 @@ class Client implements WireClient {
     this.#lastFailure = why;
     this.#failures += 1;
     this.#dialFailures += 1;
-    this.#dialSoon(this.#failures % this.#options.addresses.length === 0 ? this.#backoffMs(refused) : 0);
+    this.#dialSoon(this.#failures % this.#count === 0 ? this.#backoffMs(refused) : 0);
   }
 
   #backoffMs(refused: boolean): number {
-    const round = Math.floor(this.#failures / this.#options.addresses.length);
+    const round = Math.floor(this.#failures / this.#count);
     const mayBeStarting = refused && round <= limits.refusedRoundsMax;
     const longestMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
     const ceilingMs = Math.min(longestMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
@@ -254,6 +267,10 @@ class Client implements WireClient {
   }
 
   #opened(session: ClientSession): void {
+    if (!this.#isListed()) {
+      this.#moveOn(session);
+      return;
+    }
     this.#session = session;
     this.#dialFailures = 0;
     this.#waitingSweep?.cancel();
@@ -264,6 +281,29 @@ class Client implements WireClient {
       this.#waiting.delete(pending);
       session.send(pending);
     }
+  }
+
+  #isListed(): boolean {
+    const { host, port } = this.#address ?? {};
+    return currentOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
+  }
+
+  /** A connection that is being opened is checked in #opened(). */
+  #addressesChanged(): void {
+    const isWaiting = this.#redialTimer !== undefined || this.#address === undefined;
+    if (this.#session !== undefined && !this.#isListed()) this.#moveOn(this.#session);
+    else if (isWaiting) this.#dialSoon(0);
+  }
+
+  /** Leaves a server that was taken off the list. This is planned, so it does not count as a loss. */
+  #moveOn(session: ClientSession): void {
+    const text = `${session.peerName} is being removed from the cluster`;
+    this.#session = undefined;
+    this.#lastFailure = text;
+    this.#nextAddress = this.#context.world.random.int(this.#count);
+    this.#dialSoon(0);
+    session.retire();
+    session.failStreams(new WireError('unavailable', text, { retryable: true }));
   }
 
   /** The server is stopping. It completes its requests, and new ones go to another server. */

@@ -1,5 +1,6 @@
 import type { MessageCollector, Telemetry, Traceparent } from '@kubelab/telemetry';
 import type { Address, Identity, Page, TlsMaterial, World } from '@kubelab/world';
+import type { MayChange } from './changing.js';
 
 /**
  * A message has a small structured `head` (msgpack) and a raw `payload`, which is sent and received without
@@ -135,9 +136,10 @@ export type ConnectionLoss = 'cut' | 'silent' | 'leaving';
 export interface DialOptions {
   /**
    * Tried in turn, starting at a random one. After each round of failures there is a delay with
-   * exponential backoff and full jitter.
+   * exponential backoff and full jitter. If the connected server is taken off the list, its requests are
+   * completed, its streams fail with `unavailable`, and the client goes on with another one.
    */
-  readonly addresses: readonly Address[];
+  readonly addresses: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;
   /** Name of the called component for links and traces, until it introduces itself. */
   readonly to: string;

@@ -12,6 +12,7 @@ export {
 } from './real/http-guard.adapter.js';
 export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
+export { ignoring, writeToPipe } from './real/named-pipe.adapter.js';
 export { identityOf } from './real/network.adapter.js';
 export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';

@@ -5,7 +5,6 @@ import {
   componentStatusKind,
   groupVersions,
   type KindInfo,
-  parseFieldSelector,
   podKind,
   reviewKinds,
   statusErrors,
@@ -17,6 +16,7 @@ import type { ApiServices } from './aggregation/api-services.js';
 import { isAvailable } from './aggregation/availability.js';
 import { relay, unavailable } from './aggregation/relay.js';
 import type { Authorizer } from './auth/authorize.js';
+import { authorizeRequest } from './auth/authorize-request.js';
 import { asImpersonated } from './auth/impersonate.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
@@ -49,8 +49,10 @@ import { proxy } from './endpoints/proxy.js';
 import { review } from './endpoints/reviews.js';
 import { createToken } from './endpoints/token-request.js';
 import { warningHeader } from './endpoints/warning-header.js';
-import { watch } from './endpoints/watch.js';
+import { type WatchParts, watch } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
+import type { ApiFaults } from './faults/api-faults.js';
+import type { FaultyRequest } from './faults/faulty-request.js';
 import type { Flow, FlowControl } from './flow/flow-control.js';
 import type { Release } from './flow/priority-level.js';
 import { documentsWith } from './openapi/documents.js';
@@ -67,7 +69,6 @@ import { asStatus } from './storage/storage.js';
 const streamed = ['log', 'exec', 'attach', 'portforward', 'proxy'];
 /** Subresources whose objects are requests. Like reviews, they are not stored and have no tables. */
 const requestSubresources = ['binding', 'eviction', 'token'];
-const commandSubresources = ['exec', 'attach', 'portforward'];
 
 export interface HandlerParts {
   readonly context: WireContext;
@@ -81,6 +82,7 @@ export interface HandlerParts {
   readonly externalHost: string;
   readonly health: HealthChecks;
   readonly flow: FlowControl;
+  readonly faults: ApiFaults;
   readonly metrics: Metrics;
   readonly apiMetrics: ApiMetrics;
   readonly usage: MetricsApi;
@@ -90,8 +92,8 @@ export interface HandlerParts {
 
 /**
  * Creates the handler behind HTTPS, WebSocket and in-process calls. Its steps are: request info,
- * impersonation, authorization, reading the body, flow control, endpoint. Errors of every step are returned
- * as a Status. Requests for the groups of extension servers are passed on to them after flow control.
+ * impersonation, authorization, reading the body, faults, flow control, endpoint. Errors of every step are
+ * returned as a Status. Requests for the groups of extension servers are passed on after flow control.
  */
 export function createHandler(parts: HandlerParts): ApiHandler {
   const { world } = parts.context;
@@ -104,15 +106,17 @@ export function createHandler(parts: HandlerParts): ApiHandler {
     const long = info.verb === 'watch' || (info.resource && streamed.includes(info.subresource));
     const isStream = long && info.verb !== 'watch';
     const span = long ? undefined : beginRequest(parts.context.telemetry.tracer, call, info);
-    const seen: Seen = { call, info, warnings, startedMs, long, span, flow: undefined };
+    const seen: Seen = { call, info, warnings, startedMs, long, span, flow: undefined, faulty: undefined };
     let release: Release = () => {};
     const share = memory.share();
     try {
       const asked = asImpersonated(parts.authorizer, call);
       seen.flow = flow.classify(asked.user, info);
-      if (info.resource) authorize(parts, asked, info);
+      if (info.resource) authorizeRequest(parts.authorizer, asked, info);
       const extension = parts.apiServices.find(call.path);
       const whole = extension === undefined ? await withBody(asked, info, share) : asked;
+      seen.faulty = parts.faults.request(whole, info);
+      if (seen.faulty !== undefined) await seen.faulty.before();
       if (long) flow.assertStream();
       // Streams other than watches need no seats, like in Kubernetes.
       if (!isStream) {
@@ -121,7 +125,7 @@ export function createHandler(parts: HandlerParts): ApiHandler {
         release = seats instanceof Promise ? await seats : seats;
       }
       const work = async () => {
-        if (extension === undefined) return route(parts, whole, info, (text) => warnings.push(text));
+        if (extension === undefined) return route(parts, whole, seen);
         if (!info.resource) authorizePath(parts, asked, info.path);
         return isAvailable(extension.apiService) ? relay(extension.server, asked, long) : unavailable();
       };
@@ -176,9 +180,9 @@ async function withBody(call: ApiCall, info: RequestInfo, share: BodyShare): Pro
 async function route(
   parts: HandlerParts,
   call: ApiCall,
-  info: RequestInfo,
-  warn: (text: string) => void,
+  { info, warnings, faulty }: Seen,
 ): Promise<ApiReply> {
+  const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return nonResource(parts, call, info.path);
   const metricsReply = await parts.usage.answer(parts.registry, call, info);
   if (metricsReply !== undefined) return metricsReply;
@@ -215,11 +219,13 @@ async function route(
   if (subresource !== '') return subresourceCall(parts, request, info.verb);
   switch (info.verb) {
     case 'list':
-      return list({ storage: parts.registry.storage, kind, namespace, call, form, warn });
+      return list({ storage: parts.registry.storage, kind, namespace, call, form, warn, stale: faulty });
     case 'watch': {
       const sent = (of: KindInfo) => parts.apiMetrics.watchEvent(of);
       const { tracer } = parts.context.telemetry;
-      const watching = { world, storage: parts.registry.storage, sent, tracer };
+      const openGate: WatchParts['openGate'] = (outlet) =>
+        parts.faults.watch(call, info, faulty?.request, outlet);
+      const watching = { world, storage: parts.registry.storage, sent, tracer, openGate, stale: faulty };
       return watch(watching, kind, { namespace, name }, call, form);
     }
     case 'get':
@@ -370,33 +376,6 @@ function pathForbidden(why: string): ApiError {
   });
 }
 
-function authorize(parts: HandlerParts, call: ApiCall, info: ResourceInfo): void {
-  authorizeVerb(parts, call, info);
-  // A WebSocket request is a GET but runs a command, so the right to `get` alone is not enough.
-  if (info.verb === 'get' && commandSubresources.includes(info.subresource))
-    authorizeVerb(parts, call, { ...info, verb: 'create' });
-}
-
-type ResourceInfo = RequestInfo & { resource: true };
-
-function authorizeVerb(parts: HandlerParts, call: ApiCall, info: ResourceInfo): void {
-  const { group, resourceName: resource, subresource, name, verb } = info;
-  // A collection request that selects one name is authorized like a request for the object of that name.
-  const selected = ['list', 'watch', 'deletecollection'].includes(verb)
-    ? parseFieldSelector(call.query.fieldSelector?.[0] ?? '')
-    : [];
-  const byName = selected.find((one) => one.field === 'metadata.name' && one.equal)?.value ?? '';
-  const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
-  const object = name === '' ? byName : name;
-  const attributes = { verb, group, resource, subresource, namespace, name: object, fieldSelector: selected };
-  const { allowed, reason } = parts.authorizer.authorize(call.user, attributes);
-  if (allowed) return;
-  const full = subresource === '' ? resource : `${resource}/${subresource}`;
-  const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${call.user.name}" cannot ${verb} resource "${full}" in API group "${group}" ${where}`;
-  throw statusErrors.forbidden({ group, resource }, object, `${why}${reason === '' ? '' : `: ${reason}`}`);
-}
-
 function notServed(call: ApiCall): ApiReply {
   const isResource = /^\/apis?\//.test(call.path);
   if (!isResource) return textReply(404, '404 page not found\n');
@@ -463,15 +442,17 @@ function failure(parts: HandlerParts, call: ApiCall, thrown: unknown): ApiReply 
 interface Seen {
   readonly call: ApiCall;
   readonly info: RequestInfo;
-  readonly warnings: readonly string[];
+  readonly warnings: string[];
   readonly startedMs: number;
   readonly long: boolean;
   readonly span: Span | undefined;
   /** Undefined until the user is known. */
   flow: Flow | undefined;
+  /** Undefined without faults and observers. */
+  faulty: FaultyRequest | undefined;
 }
 
-function finish(parts: HandlerParts, seen: Seen, answer: ApiReply): ApiReply {
+function finish(parts: HandlerParts, seen: Seen, answer: ApiReply): ApiReply | Promise<ApiReply> {
   const { call, info, warnings, startedMs, long } = seen;
   const { world } = parts.context;
   endRequest(seen.span, answer);
@@ -491,5 +472,6 @@ function finish(parts: HandlerParts, seen: Seen, answer: ApiReply): ApiReply {
   };
   const warning = warningHeader(warnings);
   if (warning !== undefined) headers.warning = warning;
-  return { ...answer, headers };
+  const complete = { ...answer, headers };
+  return seen.faulty?.after(complete) ?? complete;
 }

@@ -1,5 +1,12 @@
+export { readFrontProxyFlags } from './aggregation/front-proxy.js';
+export { type AuthorizationMode, authorizationModes } from './auth/authorize.js';
 export { ownTokenConfig } from './auth/tokens/index.js';
+export type * from './faults/contract.js';
+export { readCompactionInterval } from './registry/compactor.js';
 export type { ApiCall, ApiHandler, ApiReply } from './request/contract.js';
 export type { UserInfo } from './request/scope.js';
 export { type ApiserverConfig, type RunningApiserver, serveApiserver, startApiserver } from './start.js';
+export { openStore, readStoreFlags } from './store-config.js';
+export { readTokenFlags } from './token-config.js';
+export { serveHttps } from './transport/https.adapter.js';
 export { createInProcessTransport } from './transport/in-process-transport.js';

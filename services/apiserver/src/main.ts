@@ -24,6 +24,7 @@ void runComponent({
     },
     'etcd-servers': {
       kind: 'list',
+      changes: true,
       description: 'members of the store: HOST:PORT,..., or https://HOST:PORT,... for etcd',
     },
     'etcd-cafile': {

@@ -5,19 +5,21 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { Admission } from './admission/admission.js';
 import type { AdmissionOptions } from './admission/contract.js';
 import { ApiServices } from './aggregation/api-services.js';
-import { authenticate } from './auth/authenticate.js';
-import { Authorizer } from './auth/authorize.js';
+import { authenticate, type Credentials } from './auth/authenticate.js';
+import { type AuthorizationMode, Authorizer } from './auth/authorize.js';
 import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { GateMetrics } from './endpoints/gate-metrics.js';
-import type { HealthCheck, HealthChecks } from './endpoints/health.js';
+import { healthChecks } from './endpoints/health.js';
 import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/metrics.js';
 import { MetricsApi } from './endpoints/metrics-api.js';
+import { ApiFaults } from './faults/api-faults.js';
+import type { ApiFaultControl } from './faults/contract.js';
 import { danglingSchemas } from './flow/dangling.js';
 import { FlowControl } from './flow/flow-control.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
-import { Bootstrap } from './registry/bootstrap.js';
+import { Bootstrap, type ExtraObjects } from './registry/bootstrap.js';
 import { compactionIntervalMsDefault } from './registry/compactor.js';
 import { checkedPolicies } from './registry/policy-status.js';
 import { Registry } from './registry/registry.js';
@@ -36,6 +38,8 @@ import { wireService } from './transport/wire.js';
 export interface ApiserverConfig extends ComponentConfig {
   /** Address for HTTPS, which kubectl and other clients use. */
   readonly secureListen: Address;
+  /** The certificate for HTTPS, and the CAs of its clients. Default: `tls`. */
+  readonly secureTls?: TlsMaterial;
   readonly serviceCidr: string;
   /** Default: all NodePorts are chosen at random. */
   readonly nodePorts?: NodePortPolicy;
@@ -48,6 +52,11 @@ export interface ApiserverConfig extends ComponentConfig {
    * Seconds for which pods stay bound to a node that is not ready or unreachable (DefaultTolerationSeconds).
    */
   readonly defaultTolerationSeconds: number;
+  readonly admission?: Pick<AdmissionOptions, 'plugins' | 'unreachableTolerationSeconds'>;
+  /** Default: Node, RBAC. */
+  readonly authorizationModes?: readonly AuthorizationMode[];
+  /** Default: `all`. */
+  readonly extraObjects?: ExtraObjects;
   /**
    * Interval of compactions of the store. The default is Kubernetes' 5 minutes. 0 disables them, if
    * something else compacts the store.
@@ -88,6 +97,7 @@ export interface RunningApiserver extends RunningComponent {
   readonly secureAddress: Address;
   /** For calls within the process; see createInProcessTransport. */
   readonly handler: ApiHandler;
+  readonly faults: ApiFaultControl;
 }
 
 /**
@@ -118,33 +128,18 @@ function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
   return { metrics, storage, flow };
 }
 
-const always = (name: string): HealthCheck => ({ name, holds: () => true });
-
-/** `ready` are the checks of /readyz besides `ping`. */
-function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
-  const ping = always('ping');
-  return {
-    live: [ping, always('log')],
-    ready: [ping, ...Object.entries(ready).map(([name, holds]) => ({ name, holds }))],
-  };
-}
-
-/** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
-export async function serveApiserver(
+/** Creates the registry with its admission, the custom resources, and the checks of stored objects. */
+function objectParts(
   world: World,
   config: ApiserverConfig,
-  store: Store,
-): Promise<RunningApiserver> {
-  const { telemetry, tls, name, defaultTolerationSeconds, callWebhook } = config;
-  const context: WireContext = { world, telemetry, links: config.links };
-  const { log } = telemetry;
-  const { metrics, storage, flow } = measuredStorage(world, config, store);
-  const services = new ServiceAllocator(world, store, config.serviceCidr, config.nodePorts);
-  const gates = new GateMetrics(world, metrics);
-  const authorizer = new Authorizer(storage, (by) => gates.allowed(by));
-  const tokens = new Tokens(world, storage, config.tokens ?? ownTokenConfig());
+  parts: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: GateMetrics },
+) {
+  const { storage, authorizer, services, gates } = parts;
+  const { defaultTolerationSeconds, callWebhook } = config;
+  const { log } = config.telemetry;
   const options: AdmissionOptions = {
     ...{ authorizer, defaultTolerationSeconds, callWebhook },
+    ...config.admission,
     customKind: (...of) => custom.kindOf(...of),
     groupVersions: () => custom.groupVersions(),
   };
@@ -154,13 +149,32 @@ export async function serveApiserver(
   const checks = [danglingSchemas, checkedPolicies].map((make) =>
     make({ world, storage, log }, registry, options),
   );
-  const frontProxy = config.frontProxy ?? tls;
-  const apiServices = new ApiServices({ context, tls, frontProxy, registry, custom });
+  return { registry, custom, checks };
+}
+
+/** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
+export async function serveApiserver(
+  world: World,
+  config: ApiserverConfig,
+  store: Store,
+): Promise<RunningApiserver> {
+  const { telemetry, tls, name, secureTls = tls, frontProxy = tls } = config;
+  const context: WireContext = { world, telemetry, links: config.links };
+  const { log } = telemetry;
+  const { metrics, storage, flow } = measuredStorage(world, config, store);
+  const services = new ServiceAllocator(world, store, config.serviceCidr, config.nodePorts);
+  const gates = new GateMetrics(world, metrics);
+  const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
+  const tokens = new Tokens(world, storage, config.tokens ?? ownTokenConfig());
+  const { registry, custom, checks } = objectParts(world, config, { storage, authorizer, services, gates });
+  const clientCaPem = secureTls.caPem;
+  const apiServices = new ApiServices({ context, tls, clientCaPem, frontProxy, registry, custom });
   const bootstrap = new Bootstrap({
     ...{ world, registry, log, name },
     get advertise() {
       return config.advertise.port === 0 ? https.address : config.advertise;
     },
+    extraObjects: config.extraObjects ?? 'all',
     serviceAddress: services.firstAddress,
     serviceCidrs: services.cidrs,
     compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
@@ -169,8 +183,9 @@ export async function serveApiserver(
   let stopping = false;
   const storeAnswers = () => storage.ready && apiServices.synced && bootstrap.storeAnswers;
   const ready = () => storeAnswers() && bootstrap.done && !stopping;
+  const faults = new ApiFaults(context, storage, custom);
   const handler = createHandler({
-    ...{ context, tls, registry, custom, apiServices, authorizer, flow, metrics, tokens },
+    ...{ context, tls, registry, custom, apiServices, authorizer, flow, metrics, tokens, faults },
     apiMetrics: new ApiMetrics(metrics),
     usage: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
@@ -184,17 +199,18 @@ export async function serveApiserver(
   });
   const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const front = { world, tracer: telemetry.tracer, changes: new ChangeTraces(world.clock, changesMax) };
+  const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({
     ...front,
     address: config.secureListen,
-    tls,
+    tls: secureTls,
     name,
     messages: telemetry.messages,
-    authenticate: (credentials) => gates.authenticated(authenticate(tokens, credentials)),
+    authenticate: identify,
     log,
     handler,
   });
-  const served = [wireService(front, handler), config.debug];
+  const served = [wireService(front, handler, identify), config.debug, faults.service()];
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();
   void storage.loadRest();
@@ -204,7 +220,7 @@ export async function serveApiserver(
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     stopping = true;
-    for (const one of background) one.stop();
+    for (const part of [faults, ...background]) part.stop();
     await bootstrap.stop();
     await Promise.all([https.close(), wire.close()]);
     storage.stop();
@@ -214,6 +230,7 @@ export async function serveApiserver(
     address: wire.address,
     secureAddress: https.address,
     handler,
+    faults,
     role: () => 'serving',
     ready,
     failed: bootstrap.refused,

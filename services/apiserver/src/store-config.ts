@@ -1,10 +1,10 @@
 import { FlagError } from '@kubelab/component';
 import { connectStore, type Store } from '@kubelab/store';
-import type { WireContext } from '@kubelab/wire';
+import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /** The store: kubelab's own, or a real etcd (3.4 or newer), without TLS if its URLs begin with `http://`. */
-export type StoreConfig = { readonly servers: readonly Address[] } & (
+export type StoreConfig = { readonly servers: MayChange<readonly Address[]> } & (
   | { readonly type: 'kubelab' | 'etcd'; readonly tls: TlsMaterial }
   | { readonly type: 'etcd'; readonly plain: true }
 );
@@ -12,7 +12,7 @@ export type StoreConfig = { readonly servers: readonly Address[] } & (
 /** Values of kube-apiserver's flags. Empty if not set. */
 export interface StoreFlags {
   readonly store: string;
-  readonly servers: readonly string[];
+  readonly servers: MayChange<readonly string[]>;
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
@@ -26,16 +26,20 @@ export async function readStoreFlags(
 ): Promise<StoreConfig> {
   const { store: type, certFile, keyFile } = flags;
   if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
-  if (flags.servers.length === 0) throw new FlagError('--etcd-servers names no server');
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
-  const given = flags.servers.map(readServer);
-  const servers = given.map(({ address }) => address);
+  const given = readServers(currentOf(flags.servers));
+  const servers = derived(flags.servers, (texts) => readServers(texts).map(({ address }) => address));
   const plain = given.filter(({ scheme }) => scheme === 'http').length;
   if (plain === 0) return { type, servers, tls: await readTls(world, flags, own) };
   if (plain < given.length) throw new FlagError('--etcd-servers are all http:// or all https://');
   if (type === 'etcd') return { type, servers, plain: true };
   throw new FlagError("kubelab's own store is never http://: it speaks mutual TLS only");
+}
+
+function readServers(texts: readonly string[]) {
+  if (texts.length === 0) throw new FlagError('--etcd-servers names no server');
+  return texts.map(readServer);
 }
 
 /** Parses `scheme://HOST:PORT` like kube-apiserver. HOST:PORT stands for https. */
@@ -66,7 +70,7 @@ export async function openStore(context: WireContext, config: StoreConfig): Prom
   // Imported on demand, because gRPC is a quarter of the code that an apiserver would load.
   const { connectEtcd } = await import('@kubelab/store/etcd');
   return connectEtcd(context, {
-    endpoints: servers,
+    endpoints: currentOf(servers),
     ...('plain' in config ? { plain: true } : { tls: config.tls }),
   });
 }

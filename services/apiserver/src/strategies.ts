@@ -4,6 +4,7 @@ import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './registry/strategies/certificate.js';
 import { jobStrategy } from './registry/strategies/job.js';
 import { namespaceStrategy } from './registry/strategies/namespace.js';
+import { nodeStrategy } from './registry/strategies/node.js';
 import { podStrategy } from './registry/strategies/pod.js';
 import type { ServiceAllocator } from './registry/strategies/service.js';
 import type { Strategy } from './registry/strategy.js';
@@ -15,7 +16,7 @@ export function strategies(parts: { readonly services: ServiceAllocator }): (kin
   const table: Readonly<Record<string, Strategy>> = {
     '/Pod': podStrategy,
     '/Namespace': namespaceStrategy,
-    '/Node': { keepsStatus: true },
+    '/Node': nodeStrategy,
     '/ReplicationController': { defaultPropagation: 'Orphan' },
     'apiregistration.k8s.io/APIService': apiServiceStrategy,
     'batch/Job': jobStrategy,

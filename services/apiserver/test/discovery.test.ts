@@ -158,14 +158,17 @@ t.test('discovery and schema', async (t) => {
       return [answer.code, answer.text];
     };
     t.same(await text('/livez'), [200, 'ok']);
-    t.same(await text('/livez', { verbose: '' }), [200, '[+]ping ok\n[+]log ok\nlivez check passed\n']);
+    t.same(await text('/livez', { verbose: '' }), [
+      200,
+      '[+]ping ok\n[+]log ok\n[+]etcd ok\nlivez check passed\n',
+    ]);
     t.same(await text('/livez', { verbose: '', exclude: 'log' }), [
       200,
-      '[+]ping ok\n[+]log excluded: ok\nlivez check passed\n',
+      '[+]ping ok\n[+]log excluded: ok\n[+]etcd ok\nlivez check passed\n',
     ]);
     t.same(await text('/livez', { verbose: 'true', exclude: 'x' }), [
       200,
-      '[+]ping ok\n[+]log ok\nwarn: some health checks cannot be excluded: no matches for "x"\nlivez check passed\n',
+      '[+]ping ok\n[+]log ok\n[+]etcd ok\nwarn: some health checks cannot be excluded: no matches for "x"\nlivez check passed\n',
     ]);
     t.same(await text('/livez/ping'), [200, 'ok']);
     t.equal((await call('GET', '/livez/none')).code, 404);

@@ -164,8 +164,8 @@ t.test('every kind', async (t) => {
       t.equal(failure(applied), '', 'apply');
       t.equal(
         applied.at('metadata.generation'),
-        made.at('metadata.generation'),
-        'labels are no new generation',
+        kind.kind === 'Deployment' ? 2 : made.at('metadata.generation'),
+        'only the annotations of a Deployment make a new generation',
       );
 
       if (kind.hasStatus && wanted !== undefined) {

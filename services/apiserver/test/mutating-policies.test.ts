@@ -136,9 +136,9 @@ const rows: readonly Row[] = [
         reinvocationPolicy: 'IfNeeded',
       },
     },
-    body: { data: {} },
+    body: { data: { a: 'b' } },
     at: 'data',
-    result: { copy: 'saw none', hook: 'saw none' },
+    result: { a: 'b', copy: 'saw none', hook: 'saw none' },
   },
 ];
 

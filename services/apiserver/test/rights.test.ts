@@ -88,7 +88,7 @@ scheduler: get list watch: -/persistentvolumes -/persistentvolumeclaims storage.
 scheduler: create: -/pods/binding@default -/bindings@default -/events@default events.k8s.io/events@default: yes
 scheduler: patch update: -/pods/status@default -/persistentvolumes -/persistentvolumeclaims@default: yes
 scheduler: get update: coordination.k8s.io/leases@kube-system#kube-scheduler: yes
-scheduler: get update: coordination.k8s.io/leases@kube-system#kube-controller-manager: no
+scheduler: get update: coordination.k8s.io/leases@kube-node-lease#node-1: no
 scheduler: get list: -/secrets@default -/configmaps@default -/serviceaccounts@default: no
 scheduler: create update patch: -/pods@default -/nodes apps/replicasets@default -/services@default: no
 scheduler: delete: -/nodes -/persistentvolumes apps/replicasets@default: no
@@ -137,7 +137,9 @@ chaos: impersonate: -/serviceaccounts@team -/serviceaccounts@kube-system -/users
 chaos: create: -/serviceaccounts/token@kube-system -/serviceaccounts@kube-system -/pods/exec@team -/pods/attach@team: no
 chaos: get list watch create patch: -/secrets@team -/secrets@kube-system -/secrets: no
 chaos: create patch bind escalate: rbac.authorization.k8s.io/roles@team rbac.authorization.k8s.io/rolebindings@team: no
-chaos: create patch: rbac.authorization.k8s.io/clusterroles rbac.authorization.k8s.io/clusterrolebindings -/nodes: no
+chaos: create patch: rbac.authorization.k8s.io/clusterroles rbac.authorization.k8s.io/clusterrolebindings -/nodes/status: no
+chaos: create delete: -/nodes: no
+chaos: patch: -/nodes: yes
 history: create: authorization.k8s.io/subjectaccessreviews: yes
 history: get list watch: -/pods -/pods/log@team -/secrets -/configmaps@team: no
 history: impersonate: -/users -/groups -/serviceaccounts@team: no

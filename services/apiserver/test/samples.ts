@@ -145,8 +145,13 @@ export const samples: Readonly<Record<string, Sample>> = {
   },
   Job: {
     spec: { completions: 3, template: once },
-    status: { succeeded: 1, startTime: '2026-01-01T00:00:00Z', completionTime: '2026-01-01T00:01:30Z' },
-    cells: ['sample', 'Running', '1/3', '90s'],
+    status: {
+      succeeded: 1,
+      startTime: '2026-01-01T00:00:00Z',
+      completionTime: '2026-01-01T00:01:30Z',
+      conditions: ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True' })),
+    },
+    cells: ['sample', 'Complete', '1/3', '90s'],
   },
   CertificateSigningRequest: {
     spec: {

@@ -1,46 +1,8 @@
 import t from 'tap';
-import { createInProcessTransport } from '../src/index.js';
-import { admin, eventually, pick, readyServer, type TestServer } from './harness.js';
+import { eventually, pick, readyServer } from './harness.js';
+import { configMaps, watching } from './watching.js';
 
-const configMaps = '/api/v1/namespaces/default/configmaps';
 const merge = { 'content-type': 'application/merge-patch+json' };
-
-interface Seen {
-  readonly type: string;
-  readonly name: string;
-  readonly object: unknown;
-}
-
-/** Starts a watch and collects its events in `events` until it ends or is stopped. */
-async function watching(server: TestServer, query: Record<string, string>, accept = 'application/json') {
-  const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
-  const stop = new AbortController();
-  const stream = await transport.stream({
-    method: 'GET',
-    path: configMaps,
-    query: { watch: 'True', ...query },
-    headers: { accept },
-    signal: stop.signal,
-  });
-  const events: Seen[] = [];
-  const traces: (string | undefined)[] = [];
-  const ended = (async () => {
-    for await (const { bytes, trace } of stream) {
-      for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
-        const value: unknown = JSON.parse(line);
-        const object = pick(value, 'object');
-        events.push({
-          type: String(pick(value, 'type')),
-          name: String(pick(object, 'metadata.name')),
-          object,
-        });
-        traces.push(trace);
-      }
-    }
-  })();
-  const text = () => events.map((event) => `${event.type} ${event.name}`);
-  return { code: stream.code, events, traces, text, ended, stop: () => stop.abort() };
-}
 
 t.test('lists and watches', async (t) => {
   const server = await readyServer();
@@ -176,7 +138,9 @@ t.test('lists and watches', async (t) => {
     t.match((await call('POST', configMaps, { body: { metadata: { name: 'z' } } })).json, { code: 503 });
     await eventually('not ready', async () => (await call('GET', '/readyz')).code === 500);
     t.match((await call('GET', '/readyz')).text, /\[-\]etcd failed: reason withheld/);
-    t.equal((await call('GET', '/livez')).code, 200);
+    t.equal((await call('GET', '/livez')).code, 500);
+    t.equal((await call('GET', '/livez', { query: { exclude: 'etcd' } })).code, 200);
+    t.match((await call('GET', '/metrics/slis')).text, 'kubernetes_healthcheck{name="etcd",type="livez"} 0');
     store.away = false;
     await eventually('ready', async () => (await call('GET', '/readyz')).code === 200);
     t.equal((await call('GET', `${configMaps}/a`)).code, 200);

@@ -59,6 +59,9 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   });
   t.same(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
   t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
+  await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
+  t.equal(seen.at(-1)?.path, '/check', "envtest's form: two slashes, and the webhook's own certificate");
+  await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'not that of another');
   t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'nobody is followed elsewhere');
   await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'of another authority');
   await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'whom the machine does not trust');

@@ -55,13 +55,28 @@ t.test('the certificate identifies a component, and its impersonated groups are 
     username: 'bob',
     groups: ['a,b', 'c', 'system:authenticated'],
   });
+  const accounts = '/api/v1/namespaces/default/serviceaccounts';
+  await server.call('POST', accounts, { body: { metadata: { name: 'robot' } } });
+  const token = (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at(
+    'status.token',
+  );
+  t.match(await asked({ authorization: `Bearer ${token}` }), {
+    username: 'system:serviceaccount:default:robot',
+  });
+  const codeWith = async (authorization: string) =>
+    (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
+  t.same([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'the certificate is no fallback');
 });
 
 t.test('a watch event gets its object as label, even if other fields precede the name', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const front = { world, tracer, changes: new ChangeTraces(world.clock, 0) };
-  const service = wireService(front, () => Promise.reject(new Error('nothing is asked')));
+  const service = wireService(
+    front,
+    () => Promise.reject(new Error('nothing is asked')),
+    async () => undefined,
+  );
   const annotations = { note: JSON.stringify({ metadata: { name: 'other' }, text: 'x'.repeat(5_000) }) };
   const object = {
     apiVersion: 'v1',

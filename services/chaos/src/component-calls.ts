@@ -1,5 +1,14 @@
 import type { ComponentFaults } from '@kubelab/component';
-import { dialWire, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
+import {
+  currentOf,
+  dialWire,
+  type MayChange,
+  noBytes,
+  PerEntry,
+  type WireClient,
+  type WireContext,
+  WireError,
+} from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 
 /** A running component responds to its debug service immediately. */
@@ -12,25 +21,40 @@ export interface ComponentState {
   readonly uptimeMs: number;
 }
 
+/** Wire addresses by the names of components. */
+export type Addresses = MayChange<Readonly<Record<string, Address>>>;
+
+interface Component {
+  /** Connects at the first call. */
+  client(): WireClient;
+  end(): Promise<void>;
+}
+
 /** Calls the debug services of the cluster's components. Calls reject with WireError. */
 export class ComponentCalls {
-  readonly #context: WireContext;
-  readonly #tls: TlsMaterial;
-  readonly #addresses: Readonly<Record<string, Address>>;
-  readonly #clients = new Map<string, WireClient>();
+  readonly addresses: Addresses;
+  readonly #components: PerEntry<Address, Component>;
 
-  constructor(context: WireContext, tls: TlsMaterial, addresses: Readonly<Record<string, Address>>) {
-    this.#context = context;
-    this.#tls = tls;
-    this.#addresses = addresses;
+  constructor(context: WireContext, tls: TlsMaterial, addresses: Addresses) {
+    this.addresses = addresses;
+    this.#components = new PerEntry(addresses, (name, address) => {
+      let client: WireClient | undefined;
+      return {
+        client: () => {
+          client ??= dialWire(context, { addresses: [address], tls, to: name });
+          return client;
+        },
+        end: async () => client?.close(),
+      };
+    });
   }
 
   get names(): readonly string[] {
-    return Object.keys(this.#addresses);
+    return Object.keys(currentOf(this.addresses));
   }
 
   address(name: string): Address | undefined {
-    return this.#addresses[name];
+    return currentOf(this.addresses)[name];
   }
 
   async call(name: string, method: string, head: object, withinMs = deadlineMs): Promise<unknown> {
@@ -53,17 +77,14 @@ export class ComponentCalls {
   }
 
   #client(name: string): WireClient {
-    const known = this.#clients.get(name);
-    if (known !== undefined) return known;
-    const address = this.#addresses[name];
-    if (address === undefined) throw new WireError('notFound', `there is no component ${name}`);
-    const client = dialWire(this.#context, { addresses: [address], tls: this.#tls, to: name });
-    this.#clients.set(name, client);
-    return client;
+    const component = this.#components.get(name);
+    if (component === undefined) throw new WireError('notFound', `there is no component ${name}`);
+    return component.client();
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#clients.values()].map((client) => client.close()));
+    this.#components.stop();
+    await Promise.all(this.#components.values().map((component) => component.end()));
   }
 }
 

@@ -12,6 +12,8 @@ export interface Desired {
   readonly disk: DiskFault | undefined;
   readonly skewMs: number;
   readonly dns: readonly DnsFault[];
+  /** Whether it has faults of API clients or between pods (traffic.ts). */
+  readonly traffic: boolean;
 }
 
 /**
@@ -22,6 +24,7 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
   const links = new Map<string, WireFault[]>();
   let disk: DiskFault | undefined;
   let skewMs = 0;
+  let traffic = false;
   const dns: DnsFault[] = [];
   const held = { process: 'running' as Desired['process'], wholeNode: false, killed: false };
   for (const effect of effects) {
@@ -39,6 +42,9 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
       case 'dns':
         dns.push(effect.fault);
         break;
+      case 'traffic':
+        traffic = true;
+        break;
       case 'down':
       case 'asleep':
         if (held.process !== 'down') held.process = effect.kind;
@@ -54,7 +60,7 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
         effect satisfies never;
     }
   }
-  return { ...held, links, disk, skewMs, dns };
+  return { ...held, links, disk, skewMs, dns, traffic };
 }
 
 function worse(one: DiskFault | undefined, other: DiskFault): DiskFault {

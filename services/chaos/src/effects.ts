@@ -1,12 +1,16 @@
+import { ApiError, parseLabelSelector } from '@kubelab/api';
 import {
   type Fault,
   FaultError,
   isObserver,
+  isTrafficFault,
   kindOf,
   type LinkFault,
   type PodFault,
   type ProcessFault,
   roleOf,
+  type TrafficFault,
+  trafficCarriers,
 } from '@kubelab/chaos';
 import type { DiskFault as ComponentDiskFault, DnsFault as ComponentDnsFault } from '@kubelab/component';
 import { WireError, type LinkFault as WireFault } from '@kubelab/wire';
@@ -21,6 +25,8 @@ export type Effect =
   | { readonly kind: 'disk'; readonly at: string; readonly fault: ComponentDiskFault }
   | { readonly kind: 'clock'; readonly at: string; readonly skewMs: number }
   | { readonly kind: 'dns'; readonly at: string; readonly fault: ComponentDnsFault }
+  /** The component gets the whole fault, and selects the requests or packets itself. */
+  | { readonly kind: 'traffic'; readonly at: string }
   /** The process stays down or asleep while the fault lasts. `killed`: it gets no time to shut down. */
   | {
       readonly kind: 'down' | 'asleep';
@@ -53,13 +59,24 @@ export interface Surroundings {
  * `unavailable` if there is no leader at the moment. Pure.
  */
 export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Effect[] {
+  if (isTrafficFault(fault)) {
+    requireSelectors(fault);
+    const effects = trafficEffects(fault, surroundings.names);
+    if (effects.length > 0) return effects;
+    throw new FaultError(
+      'fault.kind',
+      `${fault.kind} needs a ${trafficCarriers[fault.kind].component}, and this cluster has none`,
+    );
+  }
+  // A cluster may run without kube-proxies.
+  const exists = ({ at }: Effect) => surroundings.names.includes(at);
   switch (fault.kind) {
     case 'kill':
     case 'restart':
-      return processEffects(fault, targets(fault.target, 'target', surroundings));
+      return processEffects(fault, targets(fault.target, 'target', surroundings)).filter(exists);
     case 'stop':
     case 'pause':
-      return processEffects(fault, others(fault.target, surroundings));
+      return processEffects(fault, others(fault.target, surroundings)).filter(exists);
     case 'partition':
       return partitionEffects(fault.groups, fault.oneWay === true, surroundings);
     case 'link':
@@ -81,6 +98,24 @@ export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Ef
       return [{ kind: 'pods', at: `${fault.namespace}/${fault.name ?? fault.selector ?? ''}`, fault }];
     default:
       return fault satisfies never;
+  }
+}
+
+export function trafficEffects(fault: TrafficFault, names: readonly string[]): Effect[] {
+  const { component } = trafficCarriers[fault.kind];
+  return names.filter((name) => kindOf(name) === component).map((at) => ({ kind: 'traffic', at }));
+}
+
+/** A component refuses its whole list of faults if one of them has an invalid selector. */
+function requireSelectors(fault: TrafficFault): void {
+  if (!('from' in fault)) return;
+  for (const end of ['from', 'to'] as const) {
+    try {
+      parseLabelSelector(fault[end].selector ?? '');
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      throw new FaultError(`fault.${end}`, error.message);
+    }
   }
 }
 
@@ -175,6 +210,8 @@ function targets(target: string, field: string, { names, leader, active }: Surro
     const { kind, role } = wanted;
     const name = role === 'leader' ? leader : active.get(kind);
     if (name !== undefined) return [name];
+    if (!names.some((other) => kindOf(other) === kind))
+      throw new FaultError(`fault.${field}`, `this cluster has no ${kind}`);
     const problem = role === 'leader' ? 'the store has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }

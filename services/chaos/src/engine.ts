@@ -2,6 +2,7 @@ import {
   describeFault,
   electedKinds,
   type Fault,
+  type FaultActivity,
   FaultError,
   type FaultOrigin,
   type FaultRecord,
@@ -11,13 +12,15 @@ import {
   parseFault,
 } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
-import { WireError } from '@kubelab/wire';
+import { onChange, WireError } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
 import type { ComponentCalls } from './component-calls.js';
 import { type Effect, effectsOf, type Surroundings } from './effects.js';
 import { isLasting, Keeper } from './keeper.js';
 import type { ProcessControl } from './process-control.js';
+import { reshaped } from './reshape.js';
 import type { Entry, StateFile } from './state-file.js';
+import { withActivity } from './traffic.js';
 
 /** The interval of checks of components that have faults or still have to be healed. */
 const lookMs = 500;
@@ -62,14 +65,23 @@ export class ChaosEngine {
   #next: number;
   #looking: Timer | undefined;
   #stopped = false;
+  readonly #stopFollowing: () => void;
 
   private constructor(parts: EngineParts, state: Awaited<ReturnType<StateFile['read']>>) {
     this.#parts = parts;
     this.#next = state.next;
     for (const entry of state.entries) this.#entries.set(entry.record.id, entry);
     const { log, calls, processes } = parts;
-    const effects = () => [...this.#entries.values()].filter(isActive).flatMap((entry) => entry.effects);
-    this.#keeper = new Keeper({ log, calls, processes, effects, save: () => this.#save() }, state.owned);
+    const active = () => [...this.#entries.values()].filter(isActive);
+    const count = this.#count.bind(this);
+    this.#keeper = new Keeper(
+      { log, calls, processes, active, count, save: () => this.#save() },
+      state.owned,
+    );
+    this.#reshape();
+    this.#stopFollowing = onChange(calls.addresses, () => {
+      if (this.#reshape()) this.#lookSoon();
+    });
   }
 
   /** Starts with the state that an earlier engine left. */
@@ -83,6 +95,7 @@ export class ChaosEngine {
   /** Stops without healing anything. The next engine continues. */
   stop(): void {
     this.#stopped = true;
+    this.#stopFollowing();
     this.#looking?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
@@ -323,6 +336,28 @@ export class ChaosEngine {
     }
   }
 
+  /** Returns whether a fault has changed. A fault without effects is over at the next look. */
+  #reshape(): boolean {
+    const { calls, log } = this.#parts;
+    const unfinished = [...this.#entries.values()].filter(isUnfinished);
+    const changed = unfinished.flatMap((entry) => reshaped(entry, calls.names) ?? []);
+    for (const entry of changed) {
+      const { id, text } = entry.record;
+      log.info({ id, fault: text }, 'components of the fault were added or removed');
+      this.#entries.set(id, entry);
+    }
+    return changed.length > 0;
+  }
+
+  async #count(name: string, activities: readonly FaultActivity[]): Promise<void> {
+    for (const entry of this.#entries.values()) {
+      const counted = isUnfinished(entry) ? withActivity(entry, name, activities) : undefined;
+      if (counted === undefined) continue;
+      this.#entries.set(entry.record.id, counted);
+      await this.#change(entry.record.id, {});
+    }
+  }
+
   #lookSoon(): void {
     if (this.#stopped || this.#looking !== undefined) return;
     this.#looking = this.#parts.world.timers.setTimeout(() => {
@@ -378,7 +413,10 @@ export class ChaosEngine {
    */
   async #isBack(effect: Effect, { record: { injectedAtMs }, ending }: Entry): Promise<boolean> {
     if (effect.kind === 'pods') return true;
-    const { calls, world } = this.#parts;
+    const { calls, world, processes } = this.#parts;
+    // A fault of traffic is on all instances, so it must be able to end while another fault holds one down.
+    if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(notThere)) === 'down')
+      return true;
     if (effect.kind === 'certificate' && (await this.#isExpired(effect.at, ending))) return false;
     const state = await calls.state(effect.at).catch(notThere);
     if (state === undefined) return false;

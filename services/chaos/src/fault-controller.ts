@@ -17,6 +17,7 @@ import {
   faultFinalizer,
   faultGroup,
   faultVersion,
+  isTrafficFault,
   parseFaultSpec,
   targetText,
 } from '@kubelab/chaos';
@@ -64,11 +65,14 @@ export const faultKind: KindInfo = {
   hasStatus: true,
 };
 
+/** The methods of the engine that the controller uses. */
+export type FaultEngine = Pick<ChaosEngine, 'inject' | 'heal' | 'list' | 'follow'>;
+
 export interface FaultControllerParts {
   readonly world: World;
   readonly telemetry: Telemetry;
   readonly client: Client;
-  readonly engine: ChaosEngine;
+  readonly engine: FaultEngine;
 }
 
 /**
@@ -201,16 +205,18 @@ export class FaultController {
     const target = targetText(intent.fault);
     await this.#tell(object, {
       ...{ phase, message, target },
-      ...(record === undefined ? {} : this.#toldOf(record)),
+      ...(record === undefined ? {} : this.#statusOf(record)),
     });
     if (stillDue !== undefined) return { requeueAfterMs: 0 };
     return afterMs === undefined ? undefined : { requeueAfterMs: afterMs };
   }
 
-  #toldOf({ id, object = '', injectedAtMs, healedAtMs, targets }: FaultRecord): FaultObjectStatus {
+  #statusOf(record: FaultRecord): FaultObjectStatus {
+    const { id, object = '', injectedAtMs, healedAtMs, targets, fault, hits } = record;
     return {
       id,
-      ...(targets.length === 1 ? { target: targets.join() } : {}),
+      ...(targets.length === 1 && !isTrafficFault(fault) ? { target: targets.join() } : {}),
+      ...(hits === undefined ? {} : { hits }),
       injections: Number(object.slice(object.lastIndexOf('/') + 1)) + 1,
       injectedAt: timestamp(injectedAtMs),
       ...(healedAtMs === undefined ? {} : { healedAt: timestamp(healedAtMs) }),
@@ -258,6 +264,8 @@ export class FaultController {
     const now = { ...before, ...status };
     // Remove the end time of the previous injection.
     if (status.phase === 'Injected' || status.phase === 'Pending') now.healedAt = undefined;
+    if ((now.phase === 'Injected' || now.phase === 'Healed') && now.injectedAt !== undefined)
+      now.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: now.injectedAt }];
     if (deepEqual(JSON.parse(JSON.stringify(now)), before)) return;
     const { name } = object.metadata;
     await this.#faults.patch({ name, subresource: 'status' }, 'merge', {

@@ -1,11 +1,11 @@
-import type { FaultRecord } from '@kubelab/chaos';
+import { describeHits, type FaultRecord, isTrafficFault } from '@kubelab/chaos';
 import type { Tracer } from '@kubelab/telemetry';
 
 /** Returns a listener of the engine that records faults for the stories of incidents. */
 export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
   /** The time of each unfinished fault. The engine announces a record again when it gets a report. */
   const begun = new Map<string, number>();
-  return ({ id, fault, text, state, targets, error, report }) => {
+  return ({ id, fault, text, state, targets, error, report, hits }) => {
     const subject = `fault/${id}`;
     const causes = [{ kind: 'fault.injected', subject } as const];
     if (state === 'injecting' && !begun.has(id)) {
@@ -15,7 +15,8 @@ export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
         kind: 'fault.injected',
         subject,
         text: `injects fault ${id}: ${text}`,
-        targets,
+        // Components that only apply a fault to others are not hindered by it.
+        targets: isTrafficFault(fault) ? [] : targets,
         sendsSignals,
       });
     }
@@ -25,8 +26,9 @@ export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
       tracer.step({ kind: 'pod.deleted', ...step, timeMs: begun.get(id) });
     }
     begun.delete(id);
+    const counted = hits === undefined ? '' : `, after ${describeHits({ hits })}`;
     const outcome =
-      state === 'healed' ? `finds that fault ${id} is over` : `could not inject ${id}: ${error}`;
+      state === 'healed' ? `finds that fault ${id} is over${counted}` : `could not inject ${id}: ${error}`;
     tracer.step({ kind: 'fault.healed', subject, text: outcome, causes });
   };
 }

@@ -1,10 +1,12 @@
+import type { FaultActivity } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import { callsTowards, type Desired, desiredOf, hasWorldFault } from './desired.js';
 import type { Effect } from './effects.js';
 import type { ProcessControl } from './process-control.js';
-import type { Owned } from './state-file.js';
+import type { Entry, Owned } from './state-file.js';
+import { keepTraffic, trafficAt } from './traffic.js';
 
 const nothing: Owned = { links: [], world: false, process: null };
 
@@ -12,8 +14,9 @@ export interface KeeperParts {
   readonly log: Logger;
   readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
-  /** The effects of all active faults. */
-  readonly effects: () => readonly Effect[];
+  readonly active: () => readonly Entry[];
+  /** Receives a component's report about its faults of traffic. */
+  readonly count: (name: string, activities: readonly FaultActivity[]) => Promise<void>;
   /** Called before a new fault is set, and after one was confirmed to be gone. */
   readonly save: () => Promise<void>;
 }
@@ -39,7 +42,7 @@ export class Keeper {
 
   /** The components that have faults or still have to be healed. */
   get concerned(): ReadonlySet<string> {
-    const held = this.#parts.effects().filter(isLasting);
+    const held = this.#effects().filter(isLasting);
     return new Set([...this.#owned.keys(), ...held.map(({ at }) => at)]);
   }
 
@@ -57,12 +60,26 @@ export class Keeper {
     return now;
   }
 
+  #effects(): readonly Effect[] {
+    return this.#parts.active().flatMap(({ effects }) => effects);
+  }
+
   async #keep(name: string): Promise<string | undefined> {
+    if (this.#parts.calls.address(name) === undefined) {
+      // A removed component has taken its faults with it.
+      if (this.#owned.delete(name)) await this.#parts.save();
+      return undefined;
+    }
     try {
-      const desired = desiredOf(name, this.#parts.effects());
+      const desired = desiredOf(name, this.#effects());
+      const traffic = trafficAt(name, this.#parts.active());
       await this.#own(name, desired);
       if (!(await this.#keepProcess(name, desired))) return undefined;
       await this.#keepFaults(name, desired);
+      if (this.#owned.get(name)?.traffic === true)
+        await keepTraffic(this.#parts.calls, name, traffic, (activities) =>
+          this.#parts.count(name, activities),
+        );
       await this.#disown(name, desired);
       return undefined;
     } catch (error) {
@@ -74,14 +91,16 @@ export class Keeper {
   /** Records the component before changing it, so that the next engine can heal it if this one is killed. */
   async #own(name: string, desired: Desired): Promise<void> {
     const before = this.#owned.get(name);
-    const { links, world, process } = before ?? nothing;
+    const { links, world, process, traffic = false } = before ?? nothing;
     const more = [...desired.links.keys()].filter((to) => !links.includes(to));
     const worldToo = hasWorldFault(desired);
     const held = desired.process !== 'running';
-    if (more.length === 0 && (world || !worldToo) && (process !== null || !held)) return;
+    const hasNewKind = (worldToo && !world) || (desired.traffic && !traffic) || (held && process === null);
+    if (more.length === 0 && !hasNewKind) return;
     this.#owned.set(name, {
       links: [...links, ...more],
       world: world || worldToo,
+      traffic: traffic || desired.traffic,
       process: held ? { wholeNode: desired.wholeNode } : process,
     });
     try {
@@ -144,9 +163,11 @@ export class Keeper {
     if (owned === undefined) return;
     const links = owned.links.filter((to) => desired.links.has(to));
     const world = hasWorldFault(desired);
-    if (links.length === owned.links.length && world === owned.world && owned.process === null) return;
-    if (links.length === 0 && !world) this.#owned.delete(name);
-    else this.#owned.set(name, { links, world, process: null });
+    const { traffic } = desired;
+    const hasSameKinds = world === owned.world && traffic === (owned.traffic ?? false);
+    if (links.length === owned.links.length && hasSameKinds && owned.process === null) return;
+    if (links.length === 0 && !world && !traffic) this.#owned.delete(name);
+    else this.#owned.set(name, { links, world, traffic, process: null });
     await this.#parts.save();
   }
 }

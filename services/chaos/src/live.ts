@@ -2,16 +2,24 @@ import { kindOf, liveMethods, type ScenarioEvent, type VerdictReport } from '@ku
 import type { Client } from '@kubelab/client';
 import { operatorsGroup } from '@kubelab/component';
 import { connectStore, type Store, StoreError } from '@kubelab/store';
-import { noBytes, type WireContext, WireError, type WireService, type WireStream } from '@kubelab/wire';
-import { type TlsMaterial, UserFileError } from '@kubelab/world';
+import {
+  type MayChange,
+  noBytes,
+  type WireContext,
+  WireError,
+  type WireService,
+  type WireStream,
+} from '@kubelab/wire';
+import { type Address, type TlsMaterial, UserFileError } from '@kubelab/world';
 import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { ChaosEngine } from './engine.js';
 import { Labs } from './scenario/labs.js';
+import { missingFor } from './scenario/needs.js';
 import { parseScenario } from './scenario/parse.js';
 import { type ScenarioParts, ScenarioRun } from './scenario/run.js';
 import type { Scenario } from './scenario/scenario.js';
 import { httpFailure } from './verdict/http.adapter.js';
-import { clientsMax, type Endpoint, LiveVerdict } from './verdict/live-verdict.js';
+import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
 
 const encoder = new TextEncoder();
 const probeKey = '/kubelab-verdict/probe';
@@ -25,6 +33,7 @@ export interface LiveParts {
   readonly client: Client;
   readonly engine: ChaosEngine;
   readonly calls: ComponentCalls;
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly labsDirectory: string;
 }
 
@@ -32,20 +41,19 @@ export interface LiveParts {
  * Starts the parts that run together with the engine: the verdict, the reports of faults, and the scenarios.
  */
 export function startLive(parts: LiveParts): { readonly service: WireService; stop(): Promise<void> } {
-  const { context, tls, calls } = parts;
-  const endpoints = (kind: string): Endpoint[] =>
-    calls.names.flatMap((name) => {
-      const address = calls.address(name);
-      return kindOf(name) === kind && address !== undefined ? [{ name, address }] : [];
-    });
-  const members = endpoints('etcd-raft');
-  const history = calls.address('history-0');
-  const verdict = new LiveVerdict({ context, tls, members, apiservers: endpoints('apiserver'), history });
+  const { context, tls, calls, apiservers } = parts;
+  const verdict = new LiveVerdict({ context, tls, apiservers, components: calls.addresses });
   const stopFollowing = reportFaults(parts, verdict);
   const labs = new Labs(context.world, parts.labsDirectory);
   let current: ScenarioRun | undefined;
   const runScenario = async (stream: WireStream, head: unknown) => {
     const scenario = await readScenario(head, labs);
+    const missing = missingFor(scenario, calls.names).join(' and ');
+    if (missing !== '')
+      throw new WireError(
+        'failedPrecondition',
+        `'${scenario.title}' needs ${missing}, which this cluster does not have; 'kubelab add' adds components`,
+      );
     if (current !== undefined)
       throw new WireError(
         'failedPrecondition',
@@ -54,7 +62,7 @@ export function startLive(parts: LiveParts): { readonly service: WireService; st
     const tell = (event: ScenarioEvent) => {
       stream.send({ head: event, payload: noBytes });
     };
-    const around = openSurroundings(parts, verdict, members);
+    const around = openSurroundings(parts, verdict);
     current = new ScenarioRun(around.parts, scenario, tell, {
       stepwise: isRecord(head) && head.step === true,
     });
@@ -123,12 +131,11 @@ function reportFaults({ engine, context }: LiveParts, verdict: LiveVerdict): () 
 function openSurroundings(
   { context, tls, client, engine, calls }: LiveParts,
   verdict: LiveVerdict,
-  members: readonly Endpoint[],
 ): { readonly parts: ScenarioParts; close(): Promise<void> } {
   const { world } = context;
   const stores = new Map<string, Store>();
   const writeThrough = (member: string) => {
-    const address = members.find(({ name }) => name === member)?.address;
+    const address = kindOf(member) === 'etcd-raft' ? calls.address(member) : undefined;
     if (address === undefined) return Promise.resolve(`there is no member ${member}`);
     const store = stores.get(member) ?? connectStore(context, { addresses: [address], tls });
     stores.set(member, store);

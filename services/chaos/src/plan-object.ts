@@ -68,7 +68,11 @@ function situationOf(
   record: FaultRecord | undefined,
   status: FaultObjectStatus,
 ): { readonly phase: FaultPhase; readonly message: string } {
+  // An engine forgets no active fault, so the object has outlived its engine, as in a restart of envtest.
+  if (record === undefined && status.phase === 'Injected')
+    return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };
   const phases = { injecting: 'Pending', active: 'Injected', healed: 'Healed', failed: 'Failed' } as const;
-  return { phase: phases[record.state], message: record.error ?? record.text };
+  const message = [record.error ?? record.text, ...(record.warnings ?? [])].join('; ');
+  return { phase: phases[record.state], message };
 }

@@ -5,10 +5,10 @@ import {
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { chaosService } from './chaos-service.js';
-import { ComponentCalls } from './component-calls.js';
+import { type Addresses, ComponentCalls } from './component-calls.js';
 import { ChaosEngine } from './engine.js';
 import { FaultController } from './fault-controller.js';
 import { faultSteps } from './fault-steps.js';
@@ -20,8 +20,8 @@ import { StateFile } from './state-file.js';
 
 export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
-  readonly components: Readonly<Record<string, Address>>;
-  readonly apiservers: readonly Address[];
+  readonly components: Addresses;
+  readonly apiservers: MayChange<readonly Address[]>;
   /** The supervisor, which starts and ends processes. Undefined: components do it themselves. */
   readonly supervisor: Address | undefined;
   readonly dataDirectory: string;
@@ -39,7 +39,8 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const calls = new ComponentCalls(context, tls, { ...config.components, [name]: ownAddress(config.listen) });
+  const all = derived(config.components, (others) => ({ ...others, [name]: ownAddress(config.listen) }));
+  const calls = new ComponentCalls(context, tls, all);
   const processes =
     config.supervisor === undefined
       ? selfControl(context, tls, calls)
@@ -53,8 +54,8 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     killPods: (fault) => killPods(world, client, fault),
   });
   engine.follow(faultSteps(telemetry.tracer));
-  const { labsDirectory } = config;
-  const live = startLive({ context, tls, client, engine, calls, labsDirectory });
+  const { labsDirectory, apiservers } = config;
+  const live = startLive({ context, tls, client, engine, calls, apiservers, labsDirectory });
   const controller = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {
     address: config.listen,

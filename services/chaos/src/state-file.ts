@@ -1,4 +1,4 @@
-import { type FaultRecord, parseFault } from '@kubelab/chaos';
+import { type FaultActivity, type FaultRecord, parseFault } from '@kubelab/chaos';
 import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
 import { isRecord } from './component-calls.js';
 import type { Effect } from './effects.js';
@@ -8,6 +8,8 @@ export interface Entry {
   readonly record: FaultRecord;
   readonly effects: readonly Effect[];
   readonly ending: boolean;
+  /** For faults of traffic: the last report of each component, whose hits the record includes. */
+  readonly activities?: Readonly<Record<string, FaultActivity>>;
 }
 
 /** The faults that the engine set on one component and that are not confirmed to be gone yet. */
@@ -16,6 +18,8 @@ export interface Owned {
   readonly links: readonly string[];
   /** Whether the disk or the clock has a fault. */
   readonly world: boolean;
+  /** Whether it has faults of API clients or between pods. */
+  readonly traffic?: boolean;
   /** Set if the process was stopped or paused. */
   readonly process: { readonly wholeNode: boolean } | null;
 }

@@ -1,7 +1,22 @@
+import { apiFaultMethods, podFaultMethods } from '@kubelab/chaos';
 import { debugService, faultyWorld, type WorldFaults } from '@kubelab/component';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createLinks, type Links, serveWire, WireError } from '@kubelab/wire';
-import { createSimulation, type Simulation, type TlsMaterial, type World } from '@kubelab/world';
+import {
+  Changing,
+  createLinks,
+  type Links,
+  noBytes,
+  serveWire,
+  WireError,
+  type WireService,
+} from '@kubelab/wire';
+import {
+  type Address,
+  createSimulation,
+  type Simulation,
+  type TlsMaterial,
+  type World,
+} from '@kubelab/world';
 import { ComponentCalls } from '../src/component-calls.js';
 import { ChaosEngine } from '../src/engine.js';
 import type { ProcessControl, ProcessState } from '../src/process-control.js';
@@ -13,11 +28,37 @@ const tls: TlsMaterial = {
   identity: { commonName: 'kubelab:chaos-0', organizations: ['kubelab:operators'] },
 };
 
+const addressesOf = (names: readonly string[]) =>
+  Object.fromEntries(names.map((host) => [host, { host, port }]));
+
 interface Component {
   readonly world: World;
   readonly links: Links;
   readonly faults: WorldFaults;
+  /** The hits of each fault of traffic, by its id. */
+  readonly hits: Map<string, number>;
   role: string;
+}
+
+/** Stands in for the list of faults of an apiserver or a kube-proxy. */
+function trafficService(name: string, hits: Map<string, number>): WireService {
+  const methods = name.startsWith('apiserver') ? apiFaultMethods : podFaultMethods;
+  const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
+  const list = () => ({
+    head: { faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings })) },
+    payload: noBytes,
+  });
+  return {
+    unary: {
+      [methods.list]: list,
+      [methods.set]: ({ head }) => {
+        const before = new Map(hits);
+        hits.clear();
+        for (const { id } of Object(head).faults) hits.set(id, before.get(id) ?? 0);
+        return list();
+      },
+    },
+  };
 }
 
 /**
@@ -31,13 +72,20 @@ export class SimulatedCluster {
   readonly killedPods: string[] = [];
   /** The faults of the engine's own machine. */
   engineFaults: WorldFaults = { disk: undefined, skewMs: 0 };
-  readonly #names: readonly string[];
+  #names: readonly string[] = [];
+  #addresses: Changing<Record<string, Address>> | undefined;
   #engine: ChaosEngine | undefined;
   #calls: ComponentCalls | undefined;
 
   constructor(seed: number, names: readonly string[]) {
     this.simulation = createSimulation({ seed });
+    this.setNames(names);
+  }
+
+  /** Changes the engine's list of components. */
+  setNames(names: readonly string[]): void {
     this.#names = names;
+    this.#addresses?.set(addressesOf(names));
   }
 
   get engine(): ChaosEngine {
@@ -60,13 +108,14 @@ export class SimulatedCluster {
     const { world, faults } = faultyWorld(this.simulation.world(name));
     const telemetry = silentTelemetry(world, 'test', name);
     const links = createLinks();
-    const component = { world, links, faults, role };
+    const component = { world, links, faults, role, hits: new Map<string, number>() };
     const debug = debugService({
       ...{ world, name, component: 'test', telemetry, links, worldFaults: faults },
       running: () => ({ role: () => component.role, ready: () => true }),
       processInfo: () => ({ pid: 1, memoryBytes: 0 }),
     });
-    await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services: [debug] });
+    const services = [debug, trafficService(name, component.hits)];
+    await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
     this.states.set(name, 'running');
   }
@@ -81,8 +130,8 @@ export class SimulatedCluster {
     const { world, faults } = faultyWorld(this.simulation.world('chaos-0'));
     this.engineFaults = faults;
     const telemetry = silentTelemetry(world, 'chaos', 'chaos-0');
-    const addresses = Object.fromEntries(this.#names.map((host) => [host, { host, port }]));
-    const calls = new ComponentCalls({ world, telemetry, links: createLinks() }, tls, addresses);
+    this.#addresses = new Changing(addressesOf(this.#names));
+    const calls = new ComponentCalls({ world, telemetry, links: createLinks() }, tls, this.#addresses);
     const file = new StateFile(world, '/data');
     this.#calls = calls;
     this.#engine = await ChaosEngine.start({
@@ -99,6 +148,7 @@ export class SimulatedCluster {
   crashEngine(): void {
     this.#engine?.stop();
     this.#engine = undefined;
+    this.#addresses = undefined;
     this.simulation.crash('chaos-0');
   }
 

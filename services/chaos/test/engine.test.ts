@@ -289,3 +289,49 @@ t.test('a certificate fault ends when somebody else renews the certificate', asy
     t.ok(whole(cluster));
   });
 });
+
+const conflicts = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
+const separation = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
+
+t.test('a fault of the API survives restarts, reaches a new apiserver, and adds up its hits', async (t) => {
+  await inCluster(async (cluster) => {
+    const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, byPerson);
+    t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
+    const totalAfter = async (name: string, hits: number) => {
+      await cluster.until(() => cluster.of(name).hits.has(record.id));
+      cluster.of(name).hits.set(record.id, hits);
+      await cluster.wait(2_000);
+      return cluster.engine.find(record.id)?.hits;
+    };
+    t.equal(await totalAfter('apiserver-0', 2), 2);
+    cluster.crash('apiserver-0');
+    await cluster.start('apiserver-0');
+    t.equal(await totalAfter('apiserver-0', 3), 5, 'a restarted apiserver counts from 0');
+    cluster.crashEngine();
+    await cluster.startEngine();
+    t.equal(await totalAfter('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
+    await cluster.start('apiserver-1');
+    cluster.setNames([...names, 'apiserver-1']);
+    t.equal(await totalAfter('apiserver-1', 1), 7);
+    await cluster.until(() => stateOf(cluster, record) === 'healed');
+    t.same([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
+  });
+});
+
+t.test('a fault between pods ends with its last hits, also while a kube-proxy is down', async (t) => {
+  await inCluster(async (cluster) => {
+    const { engine } = cluster;
+    await cluster.start('kube-proxy-2');
+    cluster.setNames([...names, 'kube-proxy-2']);
+    await t.rejects(engine.inject({ ...separation, to: 'app in db' }, byPerson), { message: /^fault\.to: / });
+    const { id, warnings } = await engine.inject(separation, byPerson);
+    t.same(warnings, ['no pod matches']);
+    await engine.inject({ kind: 'stop', target: 'kube-proxy-2' }, byPerson);
+    cluster.of('kube-proxy-1').hits.set(id, 9);
+    t.same(await engine.heal(id), { healed: [id], notHealed: [] });
+    t.equal(engine.find(id)?.hits, 9);
+    t.equal(cluster.of('kube-proxy-1').hits.size, 0);
+    cluster.setNames(members);
+    await t.rejects(engine.inject(separation, byPerson), { message: /needs a kube-proxy/ });
+  });
+});

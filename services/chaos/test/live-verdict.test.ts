@@ -40,14 +40,13 @@ async function besideStore(
   const world = simulation.world('chaos-0');
   const telemetry = silentTelemetry(world, 'chaos', 'chaos-0');
   const context = { world, telemetry, links: createLinks() };
-  const apiserver = { name: 'apiserver-0', address: { host: 'apiserver-0', port: 1 } };
   const work = async () => {
     await startMember(simulation);
     const verdict = new LiveVerdict({
       context,
       tls: chaosTls,
-      members: [{ name, address }],
-      apiservers: [apiserver],
+      components: { [name]: address },
+      apiservers: [{ host: 'apiserver-0', port: 1 }],
     });
     await body(verdict, simulation, telemetry);
   };

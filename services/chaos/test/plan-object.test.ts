@@ -80,3 +80,15 @@ t.test('the phase shows the result of the last injection', async (t) => {
     message: /1m30s/,
   });
 });
+
+t.test('an object whose fault the engine does not know no longer counts as injected', async (t) => {
+  const plan = planObject({
+    uid: 'u',
+    createdAtMs: 0,
+    schedule: { startAfterMs: 0, everyMs: undefined, times: 1 },
+    status: { phase: 'Injected', injections: 1 },
+    records: [],
+    nowMs: 1_000,
+  });
+  t.same([plan.inject, plan.status.phase], [undefined, 'Healed']);
+});

@@ -172,7 +172,7 @@ t.test('steps keep their order and their lines, with the defaults of kubectl', (
 t.test('every lab can be parsed, and has a page that explains its purpose', (t) => {
   const root = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
   const names = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  t.equal(names.length, 10);
+  t.equal(names.length, 11);
   for (const { name } of names) {
     const text = readFileSync(join(root, name, 'lab.yaml'), 'utf8');
     const files = Object.fromEntries(

@@ -1,10 +1,21 @@
-import type { ScenarioEvent, VerdictReport, VerdictState } from '@kubelab/chaos';
+import type { FaultRecord, ScenarioEvent, VerdictReport, VerdictState } from '@kubelab/chaos';
 import { Client } from '@kubelab/client';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { RaftLog } from '../src/report/raft-log.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { ScenarioRun } from '../src/scenario/run.js';
+
+const faultWithHits: FaultRecord = {
+  id: 'f1',
+  fault: { kind: 'api', effect: 'loseAnswer' },
+  text: '',
+  origin: 'scenario',
+  state: 'active',
+  targets: [],
+  injectedAtMs: 0,
+  hits: 2,
+};
 
 function report(state: VerdictState): VerdictReport {
   const example = 'an event came twice';
@@ -37,7 +48,7 @@ async function play(text: string, during: VerdictState, atEnd: VerdictState, ste
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let running = false;
-  const unused = () => Promise.reject(new Error('the scenario breaks nothing'));
+  const unused = () => Promise.reject(new Error('the scenario does not use the API'));
   const verdict = {
     raft: new RaftLog(),
     wroteAfter: () => true,
@@ -62,7 +73,11 @@ async function play(text: string, during: VerdictState, atEnd: VerdictState, ste
         get: async () => undefined,
         silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
       },
-      engine: { inject: unused, heal: unused, find: () => undefined },
+      engine: {
+        inject: async () => faultWithHits,
+        heal: async () => ({ healed: [], notHealed: [] }),
+        find: () => faultWithHits,
+      },
     },
     scenario,
     (event) => {
@@ -106,4 +121,14 @@ t.test('the response of a component is shown, or the reason for its absence', as
   t.match(await seen('component node-1 answers'), { state: 'passed' });
   t.match(await seen('component node-2 fails'), { state: 'passed', text: /node-2 is silent/ });
   t.match(await seen('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
+});
+
+t.test('a condition compares the hits of the last fault', async (t) => {
+  const text =
+    'steps: [{ fault: { kind: api, effect: loseAnswer } }, { expect: hits == 2 }, { expect: hits > 2 }]';
+  const { events } = await play(text, 'clean', 'clean');
+  t.match(events.slice(-2), [
+    { step: 3, state: 'failed', text: /hits of f1: 2/ },
+    { passed: 2, failed: 1 },
+  ]);
 });

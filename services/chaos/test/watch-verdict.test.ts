@@ -1,5 +1,6 @@
 import { statusErrors } from '@kubelab/api';
 import type { ApiTransport } from '@kubelab/client';
+import { Changing } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import t from 'tap';
 import { GapLog } from '../src/report/gap-log.js';
@@ -46,7 +47,8 @@ t.test(
       ...{ world: simulation.world('chaos-0'), namespace: 'verdict', gaps },
       // The other apiserver responds half a second later.
       transport: apiserver(simulation, () => !between(2_000, 2_500)),
-      apiservers: [{ name: 'apiserver-0', transport: apiserver(simulation, () => !between(2_000, 9_000)) }],
+      apiservers: { 'apiserver-0': { host: 'apiserver-0', port: 1 } },
+      connect: () => apiserver(simulation, () => !between(2_000, 9_000)),
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
@@ -59,3 +61,31 @@ t.test(
     await stopped;
   },
 );
+
+t.test('an added apiserver gets watches, and those of a removed one end', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const listOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
+  const apiservers = new Changing(listOf('a'));
+  const open = new Set<string>();
+  const verdict = new WatchVerdict({
+    world: simulation.world('chaos-0'),
+    namespace: 'verdict',
+    gaps: new GapLog(),
+    transport: apiserver(simulation, () => true),
+    apiservers,
+    connect: ({ host }) => {
+      open.add(host);
+      return { ...apiserver(simulation, () => true), close: async () => void open.delete(host) };
+    },
+  });
+  verdict.start();
+  await simulation.run({ untilMs: 1_000 });
+  apiservers.set(listOf('b', 'c'));
+  await simulation.run({ untilMs: 2_000 });
+  t.same([...open], ['b', 'c']);
+  t.match(verdict.status(), { watches: 5, gaps: 0, backwards: 0 });
+  const stopped = verdict.stop();
+  await simulation.run({ untilMs: 3_000 });
+  await stopped;
+  t.same([...open], []);
+});

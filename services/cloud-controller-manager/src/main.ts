@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import type { IngressNodePorts } from './ingress/service.js';
 import { tryPort, tryPortThrough } from './machine/try-port.adapter.js';
@@ -5,18 +6,26 @@ import { startCloudControllerManager } from './start.js';
 
 void runComponent({
   component: 'cloud-controller-manager',
-  about: 'Gives load balancers to Services, serves Ingresses, and keeps Nodes in line with their machines.',
+  about:
+    'Gives load balancers to Services, serves Ingresses, offers disks, and keeps Nodes in line with their machines.',
   example: '--apiserver 127.0.0.1:6454 --load-balancer-cidr 127.160.0.0/16',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     'load-balancer-cidr': {
       kind: 'cidrs',
       description: 'addresses for Services of type LoadBalancer, or a range of each IP family',
     },
     nodes: {
       kind: 'list',
+      changes: true,
       description:
         'names of all nodes; a Node that is missing here is deleted (default: nodes may come and go)',
+      default: '',
+    },
+    'disk-dir': {
+      kind: 'path',
+      description:
+        'folder that all nodes share, for the StorageClass "disk" (default: there is no such class)',
       default: '',
     },
     'ingress-host': {
@@ -31,6 +40,7 @@ void runComponent({
     },
     'has-standby': {
       kind: 'boolean',
+      changes: true,
       description: 'keep the Lease short while there are Ingresses, so that another instance takes over soon',
     },
     'egress-socket': {
@@ -54,12 +64,15 @@ void runComponent({
       network === 'loopback'
         ? { range, tryPort: socket === '' ? tryPort : tryPortThrough(socket) }
         : { range };
-    const nodes = flags.nodes.length === 0 ? undefined : flags.nodes;
     return startCloudControllerManager(world, {
       ...config,
       apiservers,
       loadBalancers,
-      nodes,
+      nodes: flags.nodes,
+      disks:
+        flags['disk-dir'] === ''
+          ? undefined
+          : { world, directory: resolve(flags['disk-dir']), instance: config.name },
       ingressHost: flags['ingress-host'],
       ingressNodePorts: readNodePorts(flags['ingress-node-ports']),
       // Only a node with a network of its own can be cut off.

@@ -1,11 +1,12 @@
 import type { LoadBalancerIngress, Node, NodeAddress, Service } from '@kubelab/api';
+import type { ControllerClient } from '@kubelab/wire/csi';
 
 /**
  * Does the work of the controllers that differs from place to place, like a provider
  * of k8s.io/cloud-provider. It has only the parts that make sense there; the
  * controllers of absent parts do not run.
  *
- * A provider stores nothing itself. After a restart, the Services and Nodes of the
+ * A provider stores nothing itself but its disks. After a restart, the Services and Nodes of the
  * cluster lead to the same answers.
  */
 export interface CloudProvider {
@@ -13,6 +14,20 @@ export interface CloudProvider {
   readonly name: string;
   readonly loadBalancers?: LoadBalancers;
   readonly instances?: Instances;
+  readonly disks?: Disks;
+}
+
+/** Volumes that every node can attach. Their driver knows a node by the name of its Node. */
+export interface Disks {
+  /** The name of the CSI driver. */
+  readonly driver: string;
+  /** The name of the StorageClass that is offered. */
+  readonly className: string;
+  /** Returns the driver's controller service, which works until the signal aborts. */
+  connect(options: {
+    readonly hasNode: (name: string) => boolean;
+    readonly signal: AbortSignal;
+  }): Promise<ControllerClient>;
 }
 
 export interface LoadBalancers {
@@ -45,6 +60,8 @@ export interface Instances {
    * so does one that never belonged to this provider.
    */
   exists(node: Node): Promise<boolean>;
+  /** Calls the listener when machines have come or gone, until the returned function is called. */
+  onChange?(listener: () => void): () => void;
 }
 
 export interface InstanceMetadata {

@@ -9,18 +9,19 @@ import {
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import type { CloudController } from './controller.js';
 import { ingressController } from './controllers/ingress.js';
 import { nodeController } from './controllers/node.js';
 import { serviceController } from './controllers/service.js';
+import { volumeController } from './controllers/volumes.js';
 import type { IngressNodePorts } from './ingress/service.js';
 import { type MachineOptions, machineProvider } from './machine/provider.js';
 import type { CloudProvider } from './provider.js';
 
 export interface CloudControllerManagerConfig extends ComponentConfig, MachineOptions {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   /** An address of this machine that every kube-proxy can reach. Ingresses are served there. */
   readonly ingressHost: string;
   /** Default: Ingresses have no NodePorts. */
@@ -28,7 +29,7 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
   /** Ingresses avoid the pods of `nodes` whose kubelet does not answer. Default: false. */
   readonly checksNodes?: boolean;
   /** Another instance can take over. Default: false. */
-  readonly hasStandby?: boolean;
+  readonly hasStandby?: MayChange<boolean>;
 }
 
 /** Returns the controllers for the parts that a provider has. */
@@ -36,6 +37,7 @@ export function controllersFor(cloud: CloudProvider): readonly CloudController[]
   return [
     ...(cloud.loadBalancers === undefined ? [] : [serviceController]),
     ...(cloud.instances === undefined ? [] : [nodeController]),
+    ...(cloud.disks === undefined ? [] : [volumeController(cloud.disks)]),
   ];
 }
 
@@ -52,7 +54,11 @@ export async function startCloudControllerManager(
   const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
-  let isUrgent = false;
+  let servesIngresses = false;
+  const isUrgent = () => servesIngresses && currentOf(config.hasStandby ?? false);
+  const hurryIfUrgent = () => {
+    if (isUrgent()) elector.hurry();
+  };
   const ingresses = ingressController({
     host: config.ingressHost,
     certificate: tls.certPem === '' ? undefined : { cert: tls.certPem, key: tls.keyPem },
@@ -63,8 +69,8 @@ export async function startCloudControllerManager(
         : undefined,
     nodePorts: config.ingressNodePorts,
     serving: (isServing) => {
-      isUrgent = isServing && config.hasStandby === true;
-      if (isUrgent) elector.hurry();
+      servesIngresses = isServing;
+      hurryIfUrgent();
     },
   });
   let reached = false;
@@ -75,7 +81,7 @@ export async function startCloudControllerManager(
     client,
     name: 'cloud-controller-manager',
     identity: name,
-    isUrgent: () => isUrgent,
+    isUrgent,
     // In a container it shares the network of a node, so its own name is no host.
     watchable: watchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
     lead: (signal) => {
@@ -89,11 +95,13 @@ export async function startCloudControllerManager(
     },
   });
   elector.start();
+  const stopFollowing = onChange(config.hasStandby ?? false, hurryIfUrgent);
   return {
     address: server.address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => reached,
     stop: async () => {
+      stopFollowing();
       await elector.stop();
       events.stop();
       await server.close();

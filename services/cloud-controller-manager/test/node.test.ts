@@ -1,4 +1,5 @@
 import { type Node, nodeKind } from '@kubelab/api';
+import { Changing } from '@kubelab/wire';
 import t from 'tap';
 import { machineProvider } from '../src/machine/provider.js';
 import type { CloudProvider, InstanceMetadata } from '../src/provider.js';
@@ -80,3 +81,20 @@ t.test(
     t.same(cluster.errors, []);
   },
 );
+
+t.test("the list of nodes is followed, and nodes that are not kubelab's are left alone", async (t) => {
+  const cluster = await CloudCluster.start(t);
+  for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
+  await lose(cluster, 'joined');
+  const nodes = new Changing<readonly string[]>(['node-1']);
+  cluster.run(machineProvider({ loadBalancers, nodes }));
+  const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
+  await cluster.until('node-1 is known', async () => (await idOf('node-1')) !== undefined);
+  await lose(cluster, 'node-1');
+  nodes.set(['node-1', 'node-2']);
+  await cluster.until('the added node is known', async () => (await idOf('node-2')) !== undefined);
+  nodes.set(['node-2']);
+  await cluster.until('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
+  t.equal(await idOf('joined'), undefined);
+  t.same(cluster.errors, []);
+});

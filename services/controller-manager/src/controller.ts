@@ -8,7 +8,7 @@ export { runControllers } from '@kubelab/client';
 export interface ControllerContext extends ControllerBase, ControllerRun {
   readonly options: ControllerOptions;
   /** Reports the end of other processes. Absent: nothing reports it. */
-  readonly watchProcess?: WatchProcess;
+  readonly watchProcess?: WatchProcess | undefined;
 }
 
 export type Controller = ControllerOf<ControllerContext>;

@@ -1,16 +1,23 @@
-import { runComponent } from '@kubelab/component';
+import { clientFlags, programOf, runComponent } from '@kubelab/component';
 import { readSigner } from './controllers/certificates.js';
 import { nodeMonitorGraceMsDefault } from './controllers/node-silence.js';
 import { readTokenKey } from './controllers/service-account-tokens.js';
 import { terminatedPodsMaxDefault } from './controllers/terminated-pods.js';
 import { startControllerManager } from './start.js';
 
+/** kube-controller-manager has these flags too. */
+const keyFlags = [
+  'cluster-signing-cert-file',
+  'cluster-signing-key-file',
+  'service-account-private-key-file',
+] as const;
+
 void runComponent({
   component: 'controller-manager',
   about: 'Runs the controllers for workloads, endpoints, nodes, namespaces, garbage collection and more.',
   example: '--apiserver 127.0.0.1:6454,127.0.0.1:6455',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     controllers: {
       kind: 'list',
       description: 'controllers to run: * for all, -NAME to leave one out',
@@ -49,9 +56,10 @@ void runComponent({
       description: 'key that signs tokens in Secrets (default: none are created)',
       default: '',
     },
+    ...clientFlags,
   },
-  start: async (world, config, flags) =>
-    startControllerManager(world, {
+  start: async (world, config, flags) => {
+    const common = {
       ...config,
       apiservers: flags.apiserver,
       controllers: flags.controllers,
@@ -59,10 +67,21 @@ void runComponent({
       nodeMonitorGraceMs: flags['node-monitor-grace-period-ms'],
       nodeRestartGraceMs: flags['node-restart-grace-period-ms'] || undefined,
       terminatedPodsMax: flags['terminated-pod-gc-threshold'],
+    };
+    const program = programOf(flags);
+    if (program !== undefined) {
+      const { startProgram } = await import('./program.js');
+      const keyFiles = Object.fromEntries(keyFlags.map((flag) => [flag, flags[flag]]));
+      return startProgram(world, common, { program, keyFiles });
+    }
+    return startControllerManager(world, {
+      ...common,
+      kubeconfig: flags.kubeconfig || undefined,
       signer: await readSigner(world, {
         certFile: flags['cluster-signing-cert-file'],
         keyFile: flags['cluster-signing-key-file'],
       }),
       tokenKey: await readTokenKey(world, flags['service-account-private-key-file']),
-    }),
+    });
+  },
 });

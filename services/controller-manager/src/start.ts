@@ -1,6 +1,6 @@
 import {
   Client,
-  connectApiserver,
+  connectCluster,
   EventRecorder,
   LeaderElector,
   QueueMetrics,
@@ -9,11 +9,12 @@ import {
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { AuthorityPem } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
-import { serveWire } from '@kubelab/wire';
+import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { type Controller, runControllers } from './controller.js';
+import { attachDetachController } from './controllers/attach-detach.js';
 import { autoscalerController } from './controllers/autoscaler.js';
-import { tokenCleaner } from './controllers/bootstrap-tokens.js';
+import { bootstrapSigner, tokenCleaner } from './controllers/bootstrap-tokens.js';
 import { certificateApprover, certificateCleaner, certificateSigner } from './controllers/certificates.js';
 import { clusterRoleAggregationController } from './controllers/clusterrole-aggregation.js';
 import { cronJobController } from './controllers/cronjob.js';
@@ -27,6 +28,7 @@ import { garbageCollector } from './controllers/garbage-collector.js';
 import { jobController } from './controllers/job.js';
 import { namespaceController } from './controllers/namespace.js';
 import { rootCaPublisher, serviceAccountController } from './controllers/namespace-defaults.js';
+import { nodeIpamController } from './controllers/node-ipam.js';
 import { nodeLifecycleController } from './controllers/node-lifecycle.js';
 import { podGarbageCollector } from './controllers/pod-garbage-collector.js';
 import { replicaSetController, replicationController } from './controllers/replicaset.js';
@@ -37,6 +39,8 @@ import { claimProtection, volumeProtection } from './controllers/storage-protect
 import { taintEvictionController } from './controllers/taint-eviction.js';
 import { ttlAfterFinishedController } from './controllers/ttl-after-finished.js';
 import { volumeBinderController } from './controllers/volume-binder.js';
+
+export const leaseName = 'kube-controller-manager';
 
 /** All controllers, in the order in which a workload needs them. */
 export const controllers: readonly Controller[] = [
@@ -54,9 +58,11 @@ export const controllers: readonly Controller[] = [
   endpointSliceController,
   endpointSliceMirroringController,
   volumeBinderController,
+  attachDetachController,
   claimProtection,
   volumeProtection,
   ephemeralVolumeController,
+  nodeIpamController,
   nodeLifecycleController,
   taintEvictionController,
   namespaceController,
@@ -70,11 +76,14 @@ export const controllers: readonly Controller[] = [
   resourceQuotaController,
   clusterRoleAggregationController,
   serviceAccountTokenController,
+  bootstrapSigner,
   tokenCleaner,
 ];
 
 export interface ControllerManagerConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
+  /** The path of a kubeconfig, whose apiserver is used instead of `apiservers`. */
+  readonly kubeconfig?: string | undefined;
   /** The names of the controllers to run: `*` for all, `-name` to leave one out. */
   readonly controllers: readonly string[];
   readonly nodeMonitorGraceMs: number;
@@ -109,28 +118,40 @@ export async function startControllerManager(
   world: World,
   config: ControllerManagerConfig,
 ): Promise<RunningComponent> {
-  const { telemetry, links, tls, name } = config;
+  const { telemetry, links, tls, name, kubeconfig } = config;
   const { log, tracer } = telemetry;
   const context = { world, telemetry, links };
-  const chosen = chooseControllers(config.controllers);
-  const transport = connectApiserver(context, { addresses: config.apiservers, tls });
+  const { transport, caPem } = await connectCluster(context, {
+    addresses: config.apiservers,
+    tls,
+    kubeconfig,
+  });
+  const chosen = chooseControllers(config.controllers).filter(
+    (controller) => controller !== rootCaPublisher || caPem !== undefined,
+  );
+  if (caPem === undefined) log.warn({}, 'the kubeconfig names no CA, so kube-root-ca.crt is not published');
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
   const { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax } = config;
   const { localVolumeDir, tokenKey, signer } = config;
   const limits = { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax };
-  const options = { ...limits, localVolumeDir, tokenKey, signer, caPem: tls.caPem };
+  const options = { ...limits, localVolumeDir, tokenKey, signer, caPem: caPem ?? '' };
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
   let reached = false;
-  const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
-  const watchable = watchableProcess(context, { name, address: server.address, tls });
-  const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable.watch };
+  const services = [config.debug];
+  const server = config.isStandalone
+    ? undefined
+    : await serveWire(context, { address: config.listen, tls, services });
+  const address = server?.address ?? config.listen;
+  // In another cluster, the address of a holder or a kubelet may be that of another machine's loopback.
+  const watchable = kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined;
+  const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
   const elector = new LeaderElector({
     world,
     log,
     tracer: config.telemetry.tracer,
     client,
-    name: 'kube-controller-manager',
+    name: leaseName,
     identity: name,
     watchable,
     lead: (signal) => runControllers(chosen, base, signal),
@@ -140,13 +161,13 @@ export async function startControllerManager(
   });
   elector.start();
   return {
-    address: server.address,
+    address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => reached,
     stop: async () => {
       await elector.stop();
       events.stop();
-      await server.close();
+      await server?.close();
       await transport.close();
     },
   };

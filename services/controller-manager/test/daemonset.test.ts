@@ -158,3 +158,14 @@ t.test('of two daemon pods on a node, the younger is deleted', async (t) => {
   );
   t.equal((await cluster.pods()).length, 3);
 });
+
+t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
+  const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
+  const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
+  await cluster.create(daemonSetKind, set({ updateStrategy }));
+  await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
+  await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
+  await cluster.advance(5_000);
+  const { updatedNumberScheduled = 0, numberReady } = (await status(cluster)) ?? {};
+  t.same([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
+});

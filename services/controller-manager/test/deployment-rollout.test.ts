@@ -180,11 +180,19 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   await cluster.create(deploymentKind, deployment(3, { strategy: { type: 'Recreate' } }));
   await cluster.until('3', () => isDone(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
+  await cluster.advance(1_000);
+  const revision = (text: string) => ({
+    generation: 2,
+    annotations: { 'deployment.kubernetes.io/revision': text },
+  });
+  t.equal((await sets(cluster)).length, 1, 'no new set while old pods terminate');
+  t.has((await get(cluster)).metadata, revision('1'));
   await cluster.until('new', async () => {
     const images = new Set((await cluster.pods()).map(image));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isDone(cluster);
   });
+  t.has((await get(cluster)).metadata, revision('2'));
 });
 
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {

@@ -142,7 +142,7 @@ t.test('publishNotReadyAddresses and headless', async (t) => {
     'status',
   );
   await cluster.advance(1_000);
-  t.match((await ends(cluster))[0]?.conditions, { ready: true, serving: true, terminating: false });
+  t.match((await ends(cluster))[0]?.conditions, { ready: true, serving: false, terminating: false });
   t.ok((await slices(cluster))[0]?.metadata.labels?.['service.kubernetes.io/headless'] !== undefined);
   t.ok(
     (await cluster.get<Endpoints>(endpointsKind, 'web')).metadata.labels?.[
@@ -296,4 +296,16 @@ t.test('as few slices as possible are written', async (t) => {
   );
   t.same(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice goes');
   t.same(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
+});
+
+t.test('Endpoints omit pods without the named port, and an ExternalName has none', async (t) => {
+  const cluster = await start(t);
+  const external = service({ type: 'ExternalName', externalName: 'x.example' });
+  await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });
+  await cluster.create(serviceKind, service({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
+  await addPod(cluster, 'a');
+  await cluster.advance(2_000);
+  t.match(await slices(cluster), [{ metadata: { generateName: 'web-' }, endpoints: [{}] }]);
+  t.equal((await cluster.get<Endpoints>(endpointsKind, 'web')).subsets, undefined);
+  t.notOk((await cluster.list(endpointsKind)).some(({ metadata }) => metadata.name === 'external'));
 });

@@ -180,12 +180,13 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   const cluster = await start(t, () => exits(0, 5_000));
   await cluster.create(jobKind, job({ parallelism: 2, completions: 2 }));
   await cluster.until('2 active', async () => (await status(cluster))?.active === 2);
+  const { startTime = '' } = (await status(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
   await cluster.until('none', async () => (await cluster.pods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await condition(cluster, 'Suspended'));
   const suspended = await status(cluster);
-  t.equal(suspended?.startTime, undefined);
+  t.equal(suspended?.startTime, startTime);
   t.equal(suspended?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
@@ -193,6 +194,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
     (await cluster.events()).filter((one) => /^(Suspended|Resumed)/.test(one)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
   );
+  t.not((await status(cluster))?.startTime, startTime);
   t.equal((await status(cluster))?.succeeded, 2);
 });
 
@@ -278,4 +280,12 @@ t.test('pure parts', async (t) => {
   };
   const rules = [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }];
   t.equal(judgeFailure(job({ podFailurePolicy: { rules } }), disrupted).action, 'Ignore');
+});
+
+t.test('the generateName of an indexed pod ends with its index, also for a long name', async (t) => {
+  const cluster = await start(t);
+  const metadata = { name: 'a'.repeat(60), namespace: 'default' };
+  await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
+  await cluster.until('a pod', () => made(cluster) === 1);
+  t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });

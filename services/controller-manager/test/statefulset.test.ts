@@ -301,3 +301,36 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
   ]);
   t.equal(steps.length, 2);
 });
+
+t.test('the set controls the claims that go with it, unless they have another controller', async (t) => {
+  const cluster = await start(t);
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+  await cluster.create(
+    statefulSetKind,
+    set(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
+  );
+  await cluster.until('ready', async () => (await status(cluster))?.readyReplicas === 1);
+  const owners = async () =>
+    (await cluster.get(persistentVolumeClaimKind, 'data-db-0')).metadata.ownerReferences;
+  t.match(await owners(), [{ kind: 'StatefulSet', controller: true, blockOwnerDeletion: true }]);
+  const ownerReferences = [
+    { apiVersion: 'example.com/v1', kind: 'Db', name: 'a', uid: 'u', controller: true },
+  ];
+  await cluster.patch(persistentVolumeClaimKind, 'data-db-0', { metadata: { ownerReferences } });
+  await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 2 } });
+  await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  t.same(await owners(), ownerReferences);
+});
+
+t.test('a rolling update without a partition replaces each pod once', async (t) => {
+  const cluster = await start(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
+  const updateStrategy = { type: 'RollingUpdate' };
+  await cluster.create(statefulSetKind, set(3, { updateStrategy }));
+  await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
+  await cluster.advance(10_000);
+  t.same((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
+  t.same((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.equal(new Set(cluster.podHistory.map(({ metadata }) => metadata.uid)).size, 6);
+  t.equal(cluster.podHistory[0]?.metadata.generateName, 'db-');
+});

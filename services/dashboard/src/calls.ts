@@ -1,6 +1,10 @@
+import { instanceNamed } from '@kubelab/topology';
 import {
   dialWire,
+  type MayChange,
   noBytes,
+  onChange,
+  PerEntry,
   type WireClient,
   type WireContext,
   WireError,
@@ -25,8 +29,11 @@ const unaryAllowed = [
 ];
 const streamsAllowed = ['chaos.follow', 'verdict.follow', 'scenario.run'];
 
-/** `refused`: an attempt to connect has shown that the process has ended. */
-export type ConnectionChange = 'opened' | 'closed' | 'refused';
+/**
+ * `refused`: an attempt to connect has shown that the process has ended. `added` and `removed`: the
+ * component has joined or left the cluster. `names` and `client()` show that already.
+ */
+export type ConnectionChange = 'opened' | 'closed' | 'refused' | 'added' | 'removed';
 
 /**
  * Calls the cluster's components with the dashboard's certificate. The caller must check
@@ -48,28 +55,39 @@ export interface Calls {
 export function createCalls(
   context: WireContext,
   tls: TlsMaterial,
-  components: Readonly<Record<string, Address>>,
+  components: MayChange<Readonly<Record<string, Address>>>,
 ): Calls {
   const listeners = new Set<(name: string, change: ConnectionChange) => void>();
-  const dial = (name: string, address: Address) => {
-    const report = (change: ConnectionChange) => () => {
-      for (const listener of listeners) listener(name, change);
-    };
-    const hooks = { opened: report('opened'), closed: report('closed'), refused: report('refused') };
-    return dialWire(context, { addresses: [address], tls, to: name, ...hooks });
+  const report = (name: string, change: ConnectionChange) => {
+    for (const listener of listeners) listener(name, change);
   };
-  const clients = new Map(Object.entries(components).map(([name, address]) => [name, dial(name, address)]));
+  const peers = new PerEntry(components, (name, address) => {
+    const hook = (change: ConnectionChange) => () => {
+      if (peers.get(name)?.client === client) report(name, change);
+    };
+    const hooks = { opened: hook('opened'), closed: hook('closed'), refused: hook('refused') };
+    const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
+    return { name, client, end: () => void client.close() };
+  });
+  let all = peers.values();
+  let names = all.map(({ name }) => name);
+  const stopFollowing = onChange(components, () => {
+    const before = all;
+    all = peers.values();
+    names = all.map(({ name }) => name);
+    for (const peer of before) if (!all.includes(peer)) report(peer.name, 'removed');
+    for (const peer of all) if (!before.includes(peer)) report(peer.name, 'added');
+  });
   const known = (name: string): WireClient => {
-    const client = clients.get(name);
-    if (client !== undefined) return client;
-    throw new WireError(
-      'notFound',
-      `no component is called '${name}'; there are: ${[...clients.keys()].join(', ')}`,
-    );
+    const client = peers.get(name)?.client;
+    if (client === undefined) throw unknownError(name, names);
+    return client;
   };
   return {
-    names: [...clients.keys()],
-    client: (name) => clients.get(name),
+    get names() {
+      return names;
+    },
+    client: (name) => peers.get(name)?.client,
     onConnection: (listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
@@ -94,9 +112,18 @@ export function createCalls(
       return known(name).openStream(method, { head, payload: noBytes }, options);
     },
     close: async () => {
-      await Promise.all([...clients.values()].map((client) => client.close()));
+      stopFollowing();
+      peers.stop();
+      await Promise.all(all.map(({ client }) => client.close()));
     },
   };
+}
+
+function unknownError(name: string, names: readonly string[]): WireError {
+  const kind = instanceNamed(name)?.description.kind;
+  if (kind !== undefined && !names.some((other) => instanceNamed(other)?.description.kind === kind))
+    return new WireError('unavailable', `this cluster has no ${name}; 'kubelab add ${kind}' adds it`);
+  return new WireError('notFound', `no component is called '${name}'; there are: ${names.join(', ')}`);
 }
 
 function assertAllowed(allowed: readonly string[], method: string): void {

@@ -1,1 +1,1 @@
-export { type DashboardConfig, startDashboard } from './start.js';
+export { type DashboardConfig, type RunningDashboard, startDashboard } from './start.js';

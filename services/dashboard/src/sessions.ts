@@ -2,9 +2,9 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Identity, World } from '@kubelab/world';
 
 /** A sign-in link from the terminal expires after this time. The user can request another. */
-const tokenTtlMs = 5 * 60_000;
+const tokenTtlMsDefault = 5 * 60_000;
 const tokensMax = 100;
-const sessionTtlMs = 12 * 3_600_000;
+export const sessionTtlMs = 12 * 3_600_000;
 const revokedMax = 1_000;
 
 export interface Sessions {
@@ -25,7 +25,11 @@ export interface Sessions {
  * therefore stay signed in when the dashboard restarts. One-time tokens are stored in memory, so that each
  * works only once, and are lost in a restart.
  */
-export function createSessions(world: Pick<World, 'clock' | 'random'>, secret: string): Sessions {
+export function createSessions(
+  world: Pick<World, 'clock' | 'random'>,
+  secret: string,
+  tokenTtlMs = tokenTtlMsDefault,
+): Sessions {
   // This text differs from that of an earlier version, which stored sessions as cookies. It invalidates those
   // sessions, because browsers sent them to every port.
   const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();

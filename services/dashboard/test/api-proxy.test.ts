@@ -3,6 +3,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { Server } from 'node:net';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
+import { Changing } from '@kubelab/wire';
 import { type Address, createRealWorld, type Identity, type TlsMaterial } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { createApiProxy } from '../src/http/api-proxy.adapter.js';
@@ -52,7 +53,7 @@ async function start(t: Test) {
   const tls = await certificate();
   const first = await startApiserver(t, 'first', tls);
   const second = await startApiserver(t, 'second', tls);
-  const apiservers = [first.address, second.address];
+  const apiservers = new Changing<readonly Address[]>([first.address, second.address]);
   const proxy = createApiProxy({
     apiservers,
     tls,
@@ -70,11 +71,11 @@ async function start(t: Test) {
   t.equal(await ask(), 'first');
   /** Resolves when the first apiserver holds a request that it will never answer. */
   const pauseFirst = () => new Promise<void>((resolve) => (first.state.held = resolve));
-  return { proxy, port, get, ask, pauseFirst };
+  return { proxy, port, get, ask, pauseFirst, apiservers, first, second };
 }
 
 t.test('open requests to a silent apiserver end, and are sent to another one', async (t) => {
-  const { proxy, port, get, ask, pauseFirst } = await start(t);
+  const { proxy, port, get, ask, pauseFirst, first } = await start(t);
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const upgraded = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
     request({ host, port, path: '/', headers })
@@ -89,11 +90,19 @@ t.test('open requests to a silent apiserver end, and are sent to another one', a
   const held = pauseFirst();
   const waiting = ask();
   await held;
-  proxy.leave(0);
+  proxy.leave(first.address);
   await upgraded.ended;
   await t.rejects(watch.text(), 'a watch that is cut off is no watch that ended');
   t.equal(await waiting, 'second');
   t.equal(await ask(), 'second');
+});
+
+t.test('requests follow the list of apiservers', async (t) => {
+  const { get, ask, apiservers, second } = await start(t);
+  apiservers.set([second.address]);
+  t.equal(await ask(), 'second');
+  apiservers.set([]);
+  t.equal((await get('/')).status, 503);
 });
 
 t.test('a program behind an apiserver cannot change what the browser stores', async (t) => {

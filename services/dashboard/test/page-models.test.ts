@@ -228,6 +228,10 @@ t.test('the form creates the fault that it shows', async (t) => {
     target: 'etcd-raft-1',
     full: true,
   });
+  t.strictSame(
+    faultOf('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
+    { kind: 'api', effect: 'fail', code: 409, verbs: ['update', 'patch'], count: 2 },
+  );
   t.same(faultOf('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
   t.same(faultOf('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
 });

@@ -28,10 +28,11 @@ t.test('the death of the leader is followed by one election, whatever arrives fi
     seen.raft(both, atMs);
     seen.look([look('etcd-raft-0', 'running', 'leader'), look('etcd-raft-1', 'running', 'leader')], atMs);
   }
-  seen.look([look('etcd-raft-0', 'silent', '', 1_000)], 2_000);
-  seen.look([look('etcd-raft-0', 'down', '', 1_000)], 3_000);
-  seen.look([look('etcd-raft-0', 'starting', '', 3_500)], 4_000);
-  seen.look([look('etcd-raft-0', 'running', 'follower', 3_500)], 5_000);
+  const next = look('etcd-raft-1', 'running', 'leader');
+  seen.look([look('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
+  seen.look([look('etcd-raft-0', 'down', '', 1_000), next], 3_000);
+  seen.look([look('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
+  seen.look([look('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
   t.same(linesOf(seen), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 leads the store now, in term 3',
@@ -120,6 +121,8 @@ t.test('cards say what a component is, and show only one leader', async (t) => {
     words: 'runs pods',
   });
   t.match(cardOf('node-1', look('node-1', 'starting', 'serving'), []), { words: 'not ready' });
+  const hosted = { ...look('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
+  t.match(cardOf('scheduler-2', hosted, []), { words: 'standby · kube-scheduler' });
 });
 
 function pod(name: string, nodeName: string, more: { uid?: string; deleted?: true } = {}): PodCell {

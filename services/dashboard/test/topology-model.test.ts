@@ -1,6 +1,7 @@
 import { instancesOf, type Shape } from '@kubelab/topology';
 import t from 'tap';
 import { type Box, fittedLayout, type Layout, type Placed, type Size } from '../page/src/model/layout.js';
+import { podsHeightFor } from '../page/src/model/pod-places.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
 
@@ -19,6 +20,12 @@ const clusters = [
   clusterOf({ etcdMembers: 4, apiservers: 3, nodes: 5, containers: true }),
   clusterOf({ etcdMembers: 6, nodes: 3, hollowKubelets: 1 }),
   clusterOf({ etcdMembers: 9, nodes: 12 }),
+  clusterOf({
+    etcdMembers: 5,
+    apiservers: 5,
+    numbers: { kubelet: [2, 7], scheduler: [], dns: [], chaos: [] },
+  }),
+  clusterOf({ apiservers: 10, nodes: 4, numbers: { 'etcd-raft': [3, 5, 8], 'kube-proxy': [] } }),
 ];
 /** The room for the drawing on a screen of 1280 x 720, beside a lab, and on a phone. */
 const frames = {
@@ -27,7 +34,7 @@ const frames = {
   phone: { width: 356, height: 600 },
 };
 const fitted = (names: readonly string[], frame: Size) =>
-  fittedLayout({ names, podsHeight: 64, hasOtherNodes: false }, frame);
+  fittedLayout({ names, podsHeight: podsHeightFor(0), hasOtherNodes: false }, frame);
 const layouts = clusters.flatMap((names) =>
   Object.values(frames).map((frame) => fitted(names, frame).layout),
 );

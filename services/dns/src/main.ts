@@ -17,7 +17,7 @@ void runComponent({
   about: "Answers DNS questions about the cluster's Services and pods, and forwards others.",
   example: '--apiserver 127.0.0.1:6454 --dns-listen 127.32.0.230:10053 --cluster-dns 127.96.0.10',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     'dns-listen': { kind: 'address', description: 'address for questions, by UDP and TCP' },
     'advertise-host': {
       kind: 'string',
@@ -30,7 +30,12 @@ void runComponent({
       description: "zone of the cluster's names",
       default: 'cluster.local',
     },
-    peers: { kind: 'members', description: 'the other servers: NAME=HOST:PORT,...', default: '' },
+    peers: {
+      kind: 'members',
+      changes: true,
+      description: 'the other servers: NAME=HOST:PORT,...',
+      default: '',
+    },
     'resolv-conf': {
       kind: 'path',
       description: 'file with the servers for names outside of the cluster',
@@ -55,7 +60,7 @@ void runComponent({
       advertiseHost: flags['advertise-host'] || undefined,
       clusterIp: flags['cluster-dns'],
       clusterDomain: flags['cluster-domain'],
-      peers: Object.entries(flags.peers).map(([name, address]) => ({ name, address })),
+      peers: flags.peers,
       upstreams:
         flags.upstream.length > 0 ? readServers(flags.upstream) : { resolvConf: flags['resolv-conf'] },
       egressSocket: flags['egress-socket'] || undefined,

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { Client, connectApiserver, Informer, watchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { NetworkExchange } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
@@ -19,7 +19,7 @@ import { Responder } from './server/responder.js';
 import { informedObjects } from './zone/informed.js';
 
 export interface DnsConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   /** The address for questions, by UDP and TCP. */
   readonly dnsListen: Address;
   /** The address at which others reach it, if it listens on all addresses. */
@@ -29,7 +29,7 @@ export interface DnsConfig extends ComponentConfig {
   /** The address of the Service `kube-dns`. */
   readonly clusterIp: string;
   /** The other servers of the Service. */
-  readonly peers: readonly { readonly name: string; readonly address: Address }[];
+  readonly peers: MayChange<Readonly<Record<string, Address>>>;
   /** The servers for names outside of the cluster, or the file that lists them. */
   readonly upstreams: readonly Address[] | { readonly resolvConf: string };
   /** See ExchangeOptions. */

@@ -8,7 +8,8 @@ import {
 } from '@kubelab/api';
 import { Client, type InformerHandlers, type WatchProcess } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { createSimulation } from '@kubelab/world';
+import { Changing, type MayChange } from '@kubelab/wire';
+import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Publisher } from '../src/publish/publisher.js';
 
@@ -84,20 +85,24 @@ async function startBoth(api = new Api()) {
       close: () => {},
     };
   };
-  const start = (name: string, peer: string) => {
+  const peersOfFirst = new Changing<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
+  const start = (name: string, peers: MayChange<Record<string, Address>>) => {
     const world = simulation.world(name);
     const { client, services, slices } = api;
     const publisher = new Publisher({
       ...{ world, client, services, slices, name, watch, clusterIp: '10.96.0.10' },
       ...{ log: silentTelemetry(world, 'dns', name).log, address: { host: '10.0.0.1', port: 10_053 } },
-      peers: [{ name: peer, address: { host: peer, port: 1 } }],
+      peers,
     });
     publisher.start();
     return publisher;
   };
-  const servers = [start('dns-0', 'dns-1'), start('dns-1', 'dns-0')] as const;
+  const servers = [
+    start('dns-0', peersOfFirst),
+    start('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
+  ] as const;
   await pass(10);
-  return { api, servers, ends, silent };
+  return { api, servers, ends, silent, peersOfFirst };
 }
 
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
@@ -140,6 +145,18 @@ t.test('a silent server is removed, but only once if it still runs', async (t) =
   t.same(api.ready(), ['dns-0', 'dns-1'], 'a short silence is tolerated');
   await pass(4_000);
   t.same(api.ready(), ['dns-0']);
+});
+
+t.test('a server that leaves the list is taken out, and an added one is watched', async (t) => {
+  const { api, servers, ends, peersOfFirst } = await startBoth();
+  const slice = api.slicesByName.get('kube-dns-dns-1');
+  await servers[1].stop();
+  if (slice !== undefined) api.write(slice);
+  await pass(10);
+  peersOfFirst.set({ 'dns-2': { host: 'dns-2', port: 1 } });
+  await pass(10);
+  t.same(api.ready(), ['dns-0']);
+  t.ok(ends.has('dns-2'));
 });
 
 t.test('failed writes are retried, unless another Service has the address', async (t) => {

@@ -1,10 +1,10 @@
 import { FlagError, runComponent } from '@kubelab/component';
 import type { Address, World } from '@kubelab/world';
+import { startGuardedMember } from './backup/guarded-start.js';
 import type { Backend } from './mvcc/backend.js';
 import { readAutoCompaction, readDuration } from './server/auto-compaction.js';
 import { initialClusterTokenDefault } from './server/new-cluster.js';
 import { serverDefaults } from './server/open-state.js';
-import { startEtcdRaft } from './server/start.js';
 
 void runComponent({
   component: 'etcd-raft',
@@ -23,6 +23,16 @@ void runComponent({
       kind: 'string',
       description: 'distinguishes clusters that have the same members',
       default: initialClusterTokenDefault,
+    },
+    'wait-for-members': {
+      kind: 'boolean',
+      description:
+        'without data, found a new cluster only after all other members have answered that they have none',
+    },
+    'remote-restore': {
+      kind: 'boolean',
+      description:
+        "let 'kubelab restore' replace the data over --listen, and stay reachable if it is lost or damaged",
     },
     'listen-client': {
       kind: 'addresses',
@@ -85,12 +95,14 @@ void runComponent({
   },
   example: '--data-dir data --initial-cluster etcd-raft-0=127.0.0.1:7000',
   start: (world, config, flags) =>
-    startEtcdRaft(world, {
+    startGuardedMember(world, {
       ...config,
       dataDirectory: flags['data-dir'],
       initialCluster: flags['initial-cluster'],
       initialClusterState: clusterState(flags['initial-cluster-state']),
       initialClusterToken: flags['initial-cluster-token'],
+      waitForMembers: flags['wait-for-members'],
+      remoteRestore: flags['remote-restore'],
       listenClient: oneAddress('listen-client', flags['listen-client']),
       advertiseClient: oneAddress('advertise-client', flags['advertise-client']),
       openBackend: backendOf(world, flags.backend),

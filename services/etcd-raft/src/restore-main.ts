@@ -19,6 +19,15 @@ const flags = {
     default: initialClusterTokenDefault,
   },
   'skip-hash-check': { kind: 'boolean', description: "the file is a copy of an etcd member's database" },
+  'bump-revision': {
+    kind: 'int',
+    description: 'add this to the revision, so that none is used twice; needs --mark-compacted',
+    default: '0',
+  },
+  'mark-compacted': {
+    kind: 'boolean',
+    description: 'compact at the new revision, so that watchers read everything again; needs --bump-revision',
+  },
 } as const;
 
 const command = 'node dist/etcd-raft-restore.mjs';
@@ -33,6 +42,8 @@ if (args.includes('--help')) process.stdout.write(helpText(command, about, flags
 else
   try {
     const given = parseFlags(flags, args);
+    if (given['bump-revision'] < 0 || given['bump-revision'] > 0 !== given['mark-compacted'])
+      throw new FlagError('give both --mark-compacted and a --bump-revision above 0, or neither');
     const world = createRealWorld({ host: given.name });
     const telemetry = createTelemetry({
       ...{ component: 'etcd-raft', instance: given.name, world },
@@ -45,6 +56,7 @@ else
       initialCluster: given['initial-cluster'],
       initialClusterToken: given['initial-cluster-token'],
       skipHashCheck: given['skip-hash-check'],
+      bumpRevision: given['bump-revision'],
       log: telemetry.log,
     });
     if (foreignPasswords.length > 0)

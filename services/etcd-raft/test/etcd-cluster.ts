@@ -10,13 +10,14 @@ import {
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, type Links } from '@kubelab/wire';
 import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
+import { type GuardedConfig, startGuardedMember } from '../src/backup/guarded-start.js';
 import type { Caller, EtcdServer } from '../src/etcd-server.js';
-import { type EtcdRaftConfig, type ReplicatedState, startEtcdRaft } from '../src/server/start.js';
+import type { ReplicatedState } from '../src/server/start.js';
 import { createCheapPasswordHasher } from '../src/state/passwords.adapter.js';
 
 const port = 2380;
 
-function tlsOf(commonName: string, organization: string): TlsMaterial {
+export function tlsOf(commonName: string, organization: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [organization] } };
 }
 
@@ -50,9 +51,9 @@ export interface RunningMember {
 export class EtcdCluster {
   readonly simulation: Simulation;
   readonly members = new Map<string, RunningMember>();
-  readonly #config: Partial<EtcdRaftConfig>;
+  readonly #config: Partial<GuardedConfig>;
 
-  constructor(seed: number, config: Partial<EtcdRaftConfig> = {}) {
+  constructor(seed: number, config: Partial<GuardedConfig> = {}) {
     this.simulation = createSimulation({ seed });
     this.#config = config;
   }
@@ -60,7 +61,7 @@ export class EtcdCluster {
   async start(
     name: string,
     cluster: readonly string[],
-    config: Partial<EtcdRaftConfig> = {},
+    config: Partial<GuardedConfig> = {},
   ): Promise<RunningMember> {
     const world = this.simulation.world(name);
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
@@ -72,7 +73,7 @@ export class EtcdCluster {
     });
     let member: RunningMember | undefined;
     let role = '';
-    const running = await startEtcdRaft(world, {
+    const running = await startGuardedMember(world, {
       ...{ name, telemetry, links, debug, dataDirectory: '/data' },
       listen: { host: name, port },
       tls: tlsOf(name, 'kubelab:etcd-members'),
@@ -97,7 +98,7 @@ export class EtcdCluster {
         this.members.set(name, member);
       },
     });
-    if (member === undefined) throw new Error(`${name} shows nothing`);
+    if (member === undefined) throw new Error(`${name} stands by as ${running.role()}`);
     return member;
   }
 

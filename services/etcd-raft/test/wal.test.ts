@@ -126,7 +126,7 @@ t.test(
       return open(world);
     });
     await t.rejects(damaged, WalCorruptionError);
-    await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*move its data directory away/);
+    await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
   },
 );
 

@@ -28,8 +28,17 @@ export interface Source {
   readonly name: string;
   /** It connects again by itself. A stream with an infinite deadline waits until it has. */
   readonly client: WireClient;
+  /** Aborts when the component is removed from the cluster, or history-0 stops. */
+  readonly over: AbortSignal;
   /** Reports the events of DialOptions until the returned function is called. */
   follow(listener: (event: 'opened' | 'refused' | ConnectionLoss) => void): () => void;
+}
+
+/** The components that the cluster has at the moment. */
+export interface Sources {
+  list(): readonly Source[];
+  /** Runs `work` for each of them, and for each that is added. Resolves when all has ended after the stop. */
+  each(work: (source: Source) => Promise<void>): Promise<void>;
 }
 
 export interface KeeperContext {
@@ -37,7 +46,7 @@ export interface KeeperContext {
   readonly telemetry: Telemetry;
   readonly folder: DataFolder;
   readonly gaps: Gaps;
-  readonly sources: readonly Source[];
+  readonly sources: Sources;
   /** The variables OTEL_* of this process. */
   readonly otel: Readonly<Record<string, string | undefined>>;
   /** Aborts when history-0 stops. */

@@ -7,8 +7,12 @@ void runComponent({
   about: 'Keeps the incidents, logs, changes of objects, traces and usage of a cluster.',
   example: '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --data-dir data',
   flags: {
-    components: { kind: 'members', description: 'all other components: NAME=HOST:PORT,...' },
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses, to check permissions" },
+    components: { kind: 'members', changes: true, description: 'all other components: NAME=HOST:PORT,...' },
+    apiserver: {
+      kind: 'addresses',
+      changes: true,
+      description: "the apiservers' wire addresses, to check permissions",
+    },
     'data-dir': { kind: 'path', description: 'folder of the history' },
     'max-size': { kind: 'int', description: 'size of the folder in MiB', default: `${historyMiB.usual}` },
     'max-age': {

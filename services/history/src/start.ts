@@ -7,11 +7,11 @@ import {
   withDataDirectory,
 } from '@kubelab/component';
 import type { HistoryStatus } from '@kubelab/history/status';
-import { serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
+import { derived, type MayChange, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { keepChanges } from './changes/keeper.js';
 import { collect } from './collect/collector.js';
-import { dialSource } from './collect/source.js';
+import { dialSources } from './collect/source.js';
 import { keepIncidents } from './incidents/keeper.js';
 import type { Keeper, KeeperContext } from './keeper.js';
 import { keepLogs } from './logs/keeper.js';
@@ -28,9 +28,9 @@ const keepers = [keepIncidents, keepLogs, keepChanges, keepUsage];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */
-  readonly components: Readonly<Record<string, Address>>;
+  readonly components: MayChange<Readonly<Record<string, Address>>>;
   /** They check the permissions of readers. */
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly dataDirectory: string;
   readonly limits: LogLimits;
   readonly otel?: KeeperContext['otel'];
@@ -48,8 +48,11 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const folder = await DataFolder.open(world, telemetry.log, config.dataDirectory, config.limits);
   const gaps = await Gaps.open(folder, telemetry.metrics);
   const stop = new AbortController();
-  const addresses = { ...config.components, [config.name]: ownAddress(config.listen) };
-  const sources = Object.entries(addresses).map(([name, address]) => dialSource(wire, tls, name, address));
+  const addresses = derived(config.components, (others) => ({
+    ...others,
+    [config.name]: ownAddress(config.listen),
+  }));
+  const sources = dialSources(wire, tls, addresses, stop.signal);
   const context = { world, telemetry, folder, gaps, sources, otel, stopping: stop.signal };
   const started: Keeper[] = [keepStatus(context)];
   for (const keep of keepers) started.push(await keep(context));
@@ -57,7 +60,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const services = [config.debug, historyService(api, started)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
   const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));
-  const collecting = Promise.all(sources.map((source) => collect({ ...context, sinks }, source)));
+  const collecting = sources.each((source) => collect({ ...context, sinks }, source));
   const tidying = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
   let stopped: Promise<void> | undefined;
   const shutDown = async () => {
@@ -65,7 +68,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     tidying.cancel();
     await Promise.all([collecting, server.close(0), api.close()]);
     for (const keeper of started) await keeper.close?.();
-    await Promise.all([folder.close(), ...sources.map(({ client }) => client.close())]);
+    await folder.close();
   };
   return {
     address: server.address,
@@ -104,7 +107,7 @@ function keepStatus({ folder, gaps, sources, telemetry: { metrics } }: KeeperCon
           ageMaxMs: folder.limits.ageMaxMs,
           parts: folder.status(),
           gaps: await gaps.find(),
-          unreached: sources.flatMap(({ name, client }) => (client.connected ? [] : [name])),
+          unreached: sources.list().flatMap(({ name, client }) => (client.connected ? [] : [name])),
           problem: folder.problem,
         };
       },

@@ -33,7 +33,15 @@ async function openKeeper(bytesMax = 64 * 2 ** 20) {
   const open = async () => {
     const folder = await DataFolder.open(world, telemetry.log, '/data', { bytesMax, ageMaxMs: 200 * hourMs });
     const gaps = await Gaps.open(folder, telemetry.metrics);
-    const context = { world, telemetry, folder, gaps, sources: [], otel: {}, stopping: signal };
+    const context = {
+      world,
+      telemetry,
+      folder,
+      gaps,
+      sources: { list: () => [], each: async () => {} },
+      otel: {},
+      stopping: signal,
+    };
     return { folder, keeper: await keepUsage(context) };
   };
   let opened = await finish(simulation, open());

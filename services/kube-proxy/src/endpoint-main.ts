@@ -1,4 +1,5 @@
 import { runComponent } from '@kubelab/component';
+import { derived } from '@kubelab/wire';
 import { parseForward, startEndpoint } from './endpoint.js';
 
 void runComponent({
@@ -6,8 +7,15 @@ void runComponent({
   about: 'Forwards TCP connections from one address to an apiserver that works.',
   example: '--forward 127.0.0.1:6443=127.0.0.1:6444,127.0.0.1:6445',
   flags: {
-    forward: { kind: 'string', description: 'HOST:PORT=HOST:PORT,HOST:PORT (several with ; between)' },
+    forward: {
+      kind: 'string',
+      changes: true,
+      description: 'HOST:PORT=HOST:PORT,HOST:PORT (several with ; between)',
+    },
   },
   start: (world, config, flags) =>
-    startEndpoint(world, { ...config, forwards: flags.forward.split(';').map(parseForward) }),
+    startEndpoint(world, {
+      ...config,
+      forwards: derived(flags.forward, (text) => text.split(';').map(parseForward)),
+    }),
 });

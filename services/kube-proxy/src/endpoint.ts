@@ -1,5 +1,5 @@
-import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab/component';
+import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
 import type { DesiredListener } from './rules/rules.js';
@@ -10,10 +10,10 @@ export interface Forward {
 }
 
 export interface EndpointConfig extends ComponentConfig {
-  readonly forwards: readonly Forward[];
+  readonly forwards: MayChange<readonly Forward[]>;
 }
 
-/** Parses `HOST:PORT=HOST:PORT,HOST:PORT`. Throws an Error that shows this format. */
+/** Parses `HOST:PORT=HOST:PORT,HOST:PORT`. Throws a FlagError that shows this format. */
 export function parseForward(text: string): Forward {
   const [from = '', to = ''] = text.split(/=(.*)/s);
   return { from: parseAddress(from), to: to.split(',').map(parseAddress) };
@@ -22,7 +22,7 @@ export function parseForward(text: string): Forward {
 function parseAddress(text: string): Address {
   const match = /^\[?([^\]]+?)\]?:(\d{1,5})$/.exec(text);
   const [, host, port] = match ?? [];
-  if (host === undefined) throw new Error(`--forward must be HOST:PORT=HOST:PORT,..., not '${text}'`);
+  if (host === undefined) throw new FlagError(`--forward must be HOST:PORT=HOST:PORT,..., not '${text}'`);
   return { host, port: Number(port) };
 }
 
@@ -37,13 +37,16 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     { world, telemetry, links },
     { address: config.listen, tls, services: [config.debug] },
   );
-  proxy.apply(config.forwards.map(listenerOf));
+  const apply = () => proxy.apply(currentOf(config.forwards).map(listenerOf));
+  const stopFollowing = onChange(config.forwards, apply);
+  apply();
   await proxy.settled();
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => proxy.bound().length === config.forwards.length,
+    ready: () => proxy.bound().length === currentOf(config.forwards).length,
     stop: async () => {
+      stopFollowing();
       proxy.stop();
       await server.close();
     },

@@ -1,4 +1,5 @@
 export { type EndpointConfig, type Forward, parseForward, startEndpoint } from './endpoint.js';
+export { PodFaults } from './faults/pod-faults.js';
 export { publishedAddress } from './load-balancer/notice.js';
 export { NodeServices, type NodeServicesOptions } from './nftables/node-services.js';
 export { type FilterChange, filterChange } from './nftables/table-change.js';
@@ -7,4 +8,4 @@ export { TcpProxy, type TcpProxyOptions } from './proxy/tcp-proxy.adapter.js';
 export { UdpServer, type UdpServerOptions } from './proxy/udp-server.adapter.js';
 export type { Backend } from './rules/endpoints.js';
 export { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
-export { type KubeProxyConfig, startKubeProxy } from './start.js';
+export { type KubeProxyConfig, type RunningKubeProxy, startKubeProxy } from './start.js';

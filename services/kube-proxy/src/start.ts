@@ -3,17 +3,20 @@ import {
   endpointSliceKind,
   type Node,
   nodeKind,
+  type Pod,
+  podKind,
   type Service,
   serviceKind,
 } from '@kubelab/api';
 import { Client, connectApiserver, EventRecorder, endpointChanges, Informer } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { TableWatch } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { LocalAddresses } from './addresses.js';
 import { ClusterNodes } from './cluster-nodes.js';
 import { DeniedPorts } from './denied-ports.js';
+import { PodFaults } from './faults/pod-faults.js';
 import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nftables/node-services.js';
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
@@ -32,7 +35,7 @@ const resyncMs = 10_000;
 const addressRetryMs = 1_000;
 
 export interface KubeProxyConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly nodeName: string;
   readonly nodeIp: string;
   /** The node's second InternalIP, in a cluster with both IP families. */
@@ -50,8 +53,13 @@ export interface KubeProxyConfig extends ComponentConfig {
   readonly meetingAddress?: Address | undefined;
 }
 
+export interface RunningKubeProxy extends RunningComponent {
+  /** For faults from within the process. */
+  readonly faults: Pick<PodFaults, 'add'>;
+}
+
 /** Serves the cluster's Services on this node. */
-export async function startKubeProxy(world: World, config: KubeProxyConfig): Promise<RunningComponent> {
+export async function startKubeProxy(world: World, config: KubeProxyConfig): Promise<RunningKubeProxy> {
   const { telemetry, links, tls, network } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
@@ -67,17 +75,9 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const watch = new TableWatch({ world, log });
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, place: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
-  const deniedPorts = new DeniedPorts({
-    ...{ log, find: (key) => services.get(key) },
-    record: (service, event) => {
-      if (plane.reportsShared) events.record(service, event);
-    },
-  });
-  const plane = new DataPlane({
-    ...{ world, telemetry, spans, permits: policies.permits, meetingAddress: config.meetingAddress },
-    healthHosts: hosts.health,
-    denied: (service) => deniedPorts.report(service),
-  });
+  const followPods = () => new Informer<Pod>(client, podKind, { world, log });
+  const faults = new PodFaults({ ...config, world, nodes, followPods, watch });
+  const plane = openDataPlane(world, config, { spans, policies, faults, services, events });
   const addresses = new LocalAddresses({
     ...{ world, log },
     device: network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' },
@@ -114,7 +114,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const allNodes = new ClusterNodes(following);
   const rules = kernelRules(config, { world, telemetry, watch, nodes: () => allNodes.list() });
   const pods = new NodePods({ ...following, hosts: hosts.udp });
-  const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
+  const served = [config.debug, faults.service()];
+  const server = await serveWire(context, { address: config.listen, tls, services: served });
   noteChanges(spans, services, slices);
   for (const informer of [services, slices]) {
     informer.handle({ changed: soon, deleted: soon });
@@ -127,6 +128,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const resync = world.timers.setInterval(soon, resyncMs);
   return {
     address: server.address,
+    faults,
     role: () => 'serving',
     ready: () => services.synced && slices.synced,
     stop: async () => {
@@ -134,11 +136,41 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       for (const timer of [pending, retry, resync]) timer?.cancel();
       const parts = [services, slices, nodes, pods, policies, allNodes, events, plane, watch];
       for (const part of parts) part.stop();
-      await rules?.stop();
+      await Promise.all([faults.stop(), rules?.stop()]);
       await server.close();
       await transport.close();
     },
   };
+}
+
+interface PlaneParts {
+  readonly spans: ProxySpans;
+  readonly policies: NodePolicies;
+  readonly faults: PodFaults;
+  readonly services: Informer<Service>;
+  readonly events: EventRecorder;
+}
+
+function openDataPlane(world: World, config: KubeProxyConfig, parts: PlaneParts): DataPlane {
+  const { telemetry, meetingAddress } = config;
+  const deniedPorts = new DeniedPorts({
+    log: telemetry.log,
+    find: (key) => parts.services.get(key),
+    record: (service, event) => {
+      if (plane.reportsShared) parts.events.record(service, event);
+    },
+  });
+  const plane: DataPlane = new DataPlane({
+    world,
+    telemetry,
+    meetingAddress,
+    spans: parts.spans,
+    permits: parts.policies.permits,
+    openLink: parts.faults.openLink,
+    healthHosts: nodeHosts(config).health,
+    denied: (service) => deniedPorts.report(service),
+  });
+  return plane;
 }
 
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */

@@ -1,13 +1,16 @@
 import { DiskError, type ProcessReference, type World } from '@kubelab/world';
+import { releaseGuards } from './csi/disk-guard.adapter.js';
+import { csiPaths } from './csi/paths.js';
 import { removeMemoryVolumes } from './pod/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
 import { endLogWriter } from './runtime/log-writer.js';
-import { endNamespaceNode } from './runtime/namespace/end-node.js';
+import { unmountBelow } from './runtime/mounts.adapter.js';
+import { endNamespaceNode, endPod } from './runtime/namespace/end-node.js';
 import { readRecord, writeRecord } from './runtime/process/files.js';
 import { deviceOf, removePodAddress } from './runtime/process/network.js';
 import { recordedProcess } from './runtime/recorded.js';
-import { endRemoteNode } from './runtime/remote/node.js';
+import { endRemoteNode, endRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
 
 const killedPollMs = 5;
@@ -22,7 +25,7 @@ export async function stopAllPods(
   world: World,
   options: { readonly dataDirectory: string; readonly network?: 'loopback' | 'interface' },
 ): Promise<string | undefined> {
-  const { disk, processes } = world;
+  const { disk } = world;
   const pods = `${options.dataDirectory}/pods`;
   await markInterrupted(world, pods);
   await endNamespaceNode(world, options.dataDirectory);
@@ -33,23 +36,45 @@ export async function stopAllPods(
   for (const uid of await disk.list(pods)) {
     const sandbox = await readSandbox<PodSandbox>(world, `${pods}/${uid}`);
     if (sandbox === undefined) continue;
-    const containers = `${pods}/${uid}/containers`;
-    for (const name of await namesIn(world, containers)) {
-      const file = await readRecord<{ process?: ProcessReference }>(
-        world,
-        `${containers}/${name}/container.json`,
-      );
-      // If the kubelet ended before it recorded the shim, use the record that the shim itself wrote.
-      const shim = file?.process ?? (await recordedProcess(world, `${containers}/${name}/shim`));
-      if (shim === undefined) continue;
-      if (await processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
-    }
+    killed.push(...(await killShims(world, `${pods}/${uid}`)));
     if (!sandbox.hostNetwork) await removePodAddress(world, device, sandbox.ip);
   }
   await allGone(world, killed);
   for (const uid of await namesIn(world, pods)) await removeMemoryVolumes(world, uid);
+  await releaseGuards(world, options.dataDirectory);
+  // Somebody may delete the data directory next, but not the volumes that drivers have mounted in it.
+  if (await disk.exists('/proc/self/mountinfo'))
+    await unmountBelow(world, csiPaths(options.dataDirectory).own);
   await endLogWriter(world, options.dataDirectory);
   return left;
+}
+
+/** Kills the containers of one pod, whatever its kubelet does. Returns whether they are gone. Idempotent. */
+export async function killPod(
+  world: World,
+  { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
+): Promise<boolean> {
+  const directory = `${dataDirectory}/pods/${uid}`;
+  await endRemotePod(world, { dataDirectory, uid });
+  const killed = await killShims(world, directory);
+  await endPod(world, directory);
+  return allGone(world, killed);
+}
+
+async function killShims(world: World, podDirectory: string): Promise<ProcessReference[]> {
+  const containers = `${podDirectory}/containers`;
+  const killed: ProcessReference[] = [];
+  for (const name of await namesIn(world, containers)) {
+    const file = await readRecord<{ process?: ProcessReference }>(
+      world,
+      `${containers}/${name}/container.json`,
+    );
+    // If the kubelet ended before it recorded the shim, use the record that the shim itself wrote.
+    const shim = file?.process ?? (await recordedProcess(world, `${containers}/${name}/shim`));
+    if (shim === undefined) continue;
+    if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
+  }
+  return killed;
 }
 
 /** Runs before any container is ended, because a kubelet that still runs may notice the end first. */
@@ -83,9 +108,12 @@ async function namesIn({ disk }: World, folder: string): Promise<readonly string
 async function allGone(
   { processes, clock, timers }: World,
   killed: readonly ProcessReference[],
-): Promise<void> {
+): Promise<boolean> {
   const untilMs = clock.monotonicMs() + killedWaitMs;
   for (const process of killed)
-    while ((await processes.isAlive(process)) && clock.monotonicMs() < untilMs)
+    while (await processes.isAlive(process)) {
+      if (clock.monotonicMs() >= untilMs) return false;
       await timers.sleep(killedPollMs);
+    }
+  return true;
 }

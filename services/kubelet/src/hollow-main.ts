@@ -7,7 +7,7 @@ void runComponent({
   about: 'Simulates the kubelets of many nodes, whose pods start no processes.',
   example: '--apiserver 127.0.0.1:6454 --nodes 1000',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     nodes: { kind: 'int', description: 'how many: hollow-0, hollow-1, ...' },
     'node-ip': { kind: 'string', description: "every node's InternalIP: this process", default: '127.0.0.1' },
     'node-cpu': { kind: 'string', description: 'allocatable of each', default: '32' },

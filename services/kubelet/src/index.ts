@@ -1,5 +1,6 @@
 export { stopAllPods } from './cleanup.js';
 export { imageService } from './image-service.js';
+export { parseTaint } from './node/taints.js';
 export { type NodeAbilities, proveContainers } from './proof.js';
 export type { ContainerRuntime } from './runtime/cri.js';
 export { findOciRuntimes, installOciRuntime } from './runtime/namespace/oci-runtimes.js';

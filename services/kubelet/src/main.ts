@@ -4,6 +4,7 @@ import { proxySettings, registryFolders } from '@kubelab/registry';
 import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
+import { nodeFlags, readNodeFlags } from './node/node-flags.js';
 import { ociRuntimeNames } from './runtime/namespace/oci-runtimes.js';
 import { runtimeNames } from './runtime/open.js';
 import { socketOf } from './runtime/remote/node.js';
@@ -55,8 +56,9 @@ void runComponent({
   example:
     '--apiserver 127.0.0.1:6454 --node-name node-1 --node-ip 127.32.0.1 --pod-cidr 127.64.1.0/24 --data-dir .kubelab/node-1',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     'node-name': { kind: 'string', description: 'name of the node that is registered' },
+    ...nodeFlags,
     'node-ip': { kind: 'list', description: "the node's InternalIP, or one of each IP family" },
     'pod-cidr': {
       kind: 'cidrs',
@@ -65,7 +67,7 @@ void runComponent({
     'cluster-cidr': {
       kind: 'string',
       description:
-        "range of all nodes' pods, with --network interface; pods then reach other networks with the node's address",
+        "range of all nodes' pods, if some are on other machines; pods reach other networks with the node's address",
       default: '',
     },
     network: { kind: 'string', description: 'loopback or interface', default: 'loopback' },
@@ -93,6 +95,7 @@ void runComponent({
     },
     'cluster-dns-endpoints': {
       kind: 'list',
+      changes: true,
       description: 'HOST:PORT,... of these servers, for pods that cannot reach port 53 (runtime process)',
       default: '',
     },
@@ -105,6 +108,11 @@ void runComponent({
     'local-volume-dir': {
       kind: 'path',
       description: "the controller-manager's folder of that name; volumes follow it when it is moved",
+      default: '',
+    },
+    'disk-dir': {
+      kind: 'path',
+      description: "the cloud-controller-manager's folder of that name (docs/volumes.md)",
       default: '',
     },
     'image-dir': { kind: 'path', description: 'folder with images', default: 'images' },
@@ -192,6 +200,7 @@ void runComponent({
       shutdown,
       apiservers: flags.apiserver,
       nodeName: flags['node-name'],
+      traits: readNodeFlags(flags),
       ...addressesOf(flags['node-ip'], flags['pod-cidr'].split(','), runtimeSocket ?? runtime),
       network,
       runtime,
@@ -207,6 +216,7 @@ void runComponent({
       resolvConf: flags['resolv-conf'],
       dataDirectory: resolve(flags['data-dir']),
       localVolumeDirectory: flags['local-volume-dir'] === '' ? undefined : resolve(flags['local-volume-dir']),
+      diskDirectory: flags['disk-dir'] === '' ? undefined : resolve(flags['disk-dir']),
       imageDirectory: resolve(flags['image-dir']),
       imageStore: flags['image-store'] === '' ? undefined : resolve(flags['image-store']),
       registries: {

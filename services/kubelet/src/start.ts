@@ -9,6 +9,7 @@ import {
 import { ImageStore, manageImages } from '@kubelab/registry';
 import type { Logger } from '@kubelab/telemetry';
 import {
+  type MayChange,
   noBytes,
   serveWire,
   type WireContext,
@@ -17,7 +18,9 @@ import {
   type WireService,
 } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { volumeBackupService } from './backup/service.js';
 import { stopAllPods } from './cleanup.js';
+import { LazyVolumes } from './csi/lazy-volumes.js';
 import { imageService } from './image-service.js';
 import { watchOnce } from './log/watch.adapter.js';
 import { type Machine, readMachine } from './machine/machine.adapter.js';
@@ -26,6 +29,7 @@ import { capacityOf, Heartbeat } from './node/heartbeat.js';
 import { Housekeeping } from './node/housekeeping.js';
 import type { ImageGcThresholds } from './node/image-gc.js';
 import { MasqueradeKeeper } from './node/masquerade.js';
+import type { NodeTraits } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/backoff.js';
@@ -48,6 +52,7 @@ import { usageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { logShipmentService } from './streaming/log-shipment.js';
 import { containerLogs, type LogParts } from './streaming/logs.js';
+import { withRuntimeUids } from './streaming/mirror-uids.js';
 import { kubeletPage } from './streaming/pages.js';
 import { streamingHandlers } from './streaming/service.js';
 
@@ -58,8 +63,9 @@ import { streamingHandlers } from './streaming/service.js';
 export const evictionHardDefault = 'memory.available<100Mi,nodefs.available<512Mi';
 
 export interface KubeletConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly nodeName: string;
+  readonly traits?: NodeTraits;
   readonly nodeIp: string;
   readonly podCidr: string;
   /** The node's IPv6 addresses, in a cluster with both IP families. Needs the namespace runtime. */
@@ -82,6 +88,8 @@ export interface KubeletConfig extends ComponentConfig {
   readonly dataDirectory: string;
   /** The folder of the local provisioner's volumes. An absolute path. Default: each volume's own path. */
   readonly localVolumeDirectory?: string | undefined;
+  /** The folder of the cloud provider's disks. An absolute path. Default: this node cannot use them. */
+  readonly diskDirectory?: string | undefined;
   /** An absolute path. */
   readonly imageDirectory: string;
   /** Only for the namespace runtime: the folder of images from registries. An absolute path. */
@@ -133,9 +141,10 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
   const shared = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
   const backoff = new Backoff(config.containerRestartBackoffMs);
-  const allocatable = capacityOf(machine, config.dataDirectory);
+  const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
   const logs = logsForHistory(world, config, runtime, (key) => pods.pod(key));
+  const csi = new LazyVolumes({ ...config, ...shared, events, wake: (key) => pods.wake(key) });
   const pods: PodSyncLoop = new PodSyncLoop({
     ...shared,
     tracer,
@@ -146,6 +155,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     manifestDirectory: config.podManifestPath,
     runtimeHandlers: runtimeInfo.handlers,
     localVolumeDirectory: config.localVolumeDirectory,
+    csi,
     rejects: () => shutdown.begun,
     metrics,
     started: (ids) => stats.started(ids),
@@ -157,19 +167,21 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     { world, runtime, machine, allocatable, pods: () => pods.pods() },
     config,
   );
-  const service = kubeletService({ world, runtime, waitingOf, stats, metrics, pods: () => pods.pods() });
+  const service = kubeletService({ world, runtime, waitingOf, stats, metrics, pods });
   const services = [service, config.debug, ...logs.services, ...imageServices(world, config, machine)];
+  services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
   const second = await serveAtNodeIp(context, config, kubeletPort, service);
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
   const node = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
-  const heartbeat = new Heartbeat({ ...node, capacity: allocatable });
-  const routes = routesOf(shared, config.network, podNetwork);
+  const heartbeat = new Heartbeat({ ...node, capacity: allocatable, traits: config.traits });
+  const routes = routesOf(shared, config, podNetwork);
   const periods = config.shutdown ?? podsStay;
   const shutdown = shutdownOf({ world, log, runtime, pods, heartbeat, periods });
   const kept = { thresholds, dataDirectory, runtime, pods, stats, metrics, imageGc: config.imageGc };
   const housekeeping = new Housekeeping({ world, log, ...kept });
+  await csi.start();
   housekeeping.start();
   pods.start();
   heartbeat.start();
@@ -188,6 +200,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       stats.stop();
       housekeeping.stop();
       await pods.stop();
+      await csi.stop();
       events.stop();
       await second?.close();
       await server.close();
@@ -213,16 +226,19 @@ async function serveAtNodeIp(
 
 /**
  * With network `interface`, a node needs routes to the pods of other nodes. With `loopback`, all pod
- * addresses belong to this machine, and only the way to other networks has to be kept.
+ * addresses belong to this machine, unless it has a cluster CIDR for nodes that join from other machines.
  */
 function routesOf(
   shared: NodeRoutesOptions,
-  mode: NetworkMode,
+  { network: mode, clusterCidr }: Pick<KubeletConfig, 'network' | 'clusterCidr'>,
   network: PodNetwork | undefined,
 ): (NodeRoutes | MasqueradeKeeper)[] {
   const { world, log } = shared;
   return [
     ...(mode === 'interface' ? [new NodeRoutes(shared)] : []),
+    ...(mode === 'loopback' && clusterCidr !== undefined
+      ? [new NodeRoutes({ ...shared, sharedRange: clusterCidr })]
+      : []),
     ...(network === undefined ? [] : [new MasqueradeKeeper({ world, log, network })]),
   ];
 }
@@ -272,23 +288,24 @@ function shutdownOf(parts: {
 /** The wire service that apiservers call. */
 function kubeletService(
   parts: LogParts & {
-    readonly pods: () => readonly Pod[];
+    readonly pods: Pick<PodSyncLoop, 'pods' | 'runtimeUid'>;
     readonly stats: NodeStats;
     readonly runtime: ContainerRuntime;
     readonly metrics: KubeletMetrics;
   },
 ): WireService {
   const snapshot = () => parts.stats.snapshot();
+  const streams = { 'kubelet.containerLogs': containerLogs(parts), ...streamingHandlers(parts) };
   const pages = {
     '/metrics/resource': async () => exposed(resourceMetrics(await snapshot())),
     '/metrics/cadvisor': async () => exposed(await parts.stats.cadvisorPage()),
   };
   return {
     unary: {
-      'kubelet.page': kubeletPage(parts.pods, snapshot, parts.metrics, parts.stats.cadvisorPage),
+      'kubelet.page': kubeletPage(() => parts.pods.pods(), snapshot, parts.metrics, parts.stats.cadvisorPage),
       'kubelet.stats': async () => ({ head: usageReport(await snapshot(), lookEveryMs), payload: noBytes }),
     },
-    stream: { 'kubelet.containerLogs': containerLogs(parts), ...streamingHandlers(parts) },
+    stream: withRuntimeUids(streams, (uid) => parts.pods.runtimeUid(uid)),
     pages,
     authorize: ({ organizations, commonName }, method) => {
       const mayRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);

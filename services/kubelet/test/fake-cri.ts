@@ -1,6 +1,4 @@
-import { createServer } from 'node:http2';
-import { buffer } from 'node:stream/consumers';
-import { RemoteError } from '../src/runtime/remote/channel.adapter.js';
+import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
 import { calls } from '../src/runtime/remote/messages.js';
 
 type Calls = typeof calls;
@@ -25,27 +23,7 @@ export async function serveCri(socket: string, answers: Answers): Promise<() => 
     createContainer: () => ({ containerId: 'c' }),
     ...answers,
   };
-  const byPath = new Map(Object.entries(calls).map(([name, call]) => [call.path, { name, ...call }]));
-  const server = createServer();
-  server.on('stream', async (stream, { ':path': path = '' }) => {
-    const call = byPath.get(path);
-    const body = (await buffer(stream)).subarray(5);
-    let status: Record<string, string> = { 'grpc-status': '0' };
-    let answer = Buffer.alloc(0);
-    try {
-      const make: unknown = Reflect.get(all, call?.name ?? '');
-      const value = typeof make === 'function' ? make(call?.request.decode(body)) : {};
-      answer = Reflect.apply(call?.response.encode ?? (() => answer), call?.response, [value]);
-    } catch (error) {
-      const code = error instanceof RemoteError ? error.code : 2;
-      status = { 'grpc-status': String(code), 'grpc-message': encodeURIComponent(String(error)) };
-    }
-    stream.on('wantTrailers', () => stream.sendTrailers(status));
-    stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
-    const head = Buffer.alloc(5);
-    head.writeUInt32BE(answer.length, 1);
-    stream.end(Buffer.concat([head, answer]));
-  });
-  await new Promise<void>((resolve) => void server.listen(socket, resolve));
+  const nothing = Object.fromEntries(Object.keys(calls).map((name) => [name, () => ({})]));
+  const server = await serveGrpc(socket, exchangeOf(calls, { ...nothing, ...all }));
   return () => void server.close();
 }

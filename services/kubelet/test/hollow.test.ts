@@ -6,6 +6,7 @@ import t from 'tap';
 import { boundedTransport } from '../src/hollow/bounded-transport.js';
 import { HollowNodes, hollowNodeSpecs } from '../src/hollow/hollow-nodes.js';
 import { HollowPods } from '../src/hollow/hollow-pods.js';
+import { podRulesConfigMap } from '../src/hollow/rule-source.js';
 import { Backoff } from '../src/pod/backoff.js';
 import { lifeOf, parseDuration } from '../src/runtime/hollow/life.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
@@ -18,6 +19,9 @@ interface Fleet {
   readonly world: World;
   readonly api: PodApi;
   readonly nodes: HollowNodes;
+  readonly pods: HollowPods;
+  readonly warnings: readonly string[];
+  setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
   add(name: string, more?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
   remove(name: string): void;
@@ -35,11 +39,13 @@ function fleet(count: number, options: { readonly on?: Fleet; readonly startDela
   const wheel = new TimingWheel(world);
   const shared = { world, log, client, wheel, nodes: hollowNodeSpecs(count) };
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
+  const warnings: string[] = [];
   const pods = new HollowPods({
     ...shared,
     events,
     backoff: new Backoff(10_000),
     nodeIp: '127.0.0.1',
+    onInvalidRules: (_configMap, message) => void warnings.push(message),
     startDelayMs: options.startDelayMs ?? 0,
   });
   const nodes = new HollowNodes({
@@ -55,6 +61,12 @@ function fleet(count: number, options: { readonly on?: Fleet; readonly startDela
     world,
     api,
     nodes,
+    pods,
+    warnings,
+    setRules: (data) => {
+      const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: podRulesConfigMap, data };
+      api.put('configmaps', configMap);
+    },
     pod: (name) => api.pod(name),
     add: (name, { annotations = {}, node = 0, spec = {} } = {}) => {
       const creationTimestamp = new Date(world.clock.nowMs()).toISOString();
@@ -246,6 +258,74 @@ t.test('an image with an invalid registry is not pulled', async (t) => {
   await all.pass(3_000);
   t.match(main(all.pod('bad'))?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/);
   all.stop();
+});
+
+t.test('rules decide how new pods behave', async (t) => {
+  const all = fleet(1);
+  all.setRules({
+    rules: `
+      - { match: { name: slow }, startDelay: 2s, readyDelay: 5s }
+      - { match: { name: crashes }, exitCode: 3 }
+      - { match: { name: greedy }, oomKilled: true, failures: 1 }
+      - { match: { name: missing }, imagePullFails: true }
+      - { match: { name: job }, runDuration: forever }`,
+  });
+  for (const name of ['slow', 'crashes', 'greedy', 'missing', 'other']) all.add(name);
+  all.add('job', { spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] } });
+  await all.pass(6_000);
+  t.match(main(all.pod('slow')), { started: true, ready: false });
+  t.match(main(all.pod('crashes')), {
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { exitCode: 3 } },
+  });
+  t.match(main(all.pod('greedy')), {
+    ready: true,
+    restartCount: 1,
+    lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
+  });
+  t.equal(main(all.pod('missing'))?.state?.waiting?.reason, 'ImagePullBackOff');
+  t.equal(readyOf(all.pod('other')), 'True', 'it has the same image');
+  t.equal(all.pod('job')?.status?.phase, 'Running');
+  all.setRules({});
+  await all.pass(minute);
+  for (const name of ['slow', 'crashes', 'missing']) t.equal(readyOf(all.pod(name)), 'True', name);
+  t.equal(all.pod('job')?.status?.phase, 'Succeeded');
+  all.stop();
+});
+
+t.test('rules and annotations change pods that already run', async (t) => {
+  const all = fleet(1);
+  all.add('web');
+  await all.pass(minute);
+  all.setRules({ a: '[{ readyDelay: 5s }]' });
+  await all.pass(2_000);
+  t.equal(all.api.count('PATCH pods/status'), 1, 'a delay that is over changes nothing');
+  all.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
+  await all.pass(2_000);
+  t.equal(readyOf(all.pod('web')), 'False');
+  t.match(all.warnings, [/key 'c' .* no field 'redy'/]);
+  const annotations = { 'hollow.kubelab.dev/ready': 'true', 'hollow.kubelab.dev/failures': '1' };
+  all.api.changePod('web', (pod) => ({ ...pod, metadata: { ...pod.metadata, annotations } }));
+  await all.pass(2_000);
+  t.match(main(all.pod('web')), { ready: true, restartCount: 1 });
+  all.stop();
+});
+
+t.test('a node forgets a pod whose successor of the same name is elsewhere or not scheduled', async (t) => {
+  for (const nodeName of ['hollow-1', '']) {
+    const all = fleet(2);
+    all.add('db-0');
+    await all.pass(1_000);
+    all.api.changePod('db-0', ({ status: _status, ...pod }) => ({
+      ...pod,
+      metadata: { ...pod.metadata, uid: 'successor' },
+      spec: { containers: [{ name: 'main', image: 'web' }], nodeName },
+    }));
+    all.setRules({});
+    await all.pass(1_000);
+    t.equal(all.pods.usage().pods.length, nodeName === '' ? 0 : 1);
+    all.stop();
+  }
 });
 
 t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its pods', async (t) => {

@@ -2,11 +2,11 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { promisify } from 'node:util';
+import { GrpcError, grpcCode, timeoutText } from '@kubelab/wire/grpc';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
 import { writeRecord } from '../src/runtime/process/files.js';
-import { grpcCode, RemoteError, timeoutText } from '../src/runtime/remote/channel.adapter.js';
 import { toSandboxConfig } from '../src/runtime/remote/convert.js';
 import { rotateLog } from '../src/runtime/remote/logs.js';
 import { endRemoteNode } from '../src/runtime/remote/node.js';
@@ -113,7 +113,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   let parent: string | undefined;
   const end = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
-      if (driver === undefined) throw new RemoteError(grpcCode.unimplemented, 'containerd 1');
+      if (driver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
       return { linux: { cgroupDriver: driver } };
     },
     status: ({ verbose }) => {
@@ -321,4 +321,27 @@ t.test('a node whose runtime was removed can be ended, with a message', async (t
     await endRemoteNode(world, directory),
     /none.sock does not answer, so pods .* were not ended: .*ENOENT/,
   );
+});
+
+t.test('a pod that the runtime cannot measure does not hide the traffic of the others', async (t) => {
+  const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const socket = `${directory}/socket`;
+  let measurable = pod.uid;
+  const end = await serveCri(socket, {
+    listPodSandboxStats: ({ filter }) => {
+      if (!filter?.labelSelector.some(({ value }) => value === measurable)) throw new Error('cgroup deleted');
+      const network = { defaultInterface: { name: 'eth0', txBytes: { value: 7 } } };
+      return { stats: [{ attributes: { id: 'remote' }, linux: { network } }] };
+    },
+  });
+  const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '' });
+  t.teardown(async () => {
+    await runtime.close();
+    end();
+    await rm(directory, { recursive: true });
+  });
+  await runtime.RunPodSandbox(pod);
+  t.match(await runtime.ListPodSandboxStats(), [{ podSandboxId: 'u', interfaces: [{ sent: { bytes: 7 } }] }]);
+  measurable = 'none';
+  await t.rejects(runtime.ListPodSandboxStats(), /cgroup deleted/);
 });

@@ -3,6 +3,7 @@ import { Client, Informer } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
+import { StatusReporter } from '../src/pod/report.js';
 import { StaticPods } from '../src/pod/static-pods.js';
 import { PodApi } from './pod-api.js';
 
@@ -46,7 +47,7 @@ async function setUp() {
   const write = (name: string, text: string) =>
     during(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const remove = (name: string) => during(world.disk.remove(`/manifests/${name}`));
-  return { api, pods, statics, changes, pass, write, remove, warnings, disk: world.disk };
+  return { options, api, pods, statics, changes, pass, write, remove, warnings, disk: world.disk };
 }
 
 t.test(
@@ -78,6 +79,10 @@ t.test(
       },
       ownerReferences: [{ kind: 'Node', name: 'node-1', uid: 'node-uid', controller: true }],
     });
+    const mirrorUid = api.pod(name)?.metadata.uid ?? '';
+    t.not(mirrorUid, pod?.metadata.uid);
+    t.equal(statics.runtimeUid(mirrorUid), pod?.metadata.uid, 'logs and commands find the pod by its mirror');
+    t.equal(statics.runtimeUid('other'), 'other');
     statics.stop();
     pods.stop();
   },
@@ -164,5 +169,27 @@ t.test(
     ]);
     statics.stop();
     pods.stop();
+  },
+);
+
+t.test(
+  'a static pod waits only briefly for the write of its status, because the API may need it',
+  async (t) => {
+    const { options, api, statics, pass, write } = await setUp();
+    await write('web.yaml', manifest('one'));
+    statics.start();
+    await pass(3_000);
+    statics.stop();
+    const requests = t.capture(api, 'request', api.request);
+    const runtime = { ListContainers: async () => [] };
+    const reporter = new StatusReporter({
+      ...options,
+      runtime,
+      nodeIp: '127.32.0.1',
+      resizePending: () => undefined,
+    });
+    const memory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+    for (const pod of [statics.get(key) ?? []].flat()) await reporter.report(pod, memory, undefined);
+    t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
 );

@@ -59,6 +59,7 @@ export function connectEvents(targets: EventTargets): void {
     ['PersistentVolumeClaim/Change', informers.claims],
     ['StorageClass/Change', informers.storageClasses],
     ['CSINode/Change', informers.csiNodes],
+    ['ResourceClaim/Change', informers.resourceClaims],
   ];
   for (const [kind, informer] of others)
     informer.handle({ changed: (object) => queue()?.event({ kind, object }) });

@@ -14,6 +14,7 @@ import {
   podKind,
   type ReplicaSet,
   type ReplicationController,
+  type ResourceResourceClaim as ResourceClaim,
   replicaSetKind,
   type Service,
   type StatefulSet,
@@ -48,9 +49,11 @@ export class Informers implements Listers {
   readonly volumes: Informer<PersistentVolume>;
   readonly storageClasses: Informer<StorageClass>;
   readonly csiNodes: Informer<CSINode>;
+  readonly resourceClaims: Informer<ResourceClaim>;
 
   constructor(client: Client, options: { readonly world: World; readonly log: Logger }) {
-    const of = <T extends KubeObject>(kind: KindInfo) => new Informer<T>(client, kind, options);
+    const of = <T extends KubeObject>(kind: KindInfo) =>
+      new Informer<T>(client, kind, { ...options, mayBeAbsent: true });
     this.pods = of<Pod>(podKind);
     this.nodes = of<Node>(nodeKind);
     this.namespaces = of<Namespace>(namespaceKind);
@@ -63,6 +66,7 @@ export class Informers implements Listers {
     this.volumes = of<PersistentVolume>(volumeKind);
     this.storageClasses = of<StorageClass>(kindOf('StorageClass'));
     this.csiNodes = of<CSINode>(kindOf('CSINode'));
+    this.resourceClaims = of<ResourceClaim>(kindOf('ResourceClaim'));
   }
 
   get #all() {
@@ -78,6 +82,7 @@ export class Informers implements Listers {
       this.volumes,
       this.storageClasses,
       this.csiNodes,
+      this.resourceClaims,
       this.pods,
     ];
   }

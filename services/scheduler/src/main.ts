@@ -1,4 +1,4 @@
-import { runComponent } from '@kubelab/component';
+import { clientFlags, programOf, runComponent } from '@kubelab/component';
 import { readUserFile, withFileName } from '@kubelab/world';
 import { startScheduler } from './start.js';
 
@@ -7,20 +7,29 @@ void runComponent({
   about: 'Finds a node for every pod that has none.',
   example: '--apiserver 127.0.0.1:6454,127.0.0.1:6455',
   flags: {
-    apiserver: { kind: 'addresses', description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
     config: {
       kind: 'path',
       description: 'a KubeSchedulerConfiguration: profiles, plugins and their args',
       default: '',
     },
+    ...clientFlags,
   },
   start: async (world, config, flags) => {
     const path = flags.config;
+    const common = { ...config, apiservers: flags.apiserver };
+    const program = programOf(flags);
+    if (program !== undefined) {
+      const { startProgram } = await import('./program.js');
+      return startProgram(world, common, { program, configPath: path });
+    }
     const configuration = path === '' ? undefined : await readUserFile(world.disk, path);
-    return startScheduler(world, { ...config, apiservers: flags.apiserver, configuration }).catch(
-      (error: unknown) => {
-        throw withFileName(path, error);
-      },
-    );
+    return startScheduler(world, {
+      ...common,
+      configuration,
+      kubeconfig: flags.kubeconfig || undefined,
+    }).catch((error: unknown) => {
+      throw withFileName(path, error);
+    });
   },
 });

@@ -211,7 +211,7 @@ export class Scheduler {
     const message = status.reasons.join(', ');
     const head = this.#head({ info, attempts: 0 }, this.#parts.world.clock.monotonicMs());
     this.#log.add(describeGate(head, status));
-    // A pod that waits for the end of its victims keeps its current condition.
+    // A pod that waits for its claims, or for the end of its victims, keeps its current condition.
     if (status.plugin === 'SchedulingGates')
       this.#statuses.mark(info.pod, { reason: 'SchedulingGated', message });
   }

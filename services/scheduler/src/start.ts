@@ -1,53 +1,58 @@
-import { Client, connectApiserver, LeaderElector, watchableProcess } from '@kubelab/client';
+import { Client, connectCluster, LeaderElector, watchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { defaultConfiguration, parseConfiguration } from './config/configuration.js';
 import { whyService } from './record/why-service.js';
 import { Scheduler } from './scheduler.js';
 
+export const leaseName = 'kube-scheduler';
+
 export interface SchedulerConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
+  /** The path of a kubeconfig, whose apiserver is used instead of `apiservers`. */
+  readonly kubeconfig?: string | undefined;
   /** The text of a KubeSchedulerConfiguration. Undefined: use Kubernetes' defaults. */
   readonly configuration?: string | undefined;
 }
 
 /** Starts a scheduler. If there are several, only the holder of the Lease kube-scheduler makes decisions. */
 export async function startScheduler(world: World, config: SchedulerConfig): Promise<RunningComponent> {
-  const { telemetry, links, tls, name } = config;
+  const { telemetry, links, tls, name, kubeconfig } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const transport = connectApiserver(context, { addresses: config.apiservers, tls });
+  const { transport } = await connectCluster(context, { addresses: config.apiservers, tls, kubeconfig });
   const client = new Client(transport);
   const configuration =
     config.configuration === undefined ? defaultConfiguration : parseConfiguration(config.configuration);
   const { tracer, metrics } = telemetry;
   const scheduler = new Scheduler({ world, log, tracer, client, configuration, metrics });
-  const server = await serveWire(context, {
-    address: config.listen,
-    tls,
-    services: [config.debug, whyService(scheduler)],
-  });
+  const services = [config.debug, whyService(scheduler)];
+  const server = config.isStandalone
+    ? undefined
+    : await serveWire(context, { address: config.listen, tls, services });
+  const address = server?.address ?? config.listen;
   const elector = new LeaderElector({
     world,
     log,
     tracer: config.telemetry.tracer,
     client,
-    name: 'kube-scheduler',
+    name: leaseName,
     identity: name,
-    watchable: watchableProcess(context, { name, address: server.address, tls }),
+    // In another cluster, the address of a holder may be that of another machine's loopback.
+    watchable: kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined,
     lead: (signal) => scheduler.lead(signal),
   });
   scheduler.start();
   elector.start();
   return {
-    address: server.address,
+    address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => scheduler.synced,
     stop: async () => {
       await elector.stop();
       scheduler.stop();
-      await server.close();
+      await server?.close();
       await transport.close();
     },
   };

@@ -16,7 +16,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
   const names = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
   );
-  t.same(names.preEnqueue, ['SchedulingGates', 'DefaultPreemption']);
+  t.same(names.preEnqueue, ['SchedulingGates', 'DynamicResources', 'DefaultPreemption']);
   t.same(names.queueSort, ['PrioritySort']);
   t.same(names.filter, [
     'NodeUnschedulable',
@@ -31,6 +31,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
     'VolumeZone',
     'PodTopologySpread',
     'InterPodAffinity',
+    'DynamicResources',
   ]);
   t.same(names.score, [
     'TaintToleration',

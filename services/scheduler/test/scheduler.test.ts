@@ -302,3 +302,24 @@ t.test(
     t.equal(value('scheduler_preemption_victims_sum'), 1);
   },
 );
+
+t.test('a pod waits until its ResourceClaim exists and is allocated, then follows the devices', async (t) => {
+  const { api, run, on, condition, put } = await setUp(t);
+  for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
+  put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
+  await run(1_000);
+  t.same([on('p'), condition('p')], [undefined, undefined]);
+  const claim = {
+    apiVersion: 'resource.k8s.io/v1',
+    kind: 'ResourceClaim',
+    metadata: { name: 'gpu', namespace: 'default' },
+    spec: { devices: { requests: [{ name: 'gpu' }] } },
+  };
+  api.put('resourceclaims', claim);
+  await run(1_000);
+  t.match(condition('p')?.message, '3 cannot allocate all claims');
+  const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['b'] }] }];
+  api.put('resourceclaims', { ...claim, status: { allocation: { nodeSelector: { nodeSelectorTerms } } } });
+  await run(3_000);
+  t.equal(on('p'), 'b');
+});

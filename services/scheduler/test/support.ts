@@ -137,6 +137,7 @@ export function cluster(shape: ClusterShape): TestCluster {
       volumes: listerOf([]),
       storageClasses: listerOf([]),
       csiNodes: listerOf([]),
+      resourceClaims: listerOf([]),
       ...listers,
     },
     nominations: nominator,

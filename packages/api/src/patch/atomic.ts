@@ -2,13 +2,14 @@ import { isObject, type JsonObject } from '../json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 
 const core = 'io.k8s.api.core.v1';
+export const ownerReferenceType = 'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference';
 /** Atomic types of items in lists. For single objects, the schema marks the field. */
 const atomicItems: ReadonlySet<string> = new Set([
   `${core}.LocalObjectReference`,
   `${core}.NodeSelectorTerm`,
   `${core}.ObjectReference`,
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector',
-  'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference',
+  ownerReferenceType,
 ]);
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };
 

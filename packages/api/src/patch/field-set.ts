@@ -1,5 +1,5 @@
 import { jsonText, parseExact } from '../exact-json.js';
-import { deepEqual, isObject, type JsonObject, setField } from '../json.js';
+import { deepEqual, getField, isObject, type JsonObject, setField } from '../json.js';
 import { type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 
 /**
@@ -36,7 +36,25 @@ export function fieldsOf(typeName: string, object: JsonObject): FieldSet {
   if (!isObject(metadata)) return set;
   const owned = objectSet(typeName, { metadata: without(metadata, untrackedMetadata) })['f:metadata'];
   if (owned !== undefined && !isEmpty(owned)) set['f:metadata'] = owned;
-  return set;
+  return withAtomicOwners(set);
+}
+
+const ownersPath = ['f:metadata', 'f:ownerReferences'] as const;
+
+/**
+ * Makes each of an object's ownerReferences a leaf, because it is owned as a whole. Entries of earlier
+ * releases list its fields.
+ */
+export function withAtomicOwners(set: FieldSet): FieldSet {
+  const owners = subtree(set, ownersPath);
+  if (!isObject(owners) || Object.values(owners).every(isEmpty)) return set;
+  const [metadata, references] = ownersPath;
+  const leaves = Object.fromEntries(Object.keys(owners).map((element) => [element, emptySet]));
+  return { ...set, [metadata]: { ...set[metadata], [references]: leaves } };
+}
+
+export function subtree(set: FieldSet, path: readonly string[]): FieldSet | undefined {
+  return path.reduce<FieldSet | undefined>((inner, element) => inner?.[element], set);
 }
 
 interface NamedField {
@@ -140,7 +158,7 @@ export function withoutContainers(set: FieldSet, isItem = false): FieldSet {
   const stripped = inner.map(
     ([key, value]) => [key, withoutContainers(value, key.startsWith('k:'))] as const,
   );
-  return Object.fromEntries(isItem ? [[self, emptySet], ...stripped] : stripped);
+  return Object.fromEntries(isItem && !isEmpty(set) ? [[self, emptySet], ...stripped] : stripped);
 }
 
 export function isEmpty(set: FieldSet): boolean {
@@ -311,6 +329,8 @@ function valueAt(typeName: string, object: JsonObject, path: readonly string[], 
     const step: Step = stepInto({ value, type, field }, element, known);
     ({ value, type, field } = step);
   }
+  if (path.length > ownersPath.length && ownersPath.every((element, at) => path[at] === element))
+    return value;
   const isLeaf =
     type.is === 'scalar' ||
     field === undefined ||
@@ -335,7 +355,7 @@ function stepInto({ value, type, field }: Step, element: string, known: KnownIte
   const untyped: FieldType = { is: 'scalar', scalar: 'any' };
   if (element.startsWith('f:')) {
     const name = element.slice(2);
-    const inner = isObject(value) ? value[name] : undefined;
+    const inner = isObject(value) ? getField(value, name) : undefined;
     if (type.is === 'map') return { value: inner, type: type.of, field: undefined };
     const next = type.is === 'object' ? objectType(type.name).get(name) : undefined;
     return { value: inner, type: next?.type ?? untyped, field: next };

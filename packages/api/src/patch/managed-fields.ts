@@ -5,6 +5,7 @@ import { groupVersionOf } from '../kinds.js';
 import { timestamp } from '../names.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { apiError, statusErrors } from '../status-errors.js';
+import { ownerReferenceType } from './atomic.js';
 import {
   compareObjects,
   difference,
@@ -17,8 +18,10 @@ import {
   paths,
   pathText,
   setOf,
+  subtree,
   union,
   valuesOf,
+  withAtomicOwners,
   withoutContainers,
 } from './field-set.js';
 import {
@@ -67,7 +70,7 @@ function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
       apiVersion: entry.apiVersion ?? '',
       subresource: entry.subresource ?? '',
       time: entry.time ?? '',
-      set: isFieldSet(entry.fieldsV1) ? entry.fieldsV1 : emptySet,
+      set: isFieldSet(entry.fieldsV1) ? withAtomicOwners(entry.fieldsV1) : emptySet,
     }),
   );
   return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
@@ -202,7 +205,8 @@ export function applyIntent(
   });
   if (!context.force) {
     const own = context.manager === kubectlManager ? lastAppliedFields(kind.schema, start) : emptySet;
-    throwConflicts(conflicts.map(({ entry, set }) => ({ entry, set: difference(set, own) })));
+    const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, own) });
+    throwConflicts(conflicts.map((conflict) => reported(withoutOmitted(kind, start, intent, conflict))));
   }
   const result = toObject(merged, intent);
   const isOther = ({ apiVersion }: Entry) => otherVersion(kind, apiVersion) !== undefined;
@@ -263,7 +267,25 @@ function conflicting(kind: KindInfo, live: KubeObject, intent: KubeObject, share
   return setOf(paths(shared).filter((path) => !deepEqual(is(path), wanted(path))));
 }
 
-function throwConflicts(conflicts: readonly { entry: Entry; set: FieldSet }[]): void {
+interface Conflict {
+  readonly entry: Entry;
+  readonly set: FieldSet;
+}
+
+/**
+ * Leaves out conflicts about empty values that are not stored. Updates do not own them, although entries of
+ * earlier releases say so. Appliers own `args: []`, but not a list that is merged, such as `env: []`.
+ */
+function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
+  const { entry, set } = conflict;
+  if (isEmpty(set) || kind.custom !== undefined || otherVersion(kind, entry.apiVersion) !== undefined)
+    return conflict;
+  if (entry.operation === 'Update') return { entry, set: intersection(set, fieldsOf(kind.schema, live)) };
+  const sent = fieldsOf(kind.schema, intent);
+  return { entry, set: setOf(paths(set).filter((path) => isEmpty(subtree(sent, path) ?? emptySet))) };
+}
+
+function throwConflicts(conflicts: readonly Conflict[]): void {
   const causes = conflicts.flatMap(({ entry, set }) =>
     paths(set).map(
       (path): Required<Pick<StatusCause, 'message' | 'field'>> => ({
@@ -353,7 +375,8 @@ export function mergeIntent(typeName: string, live: JsonObject, intent: JsonObje
  * and other values are replaced.
  */
 function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
-  if (field?.listType === 'atomic') return intent;
+  if (field?.listType === 'atomic' || (type.is === 'object' && type.name === ownerReferenceType))
+    return intent;
   switch (type.is) {
     case 'scalar':
       return intent;

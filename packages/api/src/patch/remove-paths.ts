@@ -1,7 +1,7 @@
 import { parseExact } from '../exact-json.js';
 import { isObject, type JsonObject } from '../json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
-import { type FieldSet, itemAt, type KnownItems, paths, union } from './field-set.js';
+import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
 
 /**
  * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
@@ -20,10 +20,6 @@ export function removePaths(
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     if (!isKept(path) && !isKeyOfKept(owned, path)) removePath(removal, object, path);
   }
-}
-
-function subtree(set: FieldSet, path: readonly string[]): FieldSet | undefined {
-  return path.reduce<FieldSet | undefined>((inner, element) => inner?.[element], set);
 }
 
 function isKeyOfKept(owned: FieldSet, path: readonly string[]): boolean {

@@ -6,7 +6,10 @@ import { isObject, type JsonObject } from '../json.js';
  */
 export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) => void>> = {
   'apps.v1.DaemonSetUpdateStrategy': rolling,
-  'apps.v1.StatefulSetUpdateStrategy': rolling,
+  /** A strategy that names its type gets no `rollingUpdate`. */
+  'apps.v1.StatefulSetSpec': ({ updateStrategy }) => {
+    if (isObject(updateStrategy) && updateStrategy.type === undefined) updateStrategy.rollingUpdate ??= {};
+  },
   'core.v1.ReplicationControllerSpec': (spec) => {
     const labels = templateLabels(spec);
     if (labels !== undefined && isEmpty(spec.selector)) spec.selector = { ...labels };

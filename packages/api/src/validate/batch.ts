@@ -14,6 +14,7 @@ import { matchesSelector } from '../selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { behaviorErrors, metricErrors } from './autoscaler.js';
 import { immutableErrors, labelErrors } from './common.js';
+import { timeZoneError } from './time-zone.js';
 import { lastingErrors, partErrors, workloadErrors } from './workload.js';
 
 /** The names of its Jobs have 11 more characters for the time, and at most 63 in total. */
@@ -240,11 +241,8 @@ export function cronJobErrors({ metadata, spec }: CronJob): FieldError[] {
         'cannot use TZ or CRON_TZ in schedule, use timeZone field instead',
       ),
     );
-  if (timeZone !== undefined && !isTimeZone(timeZone)) {
-    const text =
-      timeZone === '' ? 'timeZone must be nil or non-empty string' : `unknown time zone ${timeZone}`;
-    errors.push(fieldErrors.invalid('spec.timeZone', timeZone, text));
-  }
+  const wrongZone = timeZone === undefined ? undefined : timeZoneError(timeZone);
+  if (wrongZone !== undefined) errors.push(fieldErrors.invalid('spec.timeZone', timeZone, wrongZone));
   const jobSpec = jobTemplate?.spec;
   if (jobSpec !== undefined)
     errors.push(
@@ -262,16 +260,6 @@ export function cronJobErrors({ metadata, spec }: CronJob): FieldError[] {
   if (jobSpec?.manualSelector === true)
     errors.push(fieldErrors.notSupported('spec.jobTemplate.spec.manualSelector', true, ['false']));
   return errors;
-}
-
-function isTimeZone(name: string): boolean {
-  if (name === '' || name.toLowerCase() === 'local') return false;
-  try {
-    new Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch {
-    return false; // Not in the IANA time zone database.
-  }
 }
 
 export function autoscalerErrors({ spec }: HorizontalPodAutoscaler): FieldError[] {

@@ -123,6 +123,10 @@ function ownerErrors(owner: OwnerReference, field: string): FieldError[] {
     : [];
   for (const key of ['kind', 'name', 'uid'] as const)
     if (empty(owner[key])) errors.push(fieldErrors.invalid(`${field}.${key}`, '', 'must not be empty'));
+  if (owner.apiVersion === 'v1' && owner.kind === 'Event') {
+    const text = '/v1, Kind=Event is disallowed from being an owner';
+    errors.push(fieldErrors.invalid('metadata.ownerReferences', owner, text));
+  }
   return errors;
 }
 

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { ConfigMap, Secret } from '../generated/types.js';
-import { deepEqual } from '../json.js';
+import { deepEqual, getField } from '../json.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors } from './common.js';
 
@@ -77,7 +77,7 @@ function typeErrors(object: Secret, data: Texts): FieldError[] {
     if ((object.metadata.annotations?.[annotation] ?? '') !== '') return [];
     return [fieldErrors.required(`metadata.annotations[${annotation}]`)];
   }
-  return missing(wantedKeys[object.type ?? ''] ?? []);
+  return missing(getField(wantedKeys, object.type ?? '') ?? []);
 }
 
 /** If `immutable` is set, neither it nor the data can change. */

@@ -56,6 +56,7 @@ import { eventErrors } from './events.js';
 import { apiServiceErrors, certificateErrors, priorityClassErrors, webhookErrors } from './extension.js';
 import { flowSchemaErrors, priorityLevelErrors } from './flow-control.js';
 import { jobPolicyErrors } from './job-policies.js';
+import { jobStatusErrors } from './job-status.js';
 import { limitRangeErrors, resourceQuotaErrors } from './limits.js';
 import { ingressErrors, ipAddressErrors, networkPolicyErrors, serviceCidrErrors } from './network.js';
 import { podErrors } from './pod.js';
@@ -71,10 +72,15 @@ import { deploymentErrors, replicaSetErrors } from './workload.js';
  * Returns no errors if it is valid.
  *
  * An update may keep the faults of `old`, which an earlier release has accepted. Otherwise nobody could
- * change such an object, or remove its finalizers.
+ * change such an object, or remove its finalizers. If `isFree` is set, immutable fields may change.
  */
-export function validate(kind: KindInfo, object: KubeObject, old?: KubeObject): FieldError[] {
-  const errors = builtInErrors(kind, object, old);
+export function validate(
+  kind: KindInfo,
+  object: KubeObject,
+  old?: KubeObject,
+  { isFree = false }: { readonly isFree?: boolean } = {},
+): FieldError[] {
+  const errors = builtInErrors(kind, object, isFree ? undefined : old);
   const textOf = ({ field, message }: FieldError) => `${field}: ${message}`;
   const kept = new Set(
     errors.length > 0 && old !== undefined ? builtInErrors(kind, old, undefined).map(textOf) : [],
@@ -165,6 +171,7 @@ const further: Readonly<Record<string, (object: KubeObject, old: KubeObject | un
     allErrors(
       jobErrors(object as Job, old as Job | undefined),
       jobPolicyErrors((object as Job).spec, 'spec'),
+      old === undefined ? [] : jobStatusErrors(object as Job, old as Job),
     ),
   'batch/CronJob': (object) =>
     allErrors(

@@ -24,7 +24,7 @@ function tooMany(field: string, count: number, max: number): FieldError[] {
 }
 
 /** Omits the invalid value, because it is long. */
-function invalid(field: string, detail: string): FieldError {
+export function invalidUnshown(field: string, detail: string): FieldError {
   return { reason: 'FieldValueInvalid', field, message: `Invalid value: ${detail}` };
 }
 
@@ -38,9 +38,9 @@ function failureErrors(rule: FailureRule, field: string, spec: Spec): FieldError
       fieldErrors.invalid(`${field}.action`, action, 'requires the backoffLimitPerIndex to be set'),
     );
   if (onExitCodes !== undefined && conditions !== undefined)
-    errors.push(invalid(field, 'specifying both OnExitCodes and OnPodConditions is not supported'));
+    errors.push(invalidUnshown(field, 'specifying both OnExitCodes and OnPodConditions is not supported'));
   if (onExitCodes === undefined && conditions === undefined)
-    errors.push(invalid(field, 'specifying one of OnExitCodes and OnPodConditions is required'));
+    errors.push(invalidUnshown(field, 'specifying one of OnExitCodes and OnPodConditions is required'));
   errors.push(...tooMany(`${field}.onPodConditions`, conditions?.length ?? 0, patternsMax));
   if (onExitCodes === undefined) return errors;
   const here = `${field}.onExitCodes`;
@@ -94,17 +94,21 @@ function successErrors(spec: Spec, field: string): FieldError[] {
       const text = `must be less than or equal to ${completions} (the number of specified completions)`;
       errors.push(fieldErrors.invalid(count, succeededCount, text));
     }
-    if (typeof indexes === 'number' && succeededCount > indexes) {
-      const text = `must be less than or equal to ${indexes} (the number of indexes in the specified succeededIndexes field)`;
+    if (!Array.isArray(indexes)) continue;
+    const total = indexes.reduce((sum, [from, to]) => sum + to - from + 1, 0);
+    if (succeededCount > total) {
+      const text = `must be less than or equal to ${total} (the number of indexes in the specified succeededIndexes field)`;
       errors.push(fieldErrors.invalid(count, succeededCount, text));
     }
   }
   return errors;
 }
 
-/** Returns the number of indexes in a text such as `1,3-5`, or an error message. */
-function parseIndexes(text: string, completions: number): number | string {
-  let count = 0;
+export type Interval = readonly [from: number, to: number];
+
+/** Returns the intervals in a text such as `1,3-5`, or an error message. */
+export function parseIndexes(text: string, completions: number): Interval[] | string {
+  const intervals: Interval[] = [];
   let last = -1;
   for (const part of text.split(',')) {
     const [low = '', high, ...more] = part.split('-');
@@ -116,8 +120,8 @@ function parseIndexes(text: string, completions: number): number | string {
     for (const one of [from, to]) if (one >= completions) return `too large index: "${one}"`;
     if (from <= last) return `non-increasing order, previous: ${last}, current: ${from}`;
     if (high !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
-    count += to - from + 1;
+    intervals.push([from, to]);
     last = to;
   }
-  return count;
+  return intervals;
 }

@@ -8,6 +8,7 @@ import { containerErrors, sleepErrors } from './container.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 import { podFieldErrors } from './pod-fields.js';
 import { podUpdateErrors } from './pod-update.js';
+import { podResourceErrors } from './resources.js';
 import { containerSecurityErrors, podSecurityErrors } from './security-context.js';
 import { tolerationErrors } from './taints.js';
 import { mountRuleErrors, volumeErrors } from './volumes.js';
@@ -65,6 +66,7 @@ function podSpecErrors(spec: PodSpec, field: string): FieldError[] {
       initContainerErrors(one, `${field}.initContainers[${index}]`, volumeNames),
     ),
     containerNameErrors(containers, initContainers, field),
+    podResourceErrors(spec, `${field}.resources`),
     oneOf(`${field}.restartPolicy`, spec.restartPolicy, restartPolicies),
     oneOf(`${field}.dnsPolicy`, spec.dnsPolicy, [
       'ClusterFirstWithHostNet',

@@ -1,6 +1,7 @@
 import type { FieldError } from '../contract.js';
-import type { ResourceRequirements } from '../generated/types.js';
+import type { PodSpec, ResourceRequirements } from '../generated/types.js';
 import { compareQuantities, parseQuantity } from '../quantity.js';
+import { containerResources, isPodLevelResource } from '../quota.js';
 import { fieldErrors } from '../status-errors.js';
 import { qualifiedNameErrors } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
@@ -54,6 +55,35 @@ export function resourceErrors(resources: ResourceRequirements | undefined, fiel
   if (named.some(isHugePage) && !named.includes('cpu') && !named.includes('memory'))
     errors.push(fieldErrors.forbidden(field, 'HugePages require cpu or memory'));
   return errors;
+}
+
+/** Checks `spec.resources`, which must cover the containers, because quotas and the scheduler count it. */
+export function podResourceErrors(spec: PodSpec, field: string): FieldError[] {
+  if (spec.resources === undefined) return [];
+  const { requests = {}, limits = {} } = spec.resources;
+  const needed = containerResources(spec, 'requests');
+  const unsupported = (list: string, name: string) => [
+    fieldErrors.notSupported(`${field}.${list}[${name}]`, name, ['cpu', 'hugepages-', 'memory']),
+  ];
+  return allErrors(
+    resourceErrors(spec.resources, field),
+    errorsOfEach(Object.entries(requests), ([name, value]) => {
+      if (!isPodLevelResource(name)) return unsupported('requests', name);
+      if (compareQuantities(needed[name] ?? value, value) <= 0) return [];
+      const text = `must be greater than or equal to aggregate container requests of ${needed[name]}`;
+      return [fieldErrors.invalid(`${field}.requests[${name}]`, value, text)];
+    }),
+    errorsOfEach(spec.containers, ({ resources }, at) =>
+      errorsOfEach(Object.entries(resources?.limits ?? {}), ([name, value]) => {
+        if (!isPodLevelResource(name) || compareQuantities(value, limits[name] ?? value) <= 0) return [];
+        const text = `must be less than or equal to pod limits of ${limits[name]}`;
+        return [fieldErrors.invalid(`${field}.containers[${at}][${name}].limits`, value, text)];
+      }),
+    ),
+    errorsOfEach(Object.keys(limits), (name) =>
+      isPodLevelResource(name) ? [] : unsupported('limits', name),
+    ),
+  );
 }
 
 /** Checks the name of a resource that containers can have. */

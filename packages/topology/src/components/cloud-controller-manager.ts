@@ -3,7 +3,8 @@ import { ingressNodePorts } from '../node-ports.js';
 
 export const cloudControllerManager = describe({
   kind: 'cloud-controller-manager',
-  about: 'Does what a cloud would do: it gives load balancers their addresses, and serves Ingresses.',
+  about:
+    'Does what a cloud would do: it gives load balancers their addresses, serves Ingresses, and attaches disks.',
   main: 'services/cloud-controller-manager/dist/src/main.js',
   // In containers it runs on a node's machine, and Ingresses must survive the loss of that.
   count: (shape) => (shape.containers === true && shape.nodes > 1 ? 2 : 1),
@@ -20,12 +21,14 @@ export const cloudControllerManager = describe({
       'ingress-host': site.containerIp,
       'ingress-node-ports': site.shape.nodePorts && ingressNodePorts.join(','),
       'has-standby': site.peers('cloud-controller-manager').length > 1 || undefined,
+      'disk-dir': site.settings.diskDirectory,
       network: site.network.mode,
       'egress-socket': site.settings.egressSocket,
     };
   },
   process: { semiSpaceMiB: 1 },
   // There it reaches pods and load balancers.
-  container: { address: 'machine' },
+  // It clones and deletes disks, whose files belong to any user.
+  container: { address: 'machine', capabilities: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'] },
   page: { zone: 'controllers', task: 'serves Ingresses', colour: 'magenta' },
 });

@@ -1,4 +1,5 @@
 import { addressList, describe } from '../describe.js';
+import { programFlags } from '../program.js';
 
 export const controllerManager = describe({
   kind: 'controller-manager',
@@ -17,6 +18,7 @@ export const controllerManager = describe({
     'cluster-signing-cert-file': site.keyFile('ca.crt'),
     'cluster-signing-key-file': site.keyFile('ca.key'),
     'local-volume-dir': site.settings.volumeDirectory,
+    ...programFlags(site),
   }),
   container: { address: 40, firstMachine: 2 },
   page: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },

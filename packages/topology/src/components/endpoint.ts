@@ -12,7 +12,11 @@ export const endpoint = describe({
     wire: { offset: 51, container: 6495 },
     api: { offset: 0, container: 6443, forOthers: true, variable: 'KUBELAB_PORT' },
   },
-  flags: (site) => ({ forward: `${site.listen('api')}=${addressList(site.peers('apiserver', 'secure'))}` }),
+  flags: (site) => {
+    const apiservers = addressList(site.peers('apiserver', 'secure'));
+    const addresses = [site.listen('api'), site.settings.advertisedApi ?? []].flat();
+    return { forward: addresses.map((address) => `${address}=${apiservers}`).join(';') };
+  },
   process: { semiSpaceMiB: 1 },
   container: { address: 10 },
   page: { zone: 'clients', task: 'one address for the API' },

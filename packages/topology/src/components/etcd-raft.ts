@@ -16,6 +16,9 @@ export const etcdRaft = describe({
   flags: (site) => ({
     'data-dir': site.dataDirectory,
     'initial-cluster': memberList(site.peers('etcd-raft')),
+    'initial-cluster-state': site.own.joins && 'existing',
+    'wait-for-members': true,
+    'remote-restore': site.shape.containers === true || undefined,
     'listen-client': site.listen('client'),
     'elect-on-disconnect': site.settings.electOnDisconnect,
   }),

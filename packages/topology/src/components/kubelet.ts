@@ -1,6 +1,17 @@
 import { addressList, describe } from '../describe.js';
 import { groups } from '../groups.js';
 
+/** Reports whether NodeRestriction lets a kubelet set a label. The supervisor sets the others. */
+function isForKubelets(label: string): boolean {
+  const isReserved = /^([^/]*\.)?(kubernetes|k8s)\.io\//.test(label);
+  return !isReserved || /^topology\.kubernetes\.io\/(zone|region)$/.test(label);
+}
+
+function labelList(labels: Readonly<Record<string, string>> = {}): string | undefined {
+  const allowed = Object.entries(labels).filter(([key]) => isForKubelets(key));
+  return allowed.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
+}
+
 export const kubelet = describe({
   kind: 'kubelet',
   about: 'The kubelet of a node: it runs the pods that are bound to the node, and reports their state.',
@@ -11,10 +22,14 @@ export const kubelet = describe({
   calls: ['apiserver'],
   identity: { user: (name) => `system:node:${name}`, groups: [groups.nodes] },
   ports: { wire: { offset: 100, step: 2, container: 10_250 } },
-  flags: ({ name, index, network, settings, dataDirectory, peers }) => ({
+  flags: ({ name, index, own, network, settings, dataDirectory, peers }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-name': name,
     'node-ip': network.nodeIp(index),
+    'node-cpu': own.cpu,
+    'node-memory': own.memory,
+    'node-labels': labelList(own.labels),
+    'register-with-taints': own.taints?.join(','),
     network: network.mode,
     'pod-cidr': network.podCidr(index),
     'cluster-cidr': settings.clusterCidr,
@@ -31,6 +46,7 @@ export const kubelet = describe({
     'container-runtime-endpoint': settings.containerRuntimeEndpoint,
     'data-dir': dataDirectory,
     'image-dir': 'images',
+    'disk-dir': settings.diskDirectory,
     'local-volume-dir': settings.volumeDirectory,
     // A manifest in this folder becomes a static pod of the node.
     'pod-manifest-path': `${dataDirectory}/manifests`,

@@ -1,4 +1,5 @@
 import { addressList, describe } from '../describe.js';
+import { programFlags } from '../program.js';
 
 export const scheduler = describe({
   kind: 'scheduler',
@@ -12,6 +13,7 @@ export const scheduler = describe({
   flags: (site) => ({
     apiserver: addressList(site.peers('apiserver')),
     config: site.settings.schedulerConfig,
+    ...programFlags(site),
   }),
   container: { address: 50, firstMachine: 3 },
   page: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },

@@ -291,6 +291,24 @@ export const many = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
 export const manyBytes = (id: number) => repeated(id, bytesKind);
 export const manyTexts = (id: number) => repeated(id, textKind);
 export const manyInts = (id: number) => repeated(id, intKind);
+/** A `map<string, string>`, which has the format of a list of pairs. */
+export function textMap(id: number): Field<Record<string, string>, Readonly<Record<string, string>>, false> {
+  const pair = message({ key: text(1), value: text(2) });
+  const pairs = many(id, () => pair);
+  return {
+    ...pairs,
+    initial: () => ({}),
+    read: (reader, wire, before) => ({
+      ...before,
+      ...Object.fromEntries(pairs.read(reader, wire, undefined).map(({ key, value }) => [key, value])),
+    }),
+    write: (writer, map) =>
+      pairs.write(
+        writer,
+        Object.entries(map).map(([key, value]) => ({ key, value })),
+      ),
+  };
+}
 /** Numbers without a name are ignored, like in etcd. */
 export function manyChoices<const Names extends readonly string[]>(id: number, names: Names) {
   const numbers = repeated(id, intKind);

@@ -97,6 +97,10 @@ export interface AdmissionOptions {
   readonly groupVersions: () => readonly GroupVersion[];
   /** Time for which a pod stays bound to a node that is not ready or unreachable. Kubernetes uses 300. */
   readonly defaultTolerationSeconds: number;
+  /** Replaces that time for nodes that are unreachable. */
+  readonly unreachableTolerationSeconds?: number | undefined;
+  /** Turns plugins on or off, by name. The others keep their defaults (plugins/index.ts). */
+  readonly plugins?: ReadonlyMap<string, boolean> | undefined;
 }
 
 /** Dependencies of the plugins. */

@@ -62,6 +62,7 @@ export interface ApiServicesParts {
   readonly context: WireContext;
   /** This server's certificate, for connections to kubelets. Its CA signs the certificates of users. */
   readonly tls: TlsMaterial;
+  readonly clientCaPem: string;
   readonly frontProxy: TlsMaterial;
   readonly registry: Registry;
   readonly custom: CustomResources;
@@ -301,10 +302,10 @@ export class ApiServices {
   }
 
   async #publishTrust(): Promise<void> {
-    const { registry, tls, frontProxy, context } = this.#parts;
+    const { registry, clientCaPem, frontProxy, context } = this.#parts;
     const { world } = context;
     const { kind, namespace, name } = trustRef;
-    const own = { clientCaPem: tls.caPem, frontProxy };
+    const own = { clientCaPem, frontProxy };
     const known = await registry.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
       authenticationData(Object(Reflect.get(Object(object), 'data')), own, world.clock.nowMs());

@@ -11,20 +11,29 @@ export type { Attributes } from './attributes.js';
 /** Members of this group may do everything, regardless of roles. */
 export const masters = 'system:masters';
 
+export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
+export type AuthorizationMode = (typeof authorizationModes)[number];
+
 /**
- * Asks `system:masters`, Node and RBAC, in that order. The first that allows a request decides, and none of
+ * Asks `system:masters`, then the modes in their order. The first that allows a request decides, and none of
  * them can deny it. If none allows it, the client sees their reasons.
  */
 export class Authorizer {
   readonly #node: NodeAuthorizer;
   readonly #rbac: Rbac;
+  readonly #modes: readonly AuthorizationMode[];
   /** Objects to which the pods of each node refer. NodeRestriction uses them too. */
   readonly graph: NodeGraph;
 
   readonly #allowed: (by: 'Node' | 'RBAC') => void;
 
   /** `allowed` is called for each allowed request. */
-  constructor(storage: Storage, allowed: (by: 'Node' | 'RBAC') => void) {
+  constructor(
+    storage: Storage,
+    allowed: (by: 'Node' | 'RBAC') => void,
+    modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
+  ) {
+    this.#modes = modes;
     this.#allowed = allowed;
     this.graph = new NodeGraph(storage);
     this.#node = new NodeAuthorizer(this.graph);
@@ -34,10 +43,15 @@ export class Authorizer {
   authorize(user: UserInfo, attributes: Attributes): Decision {
     if (user.groups.includes(masters)) return { allowed: true, reason: '' };
     const silent: Decision[] = [];
-    for (const authorizer of [this.#node, this.#rbac]) {
-      const decision = authorizer.authorize(user, attributes);
+    for (const mode of this.#modes) {
+      if (mode === 'AlwaysAllow') return { allowed: true, reason: '' };
+      if (mode === 'AlwaysDeny') {
+        silent.push({ allowed: false, reason: 'Everything is forbidden.' });
+        continue;
+      }
+      const decision = (mode === 'Node' ? this.#node : this.#rbac).authorize(user, attributes);
       if (decision.allowed) {
-        this.#allowed(authorizer === this.#node ? 'Node' : 'RBAC');
+        this.#allowed(mode);
         return decision;
       }
       silent.push(decision);
@@ -62,7 +76,7 @@ export class Authorizer {
   /** Reasons why the result of rulesFor may be incomplete. */
   ruleErrors(user: UserInfo, namespace: string): string[] {
     const { errors } = this.#rbac.rulesFor(user, namespace);
-    const isNode = nodeNameOf(user) !== undefined;
+    const isNode = this.#modes.includes('Node') && nodeNameOf(user) !== undefined;
     return isNode ? ['node authorizer does not support user rule resolution', ...errors] : errors;
   }
 

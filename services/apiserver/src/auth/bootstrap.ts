@@ -7,7 +7,7 @@ import {
   type RoleBinding,
   type Subject,
 } from '@kubelab/api';
-import { aggregatedRoles, clusterRoles } from './roles/cluster-roles.js';
+import { aggregatedRoles, clusterRoles, leads } from './roles/cluster-roles.js';
 import { controllerRoles } from './roles/controller-roles.js';
 import { namespaceRoleBindings, namespaceRoles } from './roles/namespace-roles.js';
 import { type RoleTable, ruleOf, writesEvents } from './roles/rules.js';
@@ -56,8 +56,8 @@ const written: readonly ClusterRole[] = [
   ...Object.entries(controllerRoles).map(([name, lines]) =>
     clusterRole(`system:controller:${name}`, lines.map(ruleOf)),
   ),
-  // Elsewhere metrics-server creates this role. It allows everybody who can view objects to view their usage.
-  clusterRole('system:aggregated-metrics-reader', [ruleOf('read | metrics.k8s.io | nodes pods')], {
+  // Everybody who can view objects can view their usage. Elsewhere metrics-server brings such a role.
+  clusterRole('kubelab:metrics-reader', [ruleOf('read | metrics.k8s.io | nodes pods')], {
     ...aggregateTo('admin'),
     ...aggregateTo('edit'),
     ...aggregateTo('view'),
@@ -79,6 +79,7 @@ const narrowed: RoleTable = {
  * Roles that only kubelab has:
  * - `controllers`: the controller-manager runs all controllers with one identity, so it needs the rules of
  *   all of them. Kubernetes' documentation demands the same without `--use-service-account-credentials`.
+ * - `cloud-controller-manager`: Kubernetes leaves this role to the cloud providers.
  * - `node-routes`: in a network of containers, kubelets set the routes that a CNI plugin sets elsewhere, so
  *   they read the podCIDRs of all nodes.
  * - `network-policies`: kube-proxy enforces NetworkPolicies, for which clusters elsewhere have an
@@ -87,6 +88,7 @@ const narrowed: RoleTable = {
  *   user. This role allows for every node what a kubelet may do for its own.
  * - `ingress`: the ingress controller in the cloud-controller-manager. As for every ingress controller, this
  *   includes reading all Secrets, because certificates are in any namespace.
+ * - `disks`: the cloud-controller-manager does the work of a CSI driver's sidecars.
  * - `dashboard`: the dashboard does nothing as itself. It impersonates the user who is signed in.
  * - `history`: history-0 asks whether a reader may see logs and objects.
  */
@@ -97,6 +99,17 @@ const ours: readonly ClusterRole[] = [
     ),
     ruleOf('delete read | - | secrets'),
   ]),
+  clusterRole(
+    'kubelab:cloud-controller-manager',
+    [
+      writesEvents,
+      ...leads('cloud-controller-manager'),
+      'read | - | services',
+      'patch | - | services/status',
+      'delete patch read | - | nodes',
+      'patch | - | nodes/status',
+    ].map(ruleOf),
+  ),
   clusterRole('kubelab:dashboard', [ruleOf('impersonate | - | groups serviceaccounts users')]),
   clusterRole('kubelab:history', [ruleOf('create | authorization.k8s.io | subjectaccessreviews')]),
   clusterRole('kubelab:node-routes', [ruleOf('read | - | nodes')]),
@@ -115,11 +128,24 @@ const ours: readonly ClusterRole[] = [
     ].map(ruleOf),
   ),
   clusterRole(
+    'kubelab:disks',
+    [
+      'create | storage.k8s.io | csidrivers',
+      'create list watch | storage.k8s.io | storageclasses',
+      'patch read | storage.k8s.io | volumeattachments',
+      'patch | storage.k8s.io | volumeattachments/status',
+      'create delete list patch watch | - | persistentvolumes',
+      'list watch | - | persistentvolumeclaims',
+      'patch | - | persistentvolumeclaims/status',
+    ].map(ruleOf),
+  ),
+  clusterRole(
     'kubelab:hollow-nodes',
     [
       'create read | - | nodes',
       'patch | - | nodes/status pods/status',
       'delete read | - | pods',
+      'read | - | configmaps | pod-rules',
       'create get patch | coordination.k8s.io | leases',
       writesEvents,
     ].map(ruleOf),
@@ -160,6 +186,7 @@ const ours: readonly ClusterRole[] = [
       'write | autoscaling | horizontalpodautoscalers',
       'write | batch | cronjobs jobs',
       'write | policy | poddisruptionbudgets',
+      'get patch | - | nodes',
       'write | networking.k8s.io | ingresses networkpolicies',
     ].map(ruleOf),
   ),
@@ -183,6 +210,11 @@ const ours: readonly ClusterRole[] = [
  */
 export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   'kubelab:chaos': [ruleOf('create get update | apiextensions.k8s.io | customresourcedefinitions')],
+  'system:controller:persistent-volume-binder': [
+    'read | - | nodes',
+    'create delete get | - | endpoints services',
+    'get list | - | secrets',
+  ].map(ruleOf),
 };
 export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
   admin: [subjectOf('User:kubelab:chaos-0')],
@@ -225,7 +257,7 @@ const bindings: Readonly<Record<string, readonly string[]>> = {
   'system:monitoring': ['Group:system:monitoring'],
   'system:node': [],
   'system:node-proxier': ['User:system:kube-proxy'],
-  'system:cloud-controller-manager': ['User:system:cloud-controller-manager'],
+  'kubelab:cloud-controller-manager': ['User:system:cloud-controller-manager'],
   'system:kube-controller-manager': ['User:system:kube-controller-manager'],
   'system:kube-dns': ['ServiceAccount:kube-dns'],
   'system:kube-scheduler': ['User:system:kube-scheduler'],
@@ -235,6 +267,7 @@ const bindings: Readonly<Record<string, readonly string[]>> = {
   'kubelab:dashboard': ['User:dashboard-0'],
   'kubelab:history': ['User:kubelab:history'],
   'kubelab:ingress': ['User:system:cloud-controller-manager'],
+  'kubelab:disks': ['User:system:cloud-controller-manager'],
   'kubelab:node-routes': ['Group:system:nodes'],
   'kubelab:network-policies': ['User:system:kube-proxy', 'User:system:cloud-controller-manager'],
   'kubelab:hollow-nodes': ['Group:kubelab:hollow-nodes'],

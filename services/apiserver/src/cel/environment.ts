@@ -1,4 +1,4 @@
-import { compilePattern } from '@kubelab/api';
+import { compilePattern, getField } from '@kubelab/api';
 import { type Checked, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
@@ -165,7 +165,7 @@ function literalProblems(expr: Expr): Problem[] {
     const arg = part.target === undefined ? part.args.at(-1) : part.args[0];
     if (arg?.node !== 'const' || typeof arg.value !== 'string') return;
     try {
-      literals[part.name]?.(arg.value);
+      getField(literals, part.name)?.(arg.value);
     } catch (error) {
       const why = error instanceof SyntaxError ? `: ${error.message}` : '';
       problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });

@@ -6,7 +6,7 @@ import type { StreamChunk } from '../request/contract.js';
  * it must start a new one. Other watchers are not affected.
  */
 export const queueMax = 10_000;
-const queueBytesMax = 64 * 2 ** 20;
+export const queueBytesMax = 64 * 2 ** 20;
 
 interface Waiting extends StreamChunk {
   readonly span?: Span | undefined;

@@ -1,9 +1,10 @@
+import { Metrics } from '@kubelab/telemetry';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { RequestInfo } from '../request/request-info.js';
 import { textReply } from './negotiate.js';
 
 /** A check behind /livez, /readyz and /healthz. */
-export interface HealthCheck {
+interface HealthCheck {
   readonly name: string;
   readonly holds: () => boolean;
 }
@@ -11,6 +12,32 @@ export interface HealthCheck {
 export interface HealthChecks {
   readonly live: readonly HealthCheck[];
   readonly ready: readonly HealthCheck[];
+  /** The results so far, for /metrics/slis (KEP-3466). */
+  readonly results: Metrics;
+  /** Runs a check for an endpoint such as `livez`, and records the result. */
+  run(check: HealthCheck, endpoint: string): boolean;
+}
+
+const always = (name: string): HealthCheck => ({ name, holds: () => true });
+
+/** `ready` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
+export function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
+  const given = Object.entries(ready).map(([name, holds]) => ({ name, holds }));
+  const results = new Metrics();
+  const labels = ['name', 'type'];
+  const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
+  const runs = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
+  return {
+    live: [always('ping'), always('log'), ...given.filter(({ name }) => name === 'etcd')],
+    ready: [always('ping'), ...given],
+    results,
+    run: ({ name, holds }, type) => {
+      const passed = holds();
+      latest.set({ name, type }, Number(passed));
+      runs.add({ name, type, status: passed ? 'success' : 'error' });
+      return passed;
+    },
+  };
 }
 
 export function isHealth(info: RequestInfo): boolean {
@@ -18,10 +45,14 @@ export function isHealth(info: RequestInfo): boolean {
 }
 
 /**
- * Serves `/livez`, `/livez?verbose&exclude=etcd`, `/livez/poststarthook/bootstrap`.
+ * Serves `/livez`, `/livez?verbose&exclude=etcd`, `/livez/poststarthook/bootstrap` and `/metrics/slis`.
  * Returns undefined for other paths.
  */
 export function health(checks: HealthChecks, call: ApiCall, path: string): ApiReply | undefined {
+  if (path === '/metrics/slis')
+    return textReply(200, checks.results.text(), {
+      'content-type': 'text/plain; version=0.0.4; charset=utf-8',
+    });
   const [endpoint = '', ...rest] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
   const all = endpoint === 'readyz' ? checks.ready : checks.live;
@@ -30,7 +61,7 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
   const failed: HealthCheck[] = [];
   const lines = all.map((check) => {
     if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`;
-    if (check.holds()) return `[+]${check.name} ok`;
+    if (checks.run(check, endpoint)) return `[+]${check.name} ok`;
     failed.push(check);
     return `[-]${check.name} failed: reason withheld`;
   });

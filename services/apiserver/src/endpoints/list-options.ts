@@ -41,6 +41,14 @@ export function readListOptions(query: Query, verb: 'list' | 'watch'): ListOptio
   };
 }
 
+/** Whether the request accepts any state that is not older than its resourceVersion. */
+export function allowsStale(options: ListOptions, verb: 'list' | 'watch'): boolean {
+  const { resourceVersion, match, limit, sendInitialEvents } = options;
+  if (resourceVersion === undefined || options.continue !== '') return false;
+  if (verb === 'watch') return sendInitialEvents ?? resourceVersion === 0;
+  return match === undefined ? limit === 0 || resourceVersion === 0 : match === 'NotOlderThan';
+}
+
 function listFindings(query: Query): FieldError[] {
   const findings: FieldError[] = [];
   const field = 'resourceVersionMatch';

@@ -13,8 +13,10 @@ import { collectionPrefixText } from '../storage/keys.js';
 import { Pace, type Turns } from '../storage/pace.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
+import type { WatchCache } from '../storage/watch-cache.js';
 import { listReply } from './list-body.js';
 import {
+  allowsStale,
   type Continuation,
   decodeContinue,
   encodeContinue,
@@ -51,7 +53,14 @@ const undecodableNamedMax = 5;
 /** Maximum of keys per request to the store, used if a selector skips most objects. */
 const storePageMax = 1_000;
 
+/** Lets a fault choose an earlier state for a request that allows it. */
+export interface StaleReads {
+  /** Undefined for the current state. */
+  staleRevision(cache: WatchCache): number | undefined;
+}
+
 export interface ListRequest {
+  readonly stale?: StaleReads | undefined;
   readonly storage: Storage;
   readonly kind: KindInfo;
   readonly namespace: string;
@@ -102,7 +111,7 @@ export function turnsOf(storage: Storage): Turns & { readonly nowMs: number } {
  */
 async function source(request: ListRequest, options: ListOptions, selects: Selects): Promise<Listing> {
   const { storage, kind, namespace, call } = request;
-  const { resourceVersion, match, limit } = options;
+  const { resourceVersion, limit } = options;
   const cache = storage.cache(kind);
   if (options.continue !== '') {
     const from = decodeContinue(kind, namespace, options.continue);
@@ -117,10 +126,12 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
     return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.fresh(kind, call.signal);
-  else if (match === 'Exact' || (match === undefined && limit > 0 && resourceVersion > 0))
-    return exactly(request, resourceVersion, limit, selects);
+  else if (!allowsStale(options, 'list')) return exactly(request, resourceVersion, limit, selects);
   else await cache.waitFor(resourceVersion, call.signal);
-  return cachedPage(request, { after: '', limit: resourceVersion === 0 ? 0 : limit }, selects);
+  const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
+  const revision = request.stale?.staleRevision(cache);
+  if (revision !== undefined) return storePage(request, { ...page, revision }, selects);
+  return cachedPage(request, page, selects);
 }
 
 async function cachedPage(

@@ -10,19 +10,19 @@ import {
   podKind,
   timestamp,
 } from '@kubelab/api';
-import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
-import type { Address, TlsMaterial } from '@kubelab/world';
+import { type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import { openKubelet, reportedAddress } from '../kubelets/open.js';
 import type { Registry } from '../registry/registry.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { GroupVersion } from '../request/group-version.js';
 import type { RequestInfo } from '../request/request-info.js';
 import { jsonForm, reply } from './negotiate.js';
-import { kubeletAddress } from './pods.js';
 
 /*
  * Serves metrics.k8s.io/v1beta1, the current usage of nodes and pods, for `kubectl top` and the autoscaler.
  * These objects are not stored. In Kubernetes, metrics-server serves them as an aggregated API. Here every
- * apiserver asks the kubelets itself (`kubelet.stats`) and caches their reports briefly. Like in
+ * apiserver asks the kubelets itself and caches their reports briefly. Like in
  * metrics-server, kubelets that do not answer are left out.
  */
 
@@ -114,43 +114,37 @@ export class MetricsApi {
 
   /** Reports of all kubelets that answer. Several nodes may share a kubelet, which is asked once. */
   async #reports(registry: Registry): Promise<Report[]> {
-    const addresses = new Map<string, Address>();
+    const byAddress = new Map<string, Node>();
     for (const { object } of registry.storage.cache(nodeKind).all()) {
-      const node = object as Node;
-      if (node.status?.daemonEndpoints === undefined) continue; // The node has not reported its kubelet's address yet.
-      const address = kubeletAddress(node);
-      addresses.set(`${address.host}:${address.port}`, address);
+      const address = reportedAddress(object as Node);
+      if (address !== undefined) byAddress.set(`${address.host}:${address.port}`, object as Node);
     }
-    for (const key of this.#kept.keys()) if (!addresses.has(key)) this.#kept.delete(key);
+    for (const key of this.#kept.keys()) if (!byAddress.has(key)) this.#kept.delete(key);
     const all: (Report | undefined)[] = [];
-    const waiting = [...addresses.values()];
+    const waiting = [...byAddress];
     for (let some = waiting.splice(0, asksMax); some.length > 0; some = waiting.splice(0, asksMax))
-      all.push(...(await Promise.all(some.map((address) => this.#ask(address)))));
+      all.push(...(await Promise.all(some.map(([key, node]) => this.#ask(key, node)))));
     return all.filter((report) => report !== undefined);
   }
 
-  #ask(address: Address): Promise<Report | undefined> {
+  #ask(key: string, node: Node): Promise<Report | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
-    const key = `${address.host}:${address.port}`;
     const known = this.#kept.get(key);
     if (known !== undefined && nowMs - known.atMs < keepMs) return known.report;
-    const report = this.#request(address);
+    const report = this.#request(node);
     this.#kept.set(key, { atMs: nowMs, report });
     return report;
   }
 
-  async #request(address: Address): Promise<Report | undefined> {
-    const to = `${address.host}:${address.port}`;
-    const client = dialWire(this.#context, { addresses: [address], tls: this.#tls, to });
+  async #request(node: Node): Promise<Report | undefined> {
+    const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
-      const asked = { head: {}, payload: noBytes };
-      const answer = await client.request('kubelet.stats', asked, { deadlineMs: askMsMax });
-      return readReport(answer.head);
+      return readReport(await kubelet.usage(askMsMax));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;
     } finally {
-      await client.close();
+      kubelet.close();
     }
   }
 }

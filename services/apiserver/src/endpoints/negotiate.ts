@@ -133,7 +133,7 @@ export function parseBody(call: ApiCall): ParsedBody {
   if (type === 'application/apply-patch+yaml')
     return { value: parseYaml(yamlTextOf(call.body), yamlLengthMax), duplicates: [] };
   if (type === protobufType) return { value: fromProtobuf(call.body), duplicates: [] };
-  if (type !== jsonType && !(type in patchTypes))
+  if (type !== jsonType && !Object.hasOwn(patchTypes, type))
     throw statusErrors.unsupportedMediaType([...accepted, protobufType]);
   const { value, duplicates } = parseJsonStrictly(call.body);
   return { value, duplicates: duplicates.map((field) => `duplicate field "${field}"`) };

@@ -1,7 +1,6 @@
 import {
   applyDefaults,
   type Container,
-  compareQuantities,
   deepClone,
   deepEqual,
   type EphemeralContainer,
@@ -92,7 +91,7 @@ function resizeErrors(
   now: readonly Container[],
   before: readonly Container[],
 ): FieldError[] {
-  return now.flatMap(({ resources, resizePolicy }, index) => {
+  return now.flatMap(({ resources }, index) => {
     const old = before[index];
     if (old === undefined || deepEqual(resources, old.resources)) return [];
     const field = `spec.${list}[${index}].resources`;
@@ -100,8 +99,7 @@ function resizeErrors(
       return [
         fieldErrors.forbidden(field, 'only cpu and memory resources for sidecar containers are mutable'),
       ];
-    const shrunk = shrinkErrors(`${field}.limits[memory]`, { resources, resizePolicy }, old.resources);
-    const others = (['limits', 'requests'] as const).flatMap((kind) => {
+    return (['limits', 'requests'] as const).flatMap((kind) => {
       const [next, had] = [resources?.[kind] ?? {}, old.resources?.[kind] ?? {}];
       const fixed = [...new Set([...Object.keys(next), ...Object.keys(had)])].filter(
         (name) => !resizable.includes(name) && next[name] !== had[name],
@@ -116,25 +114,5 @@ function resizeErrors(
           : []),
       ];
     });
-    return [...others, ...shrunk];
   });
-}
-
-/**
- * A process would have to release memory, so Kubernetes 1.33 lowers the memory limit
- * only if the container restarts.
- */
-function shrinkErrors(
-  field: string,
-  { resources, resizePolicy = [] }: Pick<Container, 'resources' | 'resizePolicy'>,
-  old: Container['resources'],
-): FieldError[] {
-  const [limit, before] = [resources?.limits?.memory, old?.limits?.memory];
-  const restarts = resizePolicy.some(
-    ({ resourceName, restartPolicy }) => resourceName === 'memory' && restartPolicy === 'RestartContainer',
-  );
-  if (restarts || limit === undefined || before === undefined) return [];
-  if (compareQuantities(limit, before) >= 0) return [];
-  const why = 'memory limits cannot be decreased unless resizePolicy is RestartContainer';
-  return [fieldErrors.forbidden(field, why)];
 }

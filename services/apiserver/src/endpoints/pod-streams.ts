@@ -1,11 +1,12 @@
-import { type Node, nodeKind, type Pod, podKind, statusErrors } from '@kubelab/api';
-import { dialWire, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
+import { type Pod, podKind, statusErrors } from '@kubelab/api';
+import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
+import { podOfNode } from '../kubelets/open.js';
 import type { ApiReply, CommandStreamsWanted } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import { textReply } from './negotiate.js';
 import type { ObjectCall } from './objects.js';
-import { containerName, kubeletAddress } from './pods.js';
+import { containerName, dialKubelet } from './pods.js';
 
 /** Maximum of ports per request. Each one uses two of the 255 channels. */
 const portsMax = 100;
@@ -37,21 +38,18 @@ export async function podCommand(
   if (!wanted.stdin && !wanted.stdout && !wanted.stderr)
     throw statusErrors.badRequest('you must specify at least 1 of stdin, stdout, stderr');
   assertUpgradable(request);
-  const { client, uid } = await dialKubelet(request, pod, context, tls);
-  const method = subresource === 'exec' ? 'kubelet.exec' : 'kubelet.attach';
-  const head = { namespace, pod: name, uid, container, command, ...wanted };
-  const stream = client.openStream(
-    method,
-    { head, payload: noBytes },
-    { deadlineMs: Number.POSITIVE_INFINITY, signal: call.signal, trace: call.trace },
-  );
-  const close = () => void client.close();
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const type = subresource === 'exec' ? 'exec' : 'attach';
+  const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...wanted });
+  const close = () => kubelet.close();
   try {
     const first = await stream[Symbol.asyncIterator]().next();
     if (first.done === true) throw new WireError('internal', 'the kubelet ended the stream before it began');
   } catch (error) {
     close();
     if (!(error instanceof WireError)) throw error;
+    if (error.code === 'unavailable' || error.code === 'internal')
+      throw statusErrors.internal(`error dialing backend: ${error.message}`);
     // Plain text, because kubectl puts "unable to upgrade connection" before it.
     return textReply(error.code === 'notFound' ? 404 : 500, error.message);
   }
@@ -70,47 +68,15 @@ export async function podPortForward(
   if (ports.length > portsMax || ports.some((port) => !Number.isInteger(port) || port < 1 || port > 65_535))
     throw statusErrors.badRequest(`ports: at most ${portsMax}, each from 1 to 65535`);
   assertUpgradable(request);
-  const { client, uid } = await dialKubelet(request, pod, context, tls);
-  const dial = (port: number) => dialPort(client, { uid, port, signal: call.signal, trace: call.trace });
-  const close = () => void client.close();
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const dial = (port: number) => kubelet.port(podOfNode(pod), port);
+  const close = () => kubelet.close();
   return { ...upgraded, upgrade: { type: 'portForward', ports, dial, close } };
 }
 
 const upgraded = { code: 101, headers: {}, body: noBytes };
 
-export function dialPort(
-  client: WireClient,
-  options: {
-    readonly uid: string;
-    readonly port: number;
-    readonly signal: AbortSignal;
-    readonly trace: string;
-  },
-) {
-  const { uid, port, signal, trace } = options;
-  const message = { head: { uid, port }, payload: noBytes };
-  return client.openStream('kubelet.portForward', message, {
-    deadlineMs: Number.POSITIVE_INFINITY,
-    signal,
-    trace,
-  });
-}
-
 function assertUpgradable({ call }: ObjectCall): void {
   if (call.upgrade === undefined || call.upgrade === 'other')
     throw statusErrors.badRequest('Upgrade request required');
-}
-
-/** Opens a new connection to the kubelet of the pod's node. */
-export async function dialKubelet(
-  { registry }: Pick<ObjectCall, 'registry'>,
-  pod: Pod,
-  context: WireContext,
-  tls: TlsMaterial,
-): Promise<{ client: WireClient; uid: string }> {
-  const { name, uid } = pod.metadata;
-  const node = pod.spec?.nodeName ?? '';
-  if (node === '') throw statusErrors.badRequest(`pod ${name} does not have a host assigned`);
-  const address = kubeletAddress((await registry.get({ kind: nodeKind, namespace: '', name: node })) as Node);
-  return { client: dialWire(context, { addresses: [address], tls, to: node }), uid: uid ?? '' };
 }

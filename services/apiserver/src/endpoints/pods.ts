@@ -14,9 +14,11 @@ import {
   statusErrors,
   timestamp,
 } from '@kubelab/api';
-import { dialWire, type WireContext, WireError } from '@kubelab/wire';
+import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import type { ApiReply, StreamChunk } from '../request/contract.js';
+import type { KubeletLink } from '../kubelets/contract.js';
+import { openKubelet, podOfNode } from '../kubelets/open.js';
+import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import { continuePodTrace } from './binding-trace.js';
 import { parseBody, reply } from './negotiate.js';
@@ -129,25 +131,18 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   const container = containerName(pod, call.query.container?.[0]);
   const node = pod.spec?.nodeName ?? '';
   if (node === '') return { code: 200, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
-  const address = kubeletAddress((await registry.get({ kind: nodeKind, namespace: '', name: node })) as Node);
-  const client = dialWire(context, { addresses: [address], tls, to: node });
-  const head: Record<string, unknown> = { namespace, pod: name, uid: pod.metadata.uid, container };
+  const options: Record<string, string> = {};
   for (const parameter of logParameters)
-    if (call.query[parameter]?.[0] !== undefined) head[parameter] = call.query[parameter][0];
-  for (const parameter of logSwitches) if (readBoolean(call.query, parameter)) head[parameter] = 'true';
-  const deadlineMs = readBoolean(call.query, 'follow') ? Number.POSITIVE_INFINITY : 30_000;
-  const stream = client.openStream(
-    'kubelet.containerLogs',
-    { head, payload: new Uint8Array(0) },
-    { deadlineMs, signal: call.signal, trace: call.trace },
-  );
-  const iterator = stream[Symbol.asyncIterator]();
+    if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];
+  for (const parameter of logSwitches) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const iterator = kubelet.logs({ container, ...podOfNode(pod) }, options)[Symbol.asyncIterator]();
   try {
     // The first message only confirms that the container and its log exist.
     const first = await iterator.next();
     if (first.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
   } catch (error) {
-    void client.close();
+    kubelet.close();
     throw logError(error, node);
   }
   const chunks = async function* (): AsyncGenerator<StreamChunk> {
@@ -158,7 +153,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
       // The kubelet disconnected: the log ends with the part received so far.
       if (!(error instanceof WireError)) throw error;
     } finally {
-      await client.close();
+      kubelet.close();
     }
   };
   return {
@@ -191,12 +186,17 @@ export function containerName(pod: Pod, wanted: string | undefined): string {
   );
 }
 
-export function kubeletAddress(node: Node) {
-  const host = node.status?.addresses?.find((address) => address.type === 'InternalIP')?.address;
-  const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port;
-  if (host === undefined || port === undefined)
-    throw statusErrors.serviceUnavailable(`node ${node.metadata.name} has not said where its kubelet is`);
-  return { host, port };
+/** Opens a new link to the kubelet of the pod's node. */
+export async function dialKubelet(
+  { registry, call }: Pick<ObjectCall, 'registry'> & { readonly call: Pick<ApiCall, 'signal' | 'trace'> },
+  pod: Pod,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<KubeletLink> {
+  const name = pod.spec?.nodeName ?? '';
+  if (name === '') throw statusErrors.badRequest(`pod ${pod.metadata.name} does not have a host assigned`);
+  const node = (await registry.get({ kind: nodeKind, namespace: '', name })) as Node;
+  return openKubelet(node, { context, tls, call });
 }
 
 function logError(error: unknown, node: string): unknown {

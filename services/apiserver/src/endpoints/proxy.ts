@@ -10,15 +10,15 @@ import {
   serviceKind,
   statusErrors,
 } from '@kubelab/api';
-import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
+import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
+import { kubeletAddress, openKubelet, podOfNode } from '../kubelets/open.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { searchOf, splitProxyPath } from '../request/request-info.js';
 import { type ProxyTarget, proxyHttp } from '../streaming/http-proxy.adapter.js';
 import { textReply } from './negotiate.js';
 import type { ObjectCall } from './objects.js';
-import { dialKubelet, dialPort } from './pod-streams.js';
-import { kubeletAddress } from './pods.js';
+import { dialKubelet } from './pods.js';
 
 interface Reference {
   readonly scheme: 'http' | 'https';
@@ -91,10 +91,9 @@ async function throughKubelet(
   context: WireContext,
   tls: TlsMaterial,
 ): Promise<Target> {
-  const { client, uid } = await dialKubelet(request, pod, context, tls);
-  const { signal, trace } = request.call;
-  const stream = dialPort(client, { uid, port, signal, trace });
-  return { host: pod.status?.podIP ?? pod.metadata.name, port, stream, done: () => void client.close() };
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const stream = kubelet.port(podOfNode(pod), port);
+  return { host: pod.status?.podIP ?? pod.metadata.name, port, stream, done: () => kubelet.close() };
 }
 
 /**
@@ -161,24 +160,21 @@ async function nodeTarget(
   tls: TlsMaterial,
 ): Promise<Target | ApiReply> {
   const { call, registry } = request;
-  const address = kubeletAddress((await registry.get({ kind: nodeKind, namespace: '', name })) as Node);
+  const node = (await registry.get({ kind: nodeKind, namespace: '', name })) as Node;
+  const address = kubeletAddress(node);
   if (port !== '' && Number(port) !== address.port) {
     if (!/^\d+$/.test(port)) throw statusErrors.badRequest(`invalid proxy request: port "${port}"`);
     return { host: address.host, port: Number(port), done: () => {} };
   }
   if (call.method !== 'GET') throw statusErrors.methodNotAllowed(nodeKind, call.method.toLowerCase());
-  const client = dialWire(context, { addresses: [address], tls, to: name });
+  const kubelet = await openKubelet(node, { context, tls, call });
   try {
-    const head = { path };
-    const { signal, trace } = call;
-    const answer = await client.request('kubelet.page', { head, payload: noBytes }, { signal, trace });
-    const type = Reflect.get(Object(answer.head), 'contentType');
-    const headers = { 'content-type': String(type) };
-    return { code: Number(Reflect.get(Object(answer.head), 'code')), headers, body: answer.payload };
+    const { code, contentType, body } = await kubelet.page(path);
+    return { code, headers: { 'content-type': contentType }, body };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     throw statusErrors.serviceUnavailable(`error trying to reach service: ${error.message}`);
   } finally {
-    await client.close();
+    kubelet.close();
   }
 }

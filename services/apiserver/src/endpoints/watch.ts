@@ -8,9 +8,10 @@ import type { StoredObject } from '../storage/stored-object.js';
 import type { CacheEvent, WatchCache } from '../storage/watch-cache.js';
 import { EventEncoder, watchType } from './event-encoder.js';
 import { EventQueue, queueMax } from './event-queue.js';
-import { type Selects, selection } from './list.js';
+import { type Selects, type StaleReads, selection } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
+import type { WatchChange, WatchGate, WatchOutlet } from './watch-gate.js';
 
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;
@@ -24,6 +25,8 @@ export interface WatchParts {
   readonly tracer: Tracer;
   /** Counts events for /metrics. */
   readonly sent: (kind: KindInfo) => void;
+  readonly openGate: (outlet: WatchOutlet) => WatchGate;
+  readonly stale: StaleReads | undefined;
 }
 
 /**
@@ -48,13 +51,13 @@ export async function watch(
   call: ApiCall,
   form: AcceptedForm,
 ): Promise<ApiReply> {
-  const { world, storage } = parts;
+  const { world } = parts;
   const { selects } = selection(kind, scope.namespace, scope.name, call);
   const options = readListOptions(call.query, 'watch');
   const encode = new EventEncoder(kind, form, includeObjectOf(call), () => world.clock.nowMs());
   const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
   try {
-    const began = await begin(storage, kind, options, call.signal);
+    const began = await begin(parts, kind, options, call.signal);
     const body = run(parts, call, options, { ...began, selects, encode });
     return { code: 200, headers, body, messages: 'events' };
   } catch (error) {
@@ -72,7 +75,7 @@ interface Beginning {
 }
 
 async function begin(
-  storage: Storage,
+  { storage, stale }: WatchParts,
   kind: KindInfo,
   options: ListOptions,
   signal: AbortSignal,
@@ -84,6 +87,9 @@ async function begin(
   // For changes after a revision that this cache has not reached yet, there is nothing
   // to wait for: they arrive later.
   else await cache.waitFor(state ? resourceVersion : 0, signal);
+  const earlier = stale?.staleRevision(cache);
+  const past = earlier === undefined ? undefined : cache.pageAt(earlier, '', '');
+  if (earlier !== undefined && past !== undefined) return { cache, from: earlier, initial: past };
   if (state) return { cache, from: cache.revision, initial: cache.all() };
   const from = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertKept(from);
@@ -97,54 +103,46 @@ interface Running extends Beginning {
 
 /** Subscribes to the cache. Returns the response's body: the initial state, then an event per change. */
 function run(
-  { world, storage, sent, tracer }: WatchParts,
+  parts: WatchParts,
   call: ApiCall,
   options: ListOptions,
   running: Running,
 ): AsyncIterable<StreamChunk> {
   const { cache, from, initial, selects, encode } = running;
   const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
-  const { kind } = cache;
+  const { world, storage } = parts;
   const queue = new EventQueue();
   const seen = () => Math.max(from, cache.revision);
-  const encoded = (event: CacheEvent) => {
-    try {
-      return change(event, selects, encode);
-    } catch (error) {
-      // Another program stored an object that has no protobuf form. Only this watch ends.
-      if (!(error instanceof ProtobufError)) throw error;
-      queue.finish(encode.error(statusErrors.internal(error.message)));
-      return undefined;
-    }
-  };
+  const expired = () => encode.error(statusErrors.expired(`too old resource version: ${seen()}`));
+  const gate = parts.openGate({
+    send: sender(parts, call, running, queue),
+    finish: (last) => queue.finish(last),
+    expire: () => queue.finish(expired()),
+  });
   const unsubscribe = cache.subscribe(from, {
     event: (event) => {
-      if (event.revision <= from) return;
-      const chunk = encoded(event);
-      if (chunk === undefined) return;
-      sent(kind);
-      queue.push(chunk, event.trace, watchSpan(tracer, call, kind, event));
+      const change = event.revision > from ? changeOf(event, selects) : undefined;
+      if (change !== undefined) gate.change(change);
     },
-    ended: () => queue.finish(undefined),
-    gone: () => queue.finish(encode.error(statusErrors.expired(`too old resource version: ${seen()}`))),
+    ended: () => gate.end(undefined),
+    gone: () => queue.finish(expired()),
   });
+  const sendBookmark = () => {
+    const bookmark = encode.bookmark(seen());
+    gate.bookmark(() => queue.push(bookmark, undefined));
+  };
   const seconds =
     (options.timeoutSeconds ?? 0) === 0
       ? timeoutSecondsDefault * (1 + world.random.next())
       : Math.max(0, options.timeoutSeconds ?? 0);
   const timers: Timer[] = [
-    world.timers.setTimeout(
-      () => queue.finish(bookmarks ? encode.bookmark(seen()) : undefined),
-      seconds * 1000,
-    ),
-    world.timers.setInterval(
-      () => bookmarks && queue.push(encode.bookmark(seen()), undefined),
-      bookmarkEveryMs,
-    ),
+    world.timers.setTimeout(() => gate.end(bookmarks ? encode.bookmark(seen()) : undefined), seconds * 1000),
+    world.timers.setInterval(() => bookmarks && sendBookmark(), bookmarkEveryMs),
   ];
   const end = () => {
     for (const timer of timers) timer.cancel();
     unsubscribe();
+    gate.close();
     queue.finish(undefined);
   };
   call.signal.addEventListener('abort', end, { once: true });
@@ -159,6 +157,27 @@ function run(
       : undefined;
   const state = stateLines(initial, running, storage.beginWork());
   return chunks(state, mark, queue, end);
+}
+
+/** Returns the function that encodes a change and queues it for the client. */
+function sender(
+  { sent, tracer }: WatchParts,
+  call: ApiCall,
+  { cache: { kind }, encode }: Running,
+  queue: EventQueue,
+): WatchOutlet['send'] {
+  return (change) => {
+    const { type, stored, revision, trace } = change;
+    try {
+      const chunk = type === 'DELETED' ? encode.deleted(stored, revision) : encode.event(type, stored);
+      sent(kind);
+      queue.push(chunk, trace, watchSpan(tracer, call, kind, change));
+    } catch (error) {
+      // Another program stored an object that has no protobuf form. Only this watch ends.
+      if (!(error instanceof ProtobufError)) throw error;
+      queue.finish(encode.error(statusErrors.internal(error.message)));
+    }
+  };
 }
 
 /**
@@ -196,15 +215,12 @@ async function* only(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
 }
 
 /** The span lasts from the moment when the cache has the event until the watcher takes it. */
-function watchSpan(tracer: Tracer, call: ApiCall, kind: KindInfo, event: CacheEvent): Span | undefined {
+function watchSpan(tracer: Tracer, call: ApiCall, kind: KindInfo, event: WatchChange): Span | undefined {
   const span = tracer.start('watch', 'producer', event.trace);
   if (span === undefined) return undefined;
-  const object = (event.current ?? event.previous)?.object;
+  const { object } = event.stored;
   span.rename(`watch ${kind.resource}`);
-  span.set(
-    'k8s.object',
-    object === undefined ? '' : `${object.metadata.namespace ?? ''}/${object.metadata.name}`,
-  );
+  span.set('k8s.object', `${object.metadata.namespace ?? ''}/${object.metadata.name}`);
   span.set('enduser.id', call.user.name);
   span.set('kubelab.store.revision', event.revision);
   return span;
@@ -213,10 +229,12 @@ function watchSpan(tracer: Tracer, call: ApiCall, kind: KindInfo, event: CacheEv
 /**
  * Translates an event for a selector: objects that begin or stop matching are reported as ADDED or DELETED.
  */
-function change(event: CacheEvent, selects: Selects, encode: EventEncoder): Uint8Array | undefined {
-  const { current, previous, revision } = event;
+function changeOf(
+  { current, previous, revision, trace }: CacheEvent,
+  selects: Selects,
+): WatchChange | undefined {
   const was = previous !== undefined && selects(previous);
   const is = current !== undefined && selects(current);
-  if (is) return encode.event(was ? 'MODIFIED' : 'ADDED', current);
-  return was ? encode.deleted(previous, revision) : undefined;
+  if (is) return { type: was ? 'MODIFIED' : 'ADDED', stored: current, revision, trace };
+  return was ? { type: 'DELETED', stored: previous, revision, trace } : undefined;
 }

@@ -74,11 +74,11 @@ const node = [
   column<Node>('Version', (object) => object.status?.nodeInfo?.kubeletVersion ?? ''),
   column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wide),
   column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wide),
-  column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage ?? '<unknown>', wide),
-  column<Node>('Kernel-Version', (object) => object.status?.nodeInfo?.kernelVersion ?? '<unknown>', wide),
+  column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wide),
+  column<Node>('Kernel-Version', (object) => object.status?.nodeInfo?.kernelVersion || '<unknown>', wide),
   column<Node>(
     'Container-Runtime',
-    (object) => object.status?.nodeInfo?.containerRuntimeVersion ?? '<unknown>',
+    (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',
     wide,
   ),
 ];

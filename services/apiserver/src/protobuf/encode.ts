@@ -1,5 +1,6 @@
 import { isObject, jsonText } from '@kubelab/api';
 import { ProtobufError, ProtobufWriter } from '@kubelab/wire/protobuf';
+import { goJsonText } from './go-json.js';
 import { type FieldSpec, lookUp, type MessageSpec, messageOf } from './tables.js';
 
 const magic = new TextEncoder().encode('k8s\0');
@@ -313,7 +314,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
   },
   JSON: embeddedJson,
   FieldsV1: embeddedJson,
-  RawExtension: embeddedJson,
+  RawExtension: { wireType: 2, write: (value) => value === undefined || writeText(1, goJsonText(value)) },
   ExtraValue: items,
   Verbs: items,
 };

@@ -6,6 +6,8 @@ export interface Aspect {
   readonly subresource: string;
   /** Combines the stored object with the sent one. */
   readonly merge: (kind: KindInfo, old: KubeObject, sent: KubeObject) => KubeObject;
+  /** Returns the part of a server-side apply that counts. The rest gets no owner and causes no conflict. */
+  readonly applied?: (kind: KindInfo, intent: KubeObject) => KubeObject;
   /** The change may affect fields that updates cannot change, such as a pod's node. */
   readonly byServer?: boolean;
 }
@@ -13,6 +15,10 @@ export interface Aspect {
 /** The main endpoint changes everything but the status. */
 export const mainAspect: Aspect = {
   subresource: '',
+  applied: (kind, intent) => {
+    const { status: _status, ...rest } = intent;
+    return kind.hasStatus ? rest : intent;
+  },
   merge: (kind, old, sent) => {
     if (!kind.hasStatus) return sent;
     const { status: _status, ...rest } = sent;
@@ -36,6 +42,8 @@ const ofStatusAlone: ReadonlySet<string> = new Set([
 /** The /status endpoint changes the status and, for most kinds, the metadata. */
 export const statusAspect: Aspect = {
   subresource: 'status',
+  applied: (_kind, { apiVersion, kind, metadata, status }) =>
+    status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },
   merge: (kind, old, sent) => {
     const { managedFields } = sent.metadata;
     const isAlone = kind.custom !== undefined || ofStatusAlone.has(kind.kind);

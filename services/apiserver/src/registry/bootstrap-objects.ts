@@ -34,13 +34,14 @@ function runtimeClass(name: string): readonly [KindInfo, KubeObject] {
   return [runtimeClassKind, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata, handler: name }];
 }
 
-/**
- * Objects that admission needs before the server is ready. The service account controller
- * would create the accounts later.
- */
+/** Objects that admission needs before the server is ready. */
 export const admissionObjects: Wanted = [
   priorityClass('system-cluster-critical', 2_000_000_000, 'For what the cluster needs, on any of its nodes.'),
   priorityClass('system-node-critical', 2_000_001_000, 'For what each node needs, and cannot be moved.'),
+];
+
+/** kube-apiserver does not create these. The service account controller would create the accounts later. */
+export const objectsForPods: Wanted = [
   runtimeClass('process'),
   runtimeClass('namespace'),
   ...systemNamespaces.map((namespace): readonly [KindInfo, KubeObject] => [

@@ -45,6 +45,7 @@ import {
   defaultStorageClass,
   flowControlObjects,
   markReady,
+  objectsForPods,
   type Wanted,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
@@ -61,7 +62,14 @@ const eventTtlMs = 3_600_000;
 const pruneEveryMs = 60_000;
 const instancePrefix = `${internalPrefix}/apiservers/`;
 
+/**
+ * The objects that a cluster gets beyond those of kube-apiserver: the `roles` of kubelab's components, or
+ * `all`, which adds a StorageClass, RuntimeClasses and the service accounts of the system namespaces.
+ */
+export type ExtraObjects = 'none' | 'roles' | 'all';
+
 export interface BootstrapParts {
+  readonly extraObjects: ExtraObjects;
   readonly world: World;
   readonly registry: Registry;
   readonly log: Logger;
@@ -205,10 +213,14 @@ export class Bootstrap {
   }
 
   async #create(): Promise<void> {
+    const { extraObjects } = this.#parts;
+    const isWanted = ({ metadata }: KubeObject) =>
+      extraObjects !== 'none' || !metadata.name.startsWith('kubelab:');
     // A cluster without its first namespace is new. The class is created before that namespace,
     // so that a crash cannot omit it.
     const [first = ''] = systemNamespaces;
-    if ((await this.#found(namespaceKind, '', first)) === undefined) await this.#absent(defaultStorageClass);
+    if (extraObjects === 'all' && (await this.#found(namespaceKind, '', first)) === undefined)
+      await this.#absent(defaultStorageClass);
     for (const name of systemNamespaces)
       await this.#ensure(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
     const roles = [
@@ -219,9 +231,10 @@ export class Bootstrap {
       [clusterRoleBindingKind, bootstrapBindings],
     ] as const;
     // In parallel, because one after the other would delay the start of a new cluster by one or two seconds.
-    for (const [kind, wanted] of roles) await Promise.all(wanted.map((one) => this.#ensure(kind, one)));
+    for (const [kind, wanted] of roles)
+      await Promise.all(wanted.filter(isWanted).map((object) => this.#ensure(kind, object)));
     await this.#withdraw();
-    await this.#absent(admissionObjects);
+    await this.#absent([...admissionObjects, ...(extraObjects === 'all' ? objectsForPods : [])]);
     await this.#ensure(serviceKind, {
       apiVersion: 'v1',
       kind: 'Service',

@@ -1,4 +1,13 @@
-import { deepEqual, isObject, type KindInfo, type KubeObject, omitEmpty, withoutZeros } from '@kubelab/api';
+import {
+  deepEqual,
+  deploymentKind,
+  isObject,
+  type KindInfo,
+  type KubeObject,
+  omitEmpty,
+  withoutZeros,
+} from '@kubelab/api';
+import { traceAnnotation } from './trace-annotation.js';
 
 /**
  * Earlier releases stored zero values and empty lists that this one omits. Omitting them does not count as a
@@ -27,4 +36,21 @@ export function isUnchanged(next: KubeObject, old: KubeObject): boolean {
     },
   });
   return deepEqual(untimed(next), untimed(old));
+}
+
+/** Whether a write increases the object's generation. */
+export function isNewGeneration(
+  kind: KindInfo,
+  subresource: string,
+  { next, old }: { readonly next: KubeObject; readonly old: KubeObject },
+): boolean {
+  if (!kind.hasGeneration || subresource === 'binding') return false;
+  const desiredState = ({ metadata, status, ...rest }: KubeObject) => {
+    if (kind.custom !== undefined && !kind.hasStatus) return [rest, status];
+    // A Deployment's controller copies its annotations to the ReplicaSet.
+    if (kind === deploymentKind && subresource === '')
+      return [rest, { ...metadata.annotations, [traceAnnotation]: undefined }];
+    return rest;
+  };
+  return !deepEqual(desiredState(next), desiredState(old));
 }

@@ -1,4 +1,4 @@
-import { type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
+import { ApiError, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { objectKeyText } from '../storage/keys.js';
 import { revisionOf } from '../storage/storage.js';
@@ -75,4 +75,17 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
   if (uid !== undefined && uid !== ownUid) throw because('UID', uid, ownUid, 'deleted and then recreated');
   if (resourceVersion !== undefined && resourceVersion !== own)
     throw because('ResourceVersion', resourceVersion, own, 'modified');
+}
+
+/** Rejects the creation of an object that has a revision. Kubernetes' storage does that, with code 500. */
+export function checkUnversioned(resourceVersion: string): void {
+  if (!/^0*[1-9]\d*$/.test(resourceVersion)) return;
+  throw new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    message: 'resourceVersion should not be set on objects to be created',
+    code: 500,
+  });
 }

@@ -5,16 +5,15 @@ import {
   deepClone,
   deepEqual,
   type FieldError,
-  generateName,
   groupVersionOf,
   isObject,
   type JsonObject,
   type KindInfo,
   type KubeObject,
   omitEmpty,
+  roundResources,
   type SubresourceInfo,
   statusErrors,
-  timestamp,
   trackUpdate,
   validate,
   warningsFor,
@@ -25,9 +24,9 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
-import { comparable, isUnchanged, shareEqual } from './comparison.js';
+import { comparable, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors, isGone, markDeleted } from './deletion.js';
-import { keepIdentity } from './identity.js';
+import { assignIdentity, clearIdentity, keepIdentity } from './identity.js';
 import { withVersions, withVersionsIfPossible } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
@@ -35,6 +34,7 @@ import {
   checkDeletePreconditions,
   checkNamed,
   checkPreconditions,
+  checkUnversioned,
   type ObjectRef,
 } from './preconditions.js';
 import type { Strategy } from './strategy.js';
@@ -104,19 +104,12 @@ export class Registry {
     sent: KubeObject,
     options: Tracking = {},
   ): Promise<KubeObject> {
-    if (sent.metadata.resourceVersion !== undefined && sent.metadata.resourceVersion !== '') {
-      throw new ApiError({
-        kind: 'Status',
-        apiVersion: 'v1',
-        metadata: {},
-        status: 'Failure',
-        message: 'resourceVersion should not be set on objects to be created',
-        code: 500,
-      });
-    }
+    const { resourceVersion = '' } = sent.metadata;
     const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
       const object = await this.#prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
+      if (!scope.dryRun) checkUnversioned(resourceVersion);
+      else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
         return await this.#storeNew(scope, kind, object);
       } catch (error) {
@@ -142,22 +135,16 @@ export class Registry {
     object: KubeObject,
     { tracked }: Tracking,
   ): Promise<KubeObject> {
-    const { metadata } = object;
-    const { world } = scope;
-    if (metadata.name === '' && metadata.generateName !== undefined)
-      metadata.name = generateName(metadata.generateName, world.random);
-    if (kind.namespaced) metadata.namespace = namespace;
-    else delete metadata.namespace;
-    metadata.uid = world.random.uuid();
-    metadata.creationTimestamp = timestamp(world.clock.nowMs());
-    delete metadata.deletionTimestamp;
-    delete metadata.deletionGracePeriodSeconds;
-    if (kind.hasGeneration) metadata.generation = 1;
+    clearIdentity(kind, namespace, object);
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
     applyDefaults(kind, object);
+    // Empty lists are not stored, so the client does not own them.
+    if (kind.custom === undefined) omitEmpty(kind.schema, object);
     if (tracked !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     await this.#admission.admit(attributes);
+    assignIdentity(scope.world, kind, object);
+    roundResources(kind, object);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     if (kind.custom === undefined) omitEmpty(kind.schema, object);
     throwInvalid(kind, object, this.#findings(kind, object, undefined));
@@ -168,7 +155,7 @@ export class Registry {
 
   /** Returns the errors of an object that is not valid. If `isFree` is set, immutable fields may change. */
   #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, isFree = false): FieldError[] {
-    const errors = validate(kind, object, isFree ? undefined : old);
+    const errors = validate(kind, object, old, { isFree });
     // Further checks may be expensive, so they run only on objects that are valid so far.
     return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);
   }
@@ -235,7 +222,7 @@ export class Registry {
     aspect: Aspect,
   ): Promise<{ object: KubeObject; created: boolean }> {
     const { kind } = ref;
-    const { intent } = patch;
+    const intent = aspect.applied?.(kind, patch.intent) ?? patch.intent;
     if ((intent.metadata.managedFields ?? []).length > 0)
       throw statusErrors.badRequest('metadata.managedFields must be nil');
     checkNamed(ref, intent);
@@ -249,7 +236,9 @@ export class Registry {
     };
     const live = await this.storage.get(kind, ref.namespace, ref.name);
     if (live === undefined && aspect.subresource === '') {
-      const applied = applyIntent(context, undefined, intent);
+      // A new Node keeps its status, although the applier does not own it.
+      const applied = { ...patch.intent, ...applyIntent(context, undefined, intent) };
+      delete applied.metadata.resourceVersion;
       return {
         object: await this.create(scope, kind, ref.namespace, applied, { tracked: true }),
         created: true,
@@ -337,6 +326,7 @@ export class Registry {
     const { subresource } = aspect;
     const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
     await this.#admission.admit(attributes);
+    if (subresource !== 'status') roundResources(kind, next, old);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource);
     // Stored objects have no empty lists, so with one, an immutable field would seem to change.
     if (kind.custom === undefined) omitEmpty(kind.schema, next);
@@ -348,8 +338,7 @@ export class Registry {
       for (const text of warningsFor(kind, next, old)) scope.warn(text);
     await this.#admission.validate(attributes);
     shareEqual(next, old);
-    const countsGeneration = kind.hasGeneration && subresource !== 'binding';
-    if (countsGeneration && !deepEqual(desiredState(kind, next), desiredState(kind, old)))
+    if (isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
     if (options.tracked !== true) {
       const nowMs = scope.world.clock.nowMs();
@@ -469,15 +458,6 @@ function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObj
 
 /** The request is valid, but other requests took the reserved resources in every attempt. */
 const busyText = 'what the object needs was given to others each time; try again';
-
-/**
- * The part of an object whose changes increase its generation. It includes the status of
- * custom resources without /status.
- */
-function desiredState(kind: KindInfo, object: KubeObject): unknown {
-  const { metadata: _metadata, status, ...rest } = object;
-  return kind.custom === undefined || kind.hasStatus ? rest : { ...rest, status };
-}
 
 function throwInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);

@@ -5,7 +5,7 @@ import type { RequestScope } from '../request/scope.js';
 /**
  * Trace context of the request that wrote the object, if it was sampled. The annotation has no field manager.
  */
-const traceAnnotation = 'tracing.k8s.io/traceparent';
+export const traceAnnotation = 'tracing.k8s.io/traceparent';
 
 export function annotateTrace({ annotation }: RequestScope, object: KubeObject): KubeObject {
   if (annotation !== undefined && object.kind !== 'Event')

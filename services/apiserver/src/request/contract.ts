@@ -69,6 +69,8 @@ export interface ApiReply {
    * Transports without streams collect it.
    */
   readonly finite?: true;
+  /** A fault has lost the answer. Transports with a connection break it, or the stream, and send nothing. */
+  readonly lost?: true;
   /** Set only with code 101, and only for calls that can be upgraded. The receiver must close() it. */
   readonly upgrade?: Upgrade;
 }

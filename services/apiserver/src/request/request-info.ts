@@ -21,6 +21,8 @@ export type RequestInfo =
     }
   | { readonly resource: false; readonly verb: string; readonly path: string };
 
+export type ResourceInfo = RequestInfo & { readonly resource: true };
+
 const collectionVerbs: Readonly<Record<Method, string>> = {
   GET: 'list',
   HEAD: 'list',

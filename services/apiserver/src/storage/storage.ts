@@ -27,6 +27,7 @@ import type { ChangeJournal } from './change-journal.js';
 import { convertToStored, convertValues } from './converted.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { Pace } from './pace.js';
+import { rangePage } from './range-page.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
 import { isStoredAsServed, rememberValue, rememberWritten, WrittenValue } from './stored-json.js';
@@ -304,7 +305,7 @@ export class Storage {
     const prefix = collectionPrefix(kind, namespace === '' ? undefined : namespace);
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
-    const { kvs, more, count } = await guarded(this.store.range(request));
+    const { kvs, more, count } = await guarded(rangePage(this.store, request));
     const pace = new Pace({ turn: this.beginWork(), monotonicMs: () => this.monotonicMs() });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
     const last = kvs.at(-1);

@@ -7,6 +7,7 @@ import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
 import { OwnWrites } from './own-writes.js';
 import { Pace, type Turns } from './pace.js';
 import { undone } from './past-objects.js';
+import { rangePage } from './range-page.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';
 import { isStoredAsServed } from './stored-json.js';
@@ -122,6 +123,11 @@ export class WatchCache implements FeedListener {
     return this.#pending === undefined ? Math.max(this.#revision, this.#feed.revision) : this.#revision;
   }
 
+  /** The cache can rebuild the states from this revision on. */
+  get earliestRevision(): number {
+    return Math.max(this.#windowFrom, this.#soundFrom);
+  }
+
   get size(): number {
     return this.#objects.size;
   }
@@ -182,12 +188,8 @@ export class WatchCache implements FeedListener {
    * them, because it is older, has dropped later events, or lacks objects that it cannot decode.
    */
   pageAt(revision: number, namespace: string, after: string): StoredObject[] | undefined {
-    const isKnown =
-      this.#loaded &&
-      this.revision >= revision &&
-      revision >= Math.max(this.#windowFrom, this.#soundFrom) &&
-      this.#undecodable.size === 0;
-    if (!isKnown) return undefined;
+    const isKnown = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
+    if (!isKnown || this.#undecodable.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
     return undone(this.#objects.slice(prefix, after), this.#eventsAfter(revision), { prefix, after });
@@ -369,10 +371,11 @@ export class WatchCache implements FeedListener {
     const rangeEnd = prefixEnd(bytesOf(this.#prefix));
     const found: (StoredObject | UndecodableError)[] = [];
     let key = bytesOf(this.#prefix);
-    let revision = 0;
+    let [revision, limit] = [0, loadPage];
     const pace = new Pace(this.#turns);
     for (;;) {
-      const { kvs, more, header } = await this.#store.range({ key, rangeEnd, limit: loadPage, revision });
+      const { kvs, more, header, ...page } = await rangePage(this.#store, { key, rangeEnd, limit, revision });
+      limit = page.limit;
       if (over()) return undefined;
       if (revision === 0) revision = header.revision;
       for (const kv of await convertValues(this.kind, kvs)) {

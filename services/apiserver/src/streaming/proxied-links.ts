@@ -1,3 +1,5 @@
+import { getField } from '@kubelab/api';
+
 /**
  * Links in pages and redirects of a program behind `/proxy/` (apimachinery's util/proxy/transport.go). A link
  * such as `/style.css` would leave the program, so it gets the part of the URL before the program's own path.
@@ -119,7 +121,7 @@ export class PageLinks {
     const tag = page.slice(at, end);
     const name = /^<([a-z][^\s/>]*)/i.exec(tag)?.[1]?.toLowerCase() ?? '';
     if (textElements.includes(name)) this.#until = `</${name}`;
-    return { text: this.#tag(tag, linkAttributes[name]), end };
+    return { text: this.#tag(tag, getField(linkAttributes, name)), end };
   }
 
   #tag(tag: string, links: string | undefined): string {

@@ -132,7 +132,7 @@ function refusal(client: UpgradeRequest): ApiReply {
   };
 }
 
-function socketTransport(world: World, socket: Duplex, head: Buffer): ByteTransport {
+export function socketTransport(world: World, socket: Duplex, head: Buffer): ByteTransport {
   const source = async function* (): AsyncGenerator<Uint8Array> {
     if (head.length > 0) yield head;
     try {

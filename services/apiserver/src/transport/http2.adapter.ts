@@ -122,6 +122,8 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
     signal: gone.signal,
     upgrade: undefined,
   });
+  // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
+  if (answer.lost === true) return void stream.destroy(new Error('a fault has lost the answer'));
   const ended = received.streams.add(gone, answer, target.query);
   await send(options, stream, received, answer).finally(ended);
   isAnswered = true;

@@ -150,6 +150,7 @@ async function serve(
     signal: gone.signal,
     upgrade: client?.protocol,
   });
+  if (answer.lost === true) return void request.socket.destroy();
   if (client !== undefined && hasMessages(client, answer)) {
     if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
     return messagesOverWebSocket(client, answer);

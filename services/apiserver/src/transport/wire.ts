@@ -7,20 +7,34 @@ import {
   type WireService,
   type WireStream,
 } from '@kubelab/wire';
-import { userOf } from '../auth/authenticate.js';
-import type { ApiCall, ApiHandler } from '../request/contract.js';
+import { type Credentials, userOf } from '../auth/authenticate.js';
+import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { gather } from '../request/gather.js';
 import { callHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { requestContext, type TraceStart } from '../request/request-span.js';
+import type { UserInfo } from '../request/scope.js';
+import { unauthorized } from './exchange.adapter.js';
 
 const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**
  * Serves the same API to kubelab's components, with WebSocket and msgpack
- * (docs/architecture.md, "Wire methods").
+ * (docs/architecture.md, "Wire methods"). The user is that of the connection's certificate. A request with
+ * the header Authorization comes from a program that the component runs, and has the user of its token.
  */
-export function wireService(front: TraceStart, handler: ApiHandler): WireService {
+export function wireService(
+  front: TraceStart,
+  handle: ApiHandler,
+  identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
+): WireService {
+  const withToken = async (call: ApiCall): Promise<ApiReply> => {
+    const { authorization = '', ...headers } = call.headers;
+    const user = await identify({ certificate: undefined, authorization });
+    return user === undefined ? unauthorized() : handle({ ...call, headers, user });
+  };
+  const handler: ApiHandler = (call) =>
+    call.headers.authorization === undefined ? handle(call) : withToken(call);
   return {
     describe: (method, message) => describe(method, message),
     unary: {
@@ -28,7 +42,8 @@ export function wireService(front: TraceStart, handler: ApiHandler): WireService
         const unread = new AbortController();
         context.signal.addEventListener('abort', () => unread.abort(), { once: true });
         const call = callFrom(front, request, context);
-        const { code, headers, body, finite } = await handler({ ...call, signal: unread.signal });
+        const { code, headers, body, finite, lost } = await handler({ ...call, signal: unread.signal });
+        if (lost === true) loseAnswer(unread);
         if (!(body instanceof Uint8Array) && finite === true)
           return { head: { code, headers }, payload: await gather(body) };
         if (!(body instanceof Uint8Array)) {
@@ -42,10 +57,11 @@ export function wireService(front: TraceStart, handler: ApiHandler): WireService
       'api.stream': async (stream, request, context) => {
         const gone = new AbortController();
         stream.signal.addEventListener('abort', () => gone.abort(), { once: true });
-        const { code, headers, body } = await handler({
+        const { code, headers, body, lost } = await handler({
           ...callFrom(front, request, context),
           signal: gone.signal,
         });
+        if (lost === true) loseAnswer(gone);
         if (body instanceof Uint8Array) {
           stream.send({ head: { code, headers }, payload: body });
           return;
@@ -55,6 +71,12 @@ export function wireService(front: TraceStart, handler: ApiHandler): WireService
       },
     },
   };
+}
+
+/** Ends the request with the error that a broken connection causes. */
+function loseAnswer(request: AbortController): never {
+  request.abort();
+  throw new WireError('unavailable', 'the answer was lost', { retryable: false, mayHaveExecuted: true });
 }
 
 async function pump(

@@ -1,4 +1,4 @@
-import { type FailoverReport, type FaultRecord, tellDuration } from '@kubelab/chaos';
+import { describeHits, type FailoverReport, type FaultRecord, tellDuration } from '@kubelab/chaos';
 import type { Incident } from '@kubelab/history/incidents';
 import { endsOf, isSuccession, referenceText, successionText } from '@kubelab/history/story-handover';
 import type { FailureLog } from './failure-log.js';
@@ -36,7 +36,7 @@ export interface ReportSpan {
 
 /** Computes the effects of a fault on the cluster's clients. Its incident tells who took over. Pure. */
 export function failoverReport(
-  record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault'>>,
+  record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
   measured: Measurements,
   span: ReportSpan,
   incident?: Incident,
@@ -56,6 +56,7 @@ export function failoverReport(
   const leaderless = leaderlessMs === null ? 'an unknown time' : tellDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${tellDuration(toMs - fromMs)}`,
+    ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
     `without a leader for ${leaderless}${leaderText(raft.leaderAt(fromMs), raft.leaders(fromMs, toMs))}`,
     ...during
       .filter(isSuccession)

@@ -5,6 +5,8 @@ export interface MemberView {
   readonly term: number;
   /** The leader that the member follows, or '' if there is none. */
   readonly leader: string;
+  /** The members that vote. Absent: all do. */
+  readonly voters?: readonly string[];
 }
 
 interface Sample {
@@ -19,15 +21,19 @@ const samplesMax = 20_000;
 
 /**
  * Returns the leader that a majority accepts: the member that claims to lead in the highest term, if a
- * majority of all members (including itself) follows it in that term. A disconnected leader still claims to
+ * majority of the voters (including itself) follows it in that term. A disconnected leader still claims to
  * lead for a while, but without followers.
  */
 export function leaderOf(members: readonly MemberView[], memberCount: number): string | undefined {
   const leaders = members.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
   const leader = leaders[0];
   if (leader === undefined) return undefined;
-  const followers = members.filter((one) => one.leader === leader.name && one.term === leader.term);
-  return followers.length > memberCount / 2 ? leader.name : undefined;
+  const { voters } = leader;
+  const followers = members.filter(
+    (member) =>
+      member.leader === leader.name && member.term === leader.term && voters?.includes(member.name) !== false,
+  );
+  return followers.length > (voters?.length ?? memberCount) / 2 ? leader.name : undefined;
 }
 
 /** Records the leaders over time, based on polls. Times are monotonic; limited by `samplesMax`. */

@@ -1,5 +1,6 @@
-import { dialWire, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
+import { dialWire, noBytes, PerEntry, type WireClient, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
+import type { Addresses } from '../component-calls.js';
 import type { MemberView } from './raft-log.js';
 
 const deadlineMs = 250;
@@ -13,33 +14,29 @@ interface Member {
   readonly client: WireClient;
   view: MemberView | undefined;
   saidAtMs: number;
+  end(): void;
 }
 
 /** Asks every member of the store for its view of the cluster. */
 export class RaftPoller {
   readonly #world: World;
-  readonly #members: readonly Member[];
+  readonly #members: PerEntry<Address, Member>;
 
-  constructor(
-    context: WireContext,
-    tls: TlsMaterial,
-    members: readonly { readonly name: string; readonly address: Address }[],
-  ) {
+  constructor(context: WireContext, tls: TlsMaterial, members: Addresses) {
     this.#world = context.world;
-    this.#members = members.map(({ name, address }) => ({
-      client: dialWire(context, { addresses: [address], tls, to: name }),
-      view: undefined,
-      saidAtMs: 0,
-    }));
+    this.#members = new PerEntry(members, (name, address): Member => {
+      const client = dialWire(context, { addresses: [address], tls, to: name });
+      return { client, view: undefined, saidAtMs: 0, end: () => void client.close() };
+    });
   }
 
   get memberCount(): number {
-    return this.#members.length;
+    return this.#members.values().length;
   }
 
   /** Returns the views of members that respond in time or did so recently. */
   async poll(): Promise<MemberView[]> {
-    const answers = await Promise.all(this.#members.map((member) => this.#ask(member)));
+    const answers = await Promise.all(this.#members.values().map((member) => this.#ask(member)));
     return answers.filter((answer) => answer !== undefined);
   }
 
@@ -55,7 +52,8 @@ export class RaftPoller {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#members.map(({ client }) => client.close()));
+    this.#members.stop();
+    await Promise.all(this.#members.values().map(({ client }) => client.close()));
   }
 }
 
@@ -67,8 +65,10 @@ async function ask(client: WireClient): Promise<MemberView | undefined> {
     const role: unknown = Reflect.get(head, 'role');
     const term: unknown = Reflect.get(head, 'term');
     const leader: unknown = Reflect.get(head, 'leader');
+    const voters: unknown = Reflect.get(head, 'voters');
     if (typeof name !== 'string' || typeof role !== 'string' || typeof term !== 'number') return undefined;
-    return { name, role, term, leader: typeof leader === 'string' ? leader : '' };
+    const view = { name, role, term, leader: typeof leader === 'string' ? leader : '' };
+    return Array.isArray(voters) ? { ...view, voters: voters.map(String) } : view;
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return undefined;

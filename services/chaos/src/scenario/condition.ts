@@ -14,6 +14,7 @@ export const conditionForms = [
   'component NAME answers | component NAME fails',
   'service [NAMESPACE/]NAME answers | service [NAMESPACE/]NAME fails',
   'verdict clean | verdict violated | verdict watching',
+  'hits >= NUMBER',
   `${metrics.join(' | ')} <= NUMBER or TIME`,
 ] as const;
 
@@ -56,6 +57,13 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
     }),
   ],
   [/^verdict (clean|violated|watching|undecided)$/, ([, state = '']) => ({ is: 'verdict', state })],
+  [
+    /^hits (\S+) (\d+)$/,
+    ([, operator, value]) => {
+      const comparison = comparisons.find((known) => known === operator);
+      return comparison && { is: 'hits', comparison, value: Number(value) };
+    },
+  ],
   [
     /^(\w+) (<=|>=|==|<|>) (\S+)$/,
     ([, name, operator, text = '']) => {

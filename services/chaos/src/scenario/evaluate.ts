@@ -73,7 +73,7 @@ function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen 
     case 'writes':
       return writes(condition, around);
     case 'pods':
-      return pods(condition, around.client);
+      return podsMeet(condition, around.client);
     case 'node':
       return node(condition.name, condition.ready, around.client);
     case 'component':
@@ -82,6 +82,8 @@ function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen 
       return service(condition, around);
     case 'verdict':
       return verdict(condition.state, around.verdict());
+    case 'hits':
+      return hitsMeet(condition, around.lastFault());
     case 'report':
       return reportMeets(condition, around.lastFault());
     case 'object':
@@ -89,6 +91,16 @@ function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen 
     default:
       return condition satisfies never;
   }
+}
+
+function hitsMeet({ comparison, value }: Condition & { is: 'hits' }, fault: FaultRecord | undefined): Seen {
+  if (fault?.hits === undefined)
+    return {
+      holds: false,
+      saw: 'the last fault must be of the kind api, podPartition or podDelay',
+      isFinal: true,
+    };
+  return { holds: compare(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
 }
 
 async function ready({ notReady, client }: Surroundings): Promise<Seen> {
@@ -127,7 +139,7 @@ async function writes(condition: Condition & { is: 'writes' }, around: Surroundi
   return { holds: wanted ? wrote : !wrote && isLong, saw };
 }
 
-async function pods(condition: Condition & { is: 'pods' }, client: Client): Promise<Seen> {
+export async function podsMeet(condition: Condition & { is: 'pods' }, client: Client): Promise<Seen> {
   const { namespace, selector, what, node: on, count } = condition;
   const { items } = await client.for<Pod>(podKind).list({ namespace, labelSelector: selector });
   const there = items.filter(
@@ -196,7 +208,7 @@ function verdict(state: string, now: VerdictReport): Seen {
     watch.example === undefined ? [] : [watch.example],
     store.linearizable === null ? ['no window of the store is judged yet'] : [],
     controllers.converged ? [] : [`waiting for ${controllers.waitingFor.join('; ')}`],
-    services.requests === 0 ? ['no request was answered yet'] : [],
+    services.requests === 0 ? [services.skipped ?? 'no request was answered yet'] : [],
   ].flat();
   const saw = `${now.state}${why.length === 0 ? '' : ` (${why.join('; ')})`}`;
   return { holds: now.state === state, saw, isFinal: now.state === 'violated' };
@@ -229,8 +241,14 @@ export function reportMeets(condition: Condition & { is: 'report' }, fault: Faul
   return { holds, saw: `${metric} was ${describeMetric(metric, value)}`, isFinal: true };
 }
 
-async function object({ name, path, test }: Condition & { is: 'object' }, client: Client): Promise<Seen> {
-  const found = await read(name, client);
+async function object(condition: Condition & { is: 'object' }, client: Client): Promise<Seen> {
+  return fieldMeets(condition, await read(condition.name, client));
+}
+
+export function fieldMeets(
+  { name, path, test }: Condition & { is: 'object' },
+  found: KubeObject | undefined,
+): Seen {
   const what = `${name.kind.kind} ${name.name}`;
   if (found === undefined) return { holds: test.is === 'absent', saw: `${what} is not there` };
   const values = parseJsonPath(path)?.(found) ?? [];

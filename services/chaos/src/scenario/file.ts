@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { type Disk, readUserFile, withFileName } from '@kubelab/world';
-import { filesOf, parseScenario, type ScenarioFiles } from './parse.js';
+import { filesOf, type ParseOptions, parseScenario, type ScenarioFiles } from './parse.js';
 import type { Scenario } from './scenario.js';
 
 export interface ScenarioFile {
@@ -10,7 +10,11 @@ export interface ScenarioFile {
 }
 
 /** Reads a scenario and the files that it applies. Rejects with DiskError or UserFileError. */
-export async function readScenarioFile(disk: Disk, path: string): Promise<ScenarioFile> {
+export async function readScenarioFile(
+  disk: Disk,
+  path: string,
+  options?: ParseOptions,
+): Promise<ScenarioFile> {
   const text = await readUserFile(disk, path);
   try {
     const files: Record<string, string> = {};
@@ -19,7 +23,7 @@ export async function readScenarioFile(disk: Disk, path: string): Promise<Scenar
       // The parser reports a missing file, with the line of its step.
       if (await disk.exists(applied)) files[name] = await readUserFile(disk, applied);
     }
-    return { text, files, scenario: parseScenario(text, files) };
+    return { text, files, scenario: parseScenario(text, files, options) };
   } catch (error) {
     throw withFileName(path, error);
   }

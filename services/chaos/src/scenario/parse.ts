@@ -33,16 +33,36 @@ const waitMsDefault = 60_000;
  * and writes need a few seconds.
  */
 const takes: Readonly<Partial<Record<Condition['is'], number>>> = { report: 45_000, writes: 3_000 };
-const stepKinds = ['apply', 'delete', 'fault', 'heal', 'wait', 'expect', 'sleep'] as const;
+const stepKinds = [
+  'apply',
+  'patch',
+  'delete',
+  'fault',
+  'heal',
+  'wait',
+  'expect',
+  'sleep',
+  'outOfService',
+  'inService',
+] as const;
 type StepKind = (typeof stepKinds)[number];
+const furtherFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
+  fault: ['as'],
+  delete: ['namespace'],
+};
 const scenarioFields = ['title', 'goal', 'look', 'steps'];
 
 /** The contents of files, by name, from which `apply` steps take their manifests. */
 export type ScenarioFiles = Readonly<Record<string, string>>;
 
+export interface ParseOptions {
+  /** Accepts names of kinds that are not built in. The caller looks them up when the step runs. */
+  readonly customKinds?: boolean;
+}
+
 /** Parses a scenario. Throws ScenarioError with the line. */
-export function parseScenario(text: string, files: ScenarioFiles = {}): Scenario {
-  return new Parser(files).scenario(topOf(text));
+export function parseScenario(text: string, files: ScenarioFiles = {}, options: ParseOptions = {}): Scenario {
+  return new Parser(files, options).scenario(topOf(text));
 }
 
 /**
@@ -87,9 +107,11 @@ function documentsOf(text: string): YamlNode[] {
 
 class Parser {
   readonly #files: ScenarioFiles;
+  readonly #options: ParseOptions;
   readonly #faultNames = new Set<string>();
 
-  constructor(files: ScenarioFiles) {
+  constructor(files: ScenarioFiles, options: ParseOptions) {
+    this.#options = options;
     this.#files = files;
   }
 
@@ -117,7 +139,7 @@ class Parser {
       throw this.#error(node, `a step is one of ${stepKinds.join(', ')}; this has ${names || 'nothing'}`);
     }
     if (given.length > 1) throw this.#error(node, `a step does one thing, not ${given.join(' and ')}`);
-    this.#onlyFields(node, [kind, ...(kind === 'fault' ? ['as'] : []), 'lesson'], `a step '${kind}'`);
+    this.#onlyFields(node, [kind, ...(furtherFields[kind] ?? []), 'lesson'], `a step '${kind}'`);
     const at = fieldOf(node, kind) ?? node;
     return { line: node.line, ...this.#stepOf(kind, node, at), ...this.#lesson(node) };
   }
@@ -142,8 +164,11 @@ class Parser {
         const names = objects.map((object) => `${object.kind} ${object.metadata.name}`);
         return { do: kind, objects, text: `apply ${names.join(', ')}` };
       }
+      case 'patch':
+        return this.#patch(value, at);
       case 'delete': {
-        const targets = this.#list(value).map((name) => this.#objectName(name, undefined, at));
+        const namespace = this.#text(node, 'namespace');
+        const targets = this.#list(value).map((name) => this.#objectName(name, namespace, at));
         return { do: kind, targets, text: `delete ${this.#list(value).join(', ')}` };
       }
       case 'fault':
@@ -164,6 +189,13 @@ class Parser {
         this.#limitTimes(at, ms);
         return { do: kind, ms, text: `sleep ${formatDuration(ms)}` };
       }
+      case 'outOfService':
+      case 'inService': {
+        if (typeof value !== 'string' || !/^[a-z0-9][-a-z0-9.]*$/.test(value))
+          throw this.#error(at, `${kind} needs the name of a node, such as node-2`);
+        const text = `declare ${value} ${kind === 'inService' ? 'in' : 'out of'} service`;
+        return { do: kind, node: value, text };
+      }
       case 'wait':
       case 'expect': {
         const { expectation, text } = this.#expectation(kind, value, at);
@@ -173,6 +205,19 @@ class Parser {
       default:
         return kind satisfies never;
     }
+  }
+
+  /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
+  #patch(value: unknown, at: YamlNode) {
+    if (at.is !== 'map' || !isObject(value) || !isObject(value.merge))
+      throw this.#error(
+        at,
+        'patch is a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
+      );
+    this.#onlyFields(at, ['object', 'namespace', 'merge'], 'a patch');
+    const target = this.#objectName(value.object, value.namespace, at);
+    const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
+    return { do: 'patch' as const, target, merge: value.merge, text };
   }
 
   #fault(node: YamlMap, at: YamlNode) {
@@ -297,7 +342,9 @@ class Parser {
   /** Parses names like kubectl: `deployment/web`, `deploy/web`. */
   #objectName(value: unknown, namespace: unknown, at: YamlNode): ObjectName {
     const [, resource = '', name = ''] = /^([\w.-]+)\/([\w.:-]+)$/.exec(String(value)) ?? [];
-    const found = findResourceByName(resource.toLowerCase());
+    const custom = { group: '', version: '', kind: resource, namespaced: true };
+    const found =
+      findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? custom : undefined);
     if (found === undefined || name === '')
       throw this.#error(
         at,

@@ -5,6 +5,7 @@ import { WireError } from '@kubelab/wire';
 import { aborted, type World } from '@kubelab/world';
 import type { LiveVerdict } from '../verdict/live-verdict.js';
 import { evaluate, type Surroundings } from './evaluate.js';
+import { setOutOfService } from './out-of-service.js';
 import type { Expectation, ObjectName, Scenario, Step } from './scenario.js';
 
 /** The interval at which conditions are evaluated. */
@@ -50,6 +51,7 @@ export class ScenarioRun {
   readonly #tell: (event: ScenarioEvent) => void;
   readonly #faults = new Map<string, string | undefined>();
   readonly #applied: KubeObject[] = [];
+  readonly #outOfService = new Set<string>();
   readonly #isStepwise: boolean;
   #leaderBefore: string | undefined;
   #continue: (() => void) | undefined;
@@ -152,7 +154,10 @@ export class ScenarioRun {
   async #warmUp(startedMs: number, signal: AbortSignal): Promise<void> {
     const { verdict, world } = this.#parts;
     const untilMs = startedMs + warmUpMs;
-    const isWarm = () => verdict.wroteAfter(startedMs) && verdict.status().services.requests > 0;
+    const isWarm = () => {
+      const { requests, skipped } = verdict.status().services;
+      return verdict.wroteAfter(startedMs) && (requests > 0 || skipped !== undefined);
+    };
     while (!isWarm() && world.clock.monotonicMs() < untilMs && !signal.aborted)
       await world.timers.sleep(lookEveryMs);
   }
@@ -164,6 +169,9 @@ export class ScenarioRun {
       case 'apply':
         for (const object of step.objects) await this.#apply(object);
         return '';
+      case 'patch':
+        await this.#patch(step.target, step.merge);
+        return '';
       case 'delete':
         for (const target of step.targets) await this.#delete(target);
         return '';
@@ -171,6 +179,10 @@ export class ScenarioRun {
         return this.#inject(step);
       case 'heal':
         return this.#heal(step.as);
+      case 'outOfService':
+      case 'inService':
+        await this.#declare(step.node, step.do === 'outOfService');
+        return '';
       case 'sleep':
         await this.#sleep(step.ms, signal);
         return '';
@@ -186,7 +198,14 @@ export class ScenarioRun {
     this.#leaderBefore = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#scenario.title });
     this.#faults.set(record.id, step.as);
-    return record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
+    const place = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
+    return [place, ...(record.warnings ?? [])].join('; ');
+  }
+
+  async #declare(node: string, isOut: boolean): Promise<void> {
+    await this.#patiently(() => setOutOfService(this.#parts.client, node, isOut));
+    if (isOut) this.#outOfService.add(node);
+    else this.#outOfService.delete(node);
   }
 
   async #heal(as: string | undefined): Promise<string> {
@@ -262,6 +281,14 @@ export class ScenarioRun {
     );
   }
 
+  async #patch({ kind, namespace, name }: ObjectName, merge: unknown): Promise<void> {
+    const info = findKind(kind);
+    if (info === undefined) throw new StepFailure(`the kind ${kind.kind} is unknown`);
+    await this.#patiently(() =>
+      this.#parts.client.for(info).patch({ namespace, name }, 'merge', merge, { fieldManager }),
+    );
+  }
+
   async #delete({ kind, namespace, name }: ObjectName): Promise<void> {
     const info = findKind(kind);
     if (info === undefined) return;
@@ -320,6 +347,8 @@ export class ScenarioRun {
         if (stuck !== undefined) throw new StepFailure(stuck.why);
       });
     }
+    for (const node of this.#outOfService)
+      await trying(`the taint of ${node}`, () => this.#declare(node, false));
     for (const object of this.#applied.reverse()) {
       const { namespace, name } = object.metadata;
       const { group, version, kind } = kindOf(object);

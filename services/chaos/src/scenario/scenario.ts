@@ -24,16 +24,21 @@ interface Placed {
 export type Step = Placed &
   (
     | { readonly do: 'apply'; readonly objects: readonly KubeObject[] }
+    /** `merge` is a JSON merge patch (RFC 7386). */
+    | { readonly do: 'patch'; readonly target: ObjectName; readonly merge: unknown }
     | { readonly do: 'delete'; readonly targets: readonly ObjectName[] }
     /** `as` is a name by which a later step can heal the fault. */
     | { readonly do: 'fault'; readonly fault: Fault; readonly as: string | undefined }
     /** The name of the fault. Undefined: heal all faults of this scenario. */
     | { readonly do: 'heal'; readonly as: string | undefined }
+    /** Sets or removes the taint `node.kubernetes.io/out-of-service`. */
+    | { readonly do: 'outOfService' | 'inService'; readonly node: string }
     | { readonly do: 'sleep'; readonly ms: number }
     | { readonly do: 'expect'; readonly expectation: Expectation }
   );
 
 export interface ObjectName {
+  /** For a custom kind, `kind` is the word in the file, such as `shops`, and the rest is empty. */
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
   readonly namespace: string | undefined;
   readonly name: string;
@@ -82,6 +87,8 @@ export type Condition =
   /** One GET through the Service's node port, each time from a new connection. */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
   | { readonly is: 'verdict'; readonly state: string }
+  /** The hits of the scenario's last fault, also while it is active. */
+  | { readonly is: 'hits'; readonly comparison: Comparison; readonly value: number }
   /** A figure in the report of the scenario's last fault. Times are in milliseconds. */
   | {
       readonly is: 'report';

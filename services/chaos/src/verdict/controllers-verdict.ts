@@ -103,13 +103,20 @@ export class ControllersVerdict {
     };
   }
 
-  /** Returns the InternalIPs of all Ready nodes, to which a load balancer would send requests. */
-  readyNodeAddresses(): string[] {
-    return this.#informers.nodes.list().flatMap(({ status }) => {
-      const ready = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
-      const address = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-      return ready === true && address !== undefined ? [address] : [];
-    });
+  /**
+   * Returns the InternalIPs of those of the named nodes to which a load balancer would send requests: the
+   * Ready ones. It avoids cordoned nodes, which may be about to be removed.
+   */
+  readyNodeAddresses(names: readonly string[]): string[] {
+    const ready = names
+      .flatMap((name) => this.#informers.nodes.get(name) ?? [])
+      .filter(({ status }) =>
+        status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
+      );
+    const staying = ready.filter(({ spec }) => spec?.unschedulable !== true);
+    return (staying.length > 0 ? staying : ready).flatMap(
+      ({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [],
+    );
   }
 
   service(key: string): Service | undefined {

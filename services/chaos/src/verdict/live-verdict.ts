@@ -1,8 +1,16 @@
-import type { FailoverReport, FaultRecord, VerdictReport, VerdictState } from '@kubelab/chaos';
+import {
+  type FailoverReport,
+  type FaultRecord,
+  kindOf,
+  type TargetKind,
+  type VerdictReport,
+  type VerdictState,
+} from '@kubelab/chaos';
 import { type ApiTransport, Client, connectApiserver } from '@kubelab/client';
 import { connectStore } from '@kubelab/store';
-import type { WireContext } from '@kubelab/wire';
+import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
 import type { Address, Timer, TlsMaterial } from '@kubelab/world';
+import type { Addresses } from '../component-calls.js';
 import { failoverReport, type Measurements } from '../report/failover-report.js';
 import { FailureLog } from '../report/failure-log.js';
 import { incidentOfFault } from '../report/fault-incident.js';
@@ -34,29 +42,27 @@ const lookEveryMs = 100;
 /** If controllers have not converged this long after the last fault, the verdict becomes undecided. */
 const convergenceMaxMs = 120_000;
 
-export interface Endpoint {
-  readonly name: string;
-  readonly address: Address;
-}
+/** Without one of these, the verdict's Service gets no pods or no address that works. */
+const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictParts {
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  readonly members: readonly Endpoint[];
-  readonly apiservers: readonly Endpoint[];
-  /** The address of history-0. */
-  readonly history?: Address | undefined;
+  /** All components of the cluster. */
+  readonly components: Addresses;
+  /** The apiservers that serve. Those that join or leave are only among the components. */
+  readonly apiservers: MayChange<readonly Address[]>;
 }
 
 type EndedFault = Pick<FaultRecord, 'id' | 'text' | 'injectedAtMs' | 'healedAtMs'> &
-  Partial<Pick<FaultRecord, 'fault'>>;
+  Partial<Pick<FaultRecord, 'fault' | 'hits'>>;
 
 interface Running {
   readonly store: StoreVerdict;
   readonly watch: WatchVerdict;
   readonly controllers: ControllersVerdict;
   readonly services: ServiceVerdict;
-  readonly transports: readonly ApiTransport[];
+  readonly transport: ApiTransport;
   readonly sinceMs: number;
   readonly starting: Promise<unknown>;
 }
@@ -67,6 +73,9 @@ interface Running {
  */
 export class LiveVerdict {
   readonly #parts: LiveVerdictParts;
+  readonly #members: Addresses;
+  readonly #memberList: MayChange<readonly Address[]>;
+  readonly #apiservers: Addresses;
   readonly #poller: RaftPoller;
   #measured: Measurements = measurements();
   #running: Running | undefined;
@@ -81,7 +90,10 @@ export class LiveVerdict {
 
   constructor(parts: LiveVerdictParts) {
     this.#parts = parts;
-    this.#poller = new RaftPoller(parts.context, parts.tls, parts.members);
+    this.#members = derived(parts.components, membersOf);
+    this.#memberList = derived(this.#members, Object.values<Address>);
+    this.#apiservers = derived(parts.apiservers, (list) => named(list, currentOf(parts.components)));
+    this.#poller = new RaftPoller(parts.context, parts.tls, this.#members);
   }
 
   get raft(): RaftLog {
@@ -96,44 +108,37 @@ export class LiveVerdict {
 
   start(clients: number = clientsDefault): VerdictReport {
     if (this.#running !== undefined) return this.status();
-    const { context, tls, members, apiservers } = this.#parts;
+    const { context, tls, components } = this.#parts;
     const { world, telemetry } = context;
     this.#measured = { ...measurements(), raft: this.#measured.raft };
     const { operations, watches, readiness, failures } = this.#measured;
-    const addressOf = new Map(members.map(({ name, address }) => [name, address]));
-    const all = members.map(({ address }) => address);
-    const connect = (_name: string, only?: string) => {
-      const one = only === undefined ? undefined : addressOf.get(only);
-      return connectStore(context, { addresses: one === undefined ? all : [one], tls });
-    };
     const store = new StoreVerdict({
-      ...{ world, connect, clients: Math.min(clients, clientsMax), log: operations },
-      members: members.map(({ name }) => name),
+      ...{ world, clients: Math.min(clients, clientsMax), log: operations },
+      members: this.#members,
+      connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberList, tls }),
     });
-    const addresses = apiservers.map(({ address }) => address);
-    const transport = connectApiserver(context, { addresses, tls });
-    const each = apiservers.map(({ name, address }) => ({
-      name,
-      transport: connectApiserver(context, { addresses: [address], tls }),
-    }));
+    const transport = connectApiserver(context, { addresses: this.#parts.apiservers, tls });
     const client = new Client(transport);
     const controllers = new ControllersVerdict({ world, log: telemetry.log, client, readiness });
     const services = new ServiceVerdict({
       ...{ world, client, failures, namespace: verdictNamespace, request: httpFailure },
-      nodeAddresses: () => controllers.readyNodeAddresses(),
+      // Other nodes, such as one that joined by kubeadm, need not have a kube-proxy.
+      nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
       service: (key) => controllers.service(key),
       // While no watch works, the known endpoints may be stale.
       readyEndpoints: (key) => (watches.isOpen() ? 0 : controllers.readyEndpoints(key)),
+      missingKinds: () => this.#missing(neededForServices),
     });
     const watch = new WatchVerdict({
-      ...{ world, transport, apiservers: each, gaps: watches, namespace: verdictNamespace },
+      ...{ world, transport, gaps: watches, namespace: verdictNamespace },
+      apiservers: this.#apiservers,
+      connect: (address) => connectApiserver(context, { addresses: [address], tls }),
     });
     controllers.start();
     // The requests and the watches use the same namespace, which services.start() creates.
     const starting = Promise.all([store.start(), services.start().then(() => watch.start())]);
-    const transports = [transport, ...each.map((one) => one.transport)];
     const sinceMs = Math.round(world.clock.nowMs());
-    this.#running = { store, watch, controllers, services, transports, sinceMs, starting };
+    this.#running = { store, watch, controllers, services, transport, sinceMs, starting };
     this.#poll();
     return this.status();
   }
@@ -142,7 +147,7 @@ export class LiveVerdict {
   async stop(): Promise<VerdictReport> {
     const running = this.#running;
     if (running === undefined) return this.#last;
-    const { store, watch, controllers, services, transports, starting } = running;
+    const { store, watch, controllers, services, transport, starting } = running;
     const before = this.status();
     this.#running = undefined;
     const servicesStopped = services.stop();
@@ -150,7 +155,7 @@ export class LiveVerdict {
     // The verdict's own objects are being deleted now, which the controllers' state would show.
     const report = { ...this.#reportOf(running), controllers: before.controllers };
     controllers.stop();
-    await Promise.all(transports.map((transport) => transport.close()));
+    await transport.close();
     const state = isViolated(report) ? 'violated' : before.state;
     this.#last = { ...report, state: 'off' };
     return { ...report, state };
@@ -222,7 +227,8 @@ export class LiveVerdict {
     if (running !== undefined)
       await until(() => running !== this.#running || running.store.judgedToMs >= toMs);
     running?.store.observe();
-    const { context, tls, history: address } = this.#parts;
+    const { context, tls, components } = this.#parts;
+    const address = currentOf(components)['history-0'];
     const incident =
       address && !this.#closed ? await incidentOfFault(context, { address, tls }, record.id) : undefined;
     return failoverReport(record, measured, { ...span, judgedToMs: running?.store.judgedToMs }, incident);
@@ -261,6 +267,8 @@ export class LiveVerdict {
           };
     const { watches, events, gaps, duplicates, backwards, example } = watch.status();
     const { kinds, converged, waitingFor } = controllers.status();
+    const missing = converged ? [] : this.#missing(['controller-manager', 'scheduler']);
+    const absent = missing.map((kind) => `a ${kind}: this cluster has none`);
     const { isWell, ...requests } = services.status();
     const report: VerdictReport = {
       state: 'watching',
@@ -273,10 +281,15 @@ export class LiveVerdict {
         ...counterexample,
       },
       watch: { watches, events, gaps, duplicates, backwards, ...(example === undefined ? {} : { example }) },
-      controllers: { kinds, converged, waitingFor },
+      controllers: { kinds, converged, waitingFor: [...absent, ...waitingFor] },
       services: requests,
     };
     return { ...report, state: this.#state(report, judged.undecided.length > 0, isWell) };
+  }
+
+  #missing(kinds: readonly TargetKind[]): TargetKind[] {
+    const present = Object.keys(currentOf(this.#parts.components)).map(kindOf);
+    return kinds.filter((kind) => !present.includes(kind));
   }
 
   #state(report: VerdictReport, isUndecided: boolean, isServed: boolean): VerdictState {
@@ -321,6 +334,21 @@ export class LiveVerdict {
     const members = await this.#poller.poll();
     this.#measured.raft.add(atMs, members, this.#poller.memberCount);
   }
+}
+
+type ByName = Readonly<Record<string, Address>>;
+
+function membersOf(components: ByName): ByName {
+  return Object.fromEntries(Object.entries(components).filter(([name]) => kindOf(name) === 'etcd-raft'));
+}
+
+/** An address that no component has is its own name. */
+function named(addresses: readonly Address[], components: ByName): ByName {
+  const textOf = ({ host, port }: Address) => `${host}:${port}`;
+  const names = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
+  return Object.fromEntries(
+    addresses.map((address) => [names.get(textOf(address)) ?? textOf(address), address]),
+  );
 }
 
 function measurements(): Measurements {

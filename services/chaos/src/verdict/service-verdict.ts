@@ -38,6 +38,8 @@ export interface ServiceVerdictParts {
   readonly service: (key: string) => Service | undefined;
   /** Number of the Service's ready endpoints according to the API, or 0 if the API cannot be read. */
   readonly readyEndpoints: (key: string) => number;
+  /** The kinds of components that the Service needs and the cluster does not have. Default: none. */
+  readonly missingKinds?: () => readonly string[];
 }
 
 /**
@@ -48,6 +50,7 @@ export class ServiceVerdict {
   readonly #parts: ServiceVerdictParts;
   readonly #stopping = new AbortController();
   #timer: Timer | undefined;
+  #deploying: Promise<void> | undefined;
   #requests = 0;
   #failed = 0;
   #underWay = 0;
@@ -64,16 +67,30 @@ export class ServiceVerdict {
 
   /**
    * Creates the namespace, Deployment and Service, with retries until it succeeds, then starts the requests.
+   * If the cluster lacks components for them, it resolves after the namespace, and does the rest later.
    */
   async start(): Promise<void> {
+    const { namespace, client } = this.#parts;
+    const { signal } = this.#stopping;
+    await this.#untilDone(() =>
+      client.for<Namespace>(namespaceKind).create(namespaceObject(namespace), { signal }),
+    );
+    this.#deploying = this.#deploy();
+    if (this.#missing().length === 0) await this.#deploying;
+  }
+
+  #missing(): readonly string[] {
+    return this.#parts.missingKinds?.() ?? [];
+  }
+
+  async #deploy(): Promise<void> {
     const { namespace, client, world } = this.#parts;
     const { signal } = this.#stopping;
-    const all: readonly (() => Promise<unknown>)[] = [
-      () => client.for<Namespace>(namespaceKind).create(namespaceObject(namespace), { signal }),
-      () => client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
-      () => client.for<Service>(serviceKind).create(service(namespace), { signal }),
-    ];
-    for (const create of all) await this.#untilDone(create);
+    while (this.#missing().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
+    await this.#untilDone(() =>
+      client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
+    );
+    await this.#untilDone(() => client.for<Service>(serviceKind).create(service(namespace), { signal }));
     if (signal.aborted) return;
     this.#timer = world.timers.setInterval(() => void this.#request(), everyMs);
   }
@@ -83,6 +100,9 @@ export class ServiceVerdict {
     this.#timer?.cancel();
     this.#stopping.abort();
     const { client, namespace } = this.#parts;
+    await this.#deploying;
+    // Nobody would finish the deletion, and the next verdict would wait for it.
+    if (this.#missing().includes('controller-manager')) return;
     try {
       await client.for<Namespace>(namespaceKind).delete({ name: namespace });
     } catch (error) {
@@ -93,6 +113,14 @@ export class ServiceVerdict {
 
   status(): VerdictReport['services'] & { readonly isWell: boolean } {
     const { violationMs } = this.#outage;
+    const missing = this.#missing();
+    if (!this.#isUp && missing.length > 0)
+      return {
+        requests: 0,
+        failed: 0,
+        isWell: true,
+        skipped: `this cluster has no ${missing.join(' and no ')}`,
+      };
     return {
       ...{ requests: this.#requests, failed: this.#failed, isWell: this.#isWell },
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),

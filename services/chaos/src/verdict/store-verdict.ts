@@ -9,7 +9,9 @@ import {
   workloadDefault,
 } from '@kubelab/checker';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
-import type { Timer, World } from '@kubelab/world';
+import { currentOf, PerEntry } from '@kubelab/wire';
+import type { Address, Timer, World } from '@kubelab/world';
+import type { Addresses } from '../component-calls.js';
 import { fatesOfWrites, type OperationLog } from '../report/operation-log.js';
 
 const encoder = new TextEncoder();
@@ -37,8 +39,8 @@ const configurationsMax = 100_000;
 export interface StoreVerdictParts {
   readonly world: World;
   /** Returns a new store client that uses all members, or only one. */
-  readonly connect: (name: string, only?: string) => Store;
-  readonly members: readonly string[];
+  readonly connect: (only?: Address) => Store;
+  readonly members: Addresses;
   /** The number of clients that use all members. In addition, one client per member uses only that member. */
   readonly clients: number;
   readonly log: OperationLog;
@@ -86,7 +88,10 @@ export class StoreVerdict {
   #waiting = 0;
   /** Windows that are not judged yet. */
   readonly #leaving = new Set<Window>();
-  #clients: Promise<void>[] = [];
+  readonly #clients = new Set<Promise<void>>();
+  #ofMembers: { stop(): void } | undefined;
+  /** Counts the members that have had each name. The checker tells clients apart by their names. */
+  readonly #uses = new Map<string, number>();
   #timer: Timer | undefined;
   #operations = 0;
   #unknown = 0;
@@ -108,21 +113,21 @@ export class StoreVerdict {
   /** Resolves after the first response of the store. The clients then run until stop(). */
   async start(): Promise<void> {
     const { world, members, clients } = this.#parts;
-    const first = this.#store('closer');
+    const first = this.#store();
     this.#closer = first;
-    this.#watchStores = [this.#store('watcher-0'), this.#store('watcher-1')];
+    this.#watchStores = [this.#store(), this.#store()];
     this.#checkedToMs = world.clock.nowMs();
     const revision = await this.#revision(first);
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#open(1, revision + 1);
-    const names = [
-      ...Array.from({ length: clients }, (_, at) => ({ name: `client-${at}`, only: undefined })),
-      // A client that uses a single member may keep asking a disconnected leader while the
-      // others have elected another one.
-      ...members.map((only) => ({ name: `client-of-${only}`, only })),
-    ];
-    const thinkMsMax = (2_000 * names.length) / operationsPerSecond;
-    this.#clients = names.map(({ name, only }) => this.#client(name, only, thinkMsMax));
+    for (let at = 0; at < clients; at += 1) this.#startClient(`client-${at}`);
+    // A client that uses a single member may keep asking a disconnected leader while the
+    // others have elected another one.
+    this.#ofMembers = new PerEntry(members, (member, address) => {
+      const uses = (this.#uses.get(member) ?? 0) + 1;
+      this.#uses.set(member, uses);
+      return this.#startClient(`client-of-${member}${uses > 1 ? `-${uses}` : ''}`, address);
+    });
     this.#timer = world.timers.setInterval(() => this.#turn(), windowMs);
   }
 
@@ -130,6 +135,7 @@ export class StoreVerdict {
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#timer?.cancel();
+    this.#ofMembers?.stop();
     await Promise.all(this.#clients);
     const last = this.#window;
     this.#window = undefined;
@@ -208,16 +214,30 @@ export class StoreVerdict {
     this.#close(before);
   }
 
-  async #client(name: string, only: string | undefined, thinkMsMax: number): Promise<void> {
-    const { world } = this.#parts;
-    const store = this.#store(name, only);
-    const { signal } = this.#stopping;
-    for (let window = this.#window; window !== undefined && !signal.aborted; window = this.#window) {
+  /** After end(), the client finishes its operation and disconnects. */
+  #startClient(name: string, only?: Address): { end(): void } {
+    const store = this.#parts.connect(only);
+    let isEnded = false;
+    const running = this.#client(name, store, () => isEnded || this.#stopping.signal.aborted)
+      .then(() => store.close())
+      .finally(() => this.#clients.delete(running));
+    this.#clients.add(running);
+    return {
+      end: () => {
+        isEnded = true;
+      },
+    };
+  }
+
+  async #client(name: string, store: Store, isOver: () => boolean): Promise<void> {
+    const { world, clients, members } = this.#parts;
+    for (let window = this.#window; window !== undefined && !isOver(); window = this.#window) {
+      const thinkMsMax = (2_000 * (clients + Object.keys(currentOf(members)).length)) / operationsPerSecond;
       const mine = window;
       const { recorder, prefix } = mine;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };
       mine.clients.add(name);
-      const stop = () => signal.aborted || this.#window !== mine;
+      const stop = () => isOver() || this.#window !== mine;
       await runClient({ name, world, store, recorder, workload, stop });
       mine.clients.delete(name);
     }
@@ -298,8 +318,8 @@ export class StoreVerdict {
     }
   }
 
-  #store(name: string, only?: string): Store {
-    const store = this.#parts.connect(name, only);
+  #store(): Store {
+    const store = this.#parts.connect();
     this.#stores.push(store);
     return store;
   }

@@ -73,8 +73,14 @@ export class WatchLedger {
     });
   }
 
-  /** Ends a watch, which no longer has to report anything. */
+  /** Ends a watch, which no longer has to report anything. The events that it has passed are judged. */
   end(watch: string): void {
+    const position = this.#positions.get(watch);
+    if (position === undefined) return;
+    for (const [version, known] of this.#known) {
+      if (version <= position.completeTo) this.#judgeFor(watch, position, known);
+      known.seenBy.delete(watch);
+    }
     this.#positions.delete(watch);
     this.#settle();
   }
@@ -168,20 +174,16 @@ export class WatchLedger {
     if (completes.length === 0 || (behind > 0 && until < this.#settledTo + settleEvery)) return;
     for (const [version, known] of this.#known) {
       if (version > until) continue;
-      this.#judge(known);
+      for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, known);
       this.#known.delete(version);
     }
     this.#settledTo = Math.max(this.#settledTo, until);
   }
 
-  #judge({ event, source, seenBy }: Known): void {
-    for (const [watch, { startVersion }] of this.#positions) {
-      if (event.resourceVersion <= startVersion || seenBy.has(watch)) continue;
-      this.#gaps += 1;
-      this.#note(
-        `${watch} left out ${describe(event)}, which ${source} knows, and went on to ${this.#positions.get(watch)?.completeTo}`,
-      );
-    }
+  #judgeFor(watch: string, { startVersion, completeTo }: Position, { event, source, seenBy }: Known): void {
+    if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
+    this.#gaps += 1;
+    this.#note(`${watch} left out ${describe(event)}, which ${source} knows, and went on to ${completeTo}`);
   }
 
   /**

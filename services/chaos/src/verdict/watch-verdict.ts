@@ -1,7 +1,9 @@
 import { ApiError, type ConfigMap, configMapKind } from '@kubelab/api';
 import type { ApiTransport } from '@kubelab/client';
 import { Client, isConflict, isNotFound, type TracedEvent } from '@kubelab/client';
-import type { World } from '@kubelab/world';
+import { PerEntry } from '@kubelab/wire';
+import type { Address, World } from '@kubelab/world';
+import type { Addresses } from '../component-calls.js';
 import type { GapLog } from '../report/gap-log.js';
 import { type LedgerCounts, type SeenEvent, WatchLedger } from './watch-ledger.js';
 
@@ -23,8 +25,9 @@ export interface WatchVerdictParts {
    * to any apiserver that responds.
    */
   readonly transport: ApiTransport;
-  /** One transport per apiserver. */
-  readonly apiservers: readonly { readonly name: string; readonly transport: ApiTransport }[];
+  readonly apiservers: Addresses;
+  /** Returns a transport to one apiserver, which the verdict closes. */
+  readonly connect: (address: Address) => ApiTransport;
   /**
    * Records how long the watch of all apiservers received nothing after an interruption. The other
    * watches use a single apiserver each, so their gaps would show how long that one was away, not
@@ -36,6 +39,8 @@ export interface WatchVerdictParts {
 interface Watching {
   readonly name: string;
   readonly client: Client;
+  /** Ends the watch. */
+  readonly signal: AbortSignal;
   /** The watch disconnects at random times and then resumes. */
   readonly leaves?: boolean;
   /** The gaps of this watch are recorded. */
@@ -50,8 +55,8 @@ export class WatchVerdict {
   readonly #parts: WatchVerdictParts;
   readonly #ledger = new WatchLedger();
   readonly #stopping = new AbortController();
-  #running: Promise<void>[] = [];
-  #watches = 0;
+  readonly #running = new Set<Promise<unknown>>();
+  #ofApiservers: PerEntry<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
   readonly #heardAtMs = new Map<string, number>();
 
@@ -60,26 +65,47 @@ export class WatchVerdict {
   }
 
   start(): void {
-    const { apiservers, transport: ofAll } = this.#parts;
+    const { apiservers, transport } = this.#parts;
+    const { signal } = this.#stopping;
+    if (signal.aborted) return;
+    const client = new Client(transport);
+    this.#running.add(this.#write());
+    this.#running.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
+    this.#ofApiservers = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
+  }
+
+  #watchThrough(apiserver: string, address: Address): { stop(): void; end(): void } {
+    const transport = this.#parts.connect(address);
+    const over = new AbortController();
+    const common = { client: new Client(transport), signal: over.signal };
     const watches: readonly Watching[] = [
-      { name: 'watch of all apiservers', client: new Client(ofAll), isMeasured: true },
-      ...apiservers.flatMap(({ name, transport }): Watching[] => [
-        { name: `watch of ${name}`, client: new Client(transport) },
-        { name: `coming and going watch of ${name}`, client: new Client(transport), leaves: true },
-      ]),
+      { ...common, name: `watch of ${apiserver}` },
+      { ...common, name: `coming and going watch of ${apiserver}`, leaves: true },
     ];
-    this.#running = [this.#write(), ...watches.map((watching) => this.#watch(watching))];
-    this.#watches = watches.length;
+    const running = Promise.all(watches.map((watching) => this.#watch(watching)))
+      .then(() => transport.close())
+      .finally(() => this.#running.delete(running));
+    this.#running.add(running);
+    return {
+      stop: () => over.abort(),
+      end: () => {
+        over.abort();
+        for (const { name } of watches) this.#ledger.end(name);
+      },
+    };
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#ofApiservers?.stop();
+    for (const watches of this.#ofApiservers?.values() ?? []) watches.stop();
     await Promise.all(this.#running);
     this.#ledger.finish();
   }
 
   status(): LedgerCounts & { readonly watches: number } {
-    return { watches: this.#watches, ...this.#ledger.counts() };
+    const watches = this.#ofApiservers === undefined ? 0 : 1 + 2 * this.#ofApiservers.values().length;
+    return { watches, ...this.#ledger.counts() };
   }
 
   async #write(): Promise<void> {
@@ -123,9 +149,9 @@ export class WatchVerdict {
     }
   }
 
-  async #watch({ name, client, leaves = false, isMeasured = false }: Watching): Promise<void> {
+  async #watch(watching: Watching): Promise<void> {
+    const { name, client, signal, isMeasured = false } = watching;
     const { world, gaps } = this.#parts;
-    const { signal } = this.#stopping;
     const broke = () => {
       if (isMeasured && !signal.aborted)
         gaps.begin(name, this.#heardAtMs.get(name) ?? world.clock.monotonicMs());
@@ -139,9 +165,10 @@ export class WatchVerdict {
             (await maps.list({ namespace: this.#parts.namespace, labelSelector }, { signal }))
               .resourceVersion,
           );
+          if (signal.aborted) return;
           this.#ledger.begin(name, from);
         }
-        await this.#watchOnce(name, maps, leaves);
+        await this.#watchOnce(watching, maps);
         broke();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -154,11 +181,10 @@ export class WatchVerdict {
     }
   }
 
-  async #watchOnce(name: string, maps: ReturnType<typeof mapsOf>, leaves: boolean): Promise<void> {
+  async #watchOnce({ name, signal, leaves }: Watching, maps: ReturnType<typeof mapsOf>): Promise<void> {
     const { world, namespace, gaps } = this.#parts;
     const leave = new AbortController();
     const stopped = () => leave.abort();
-    const { signal } = this.#stopping;
     signal.addEventListener('abort', stopped, { once: true });
     const resourceVersion = `${this.#ledger.resumeFrom(name) ?? 0}`;
     const timer = leaves

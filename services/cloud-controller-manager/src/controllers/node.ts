@@ -23,6 +23,10 @@ export const nodeController: CloudController = {
         if (isTainted(node) || idOf(node) === '' || !isReady(node)) queue.add(node.metadata.name, trace);
       },
     });
+    const stopFollowing = instances?.onChange?.(() => {
+      for (const { metadata } of nodes.list()) queue.add(metadata.name);
+    });
+    context.stopping.addEventListener('abort', () => stopFollowing?.(), { once: true });
     return async (name, call) => {
       const node = nodes.get(name);
       if (node !== undefined && instances !== undefined) await reconcile(context, instances, node, call);

@@ -1,10 +1,11 @@
 import type { Node } from '@kubelab/api';
 import { HealthChecks, type Informer, type OpenProbe } from '@kubelab/client';
+import { currentOf, type MayChange } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { Backend } from './backends.js';
 
 export interface CheckedNodes {
-  readonly names: readonly string[];
+  readonly names: MayChange<readonly string[]>;
   readonly openProbe: OpenProbe;
 }
 
@@ -15,7 +16,7 @@ export interface CheckedNodes {
 export class NodeChecks {
   readonly #checks: HealthChecks;
   readonly #nodes: Pick<Informer<Node>, 'get'>;
-  readonly #names: readonly string[];
+  readonly #names: CheckedNodes['names'];
 
   constructor(world: World, nodes: Pick<Informer<Node>, 'get'>, { names, openProbe }: CheckedNodes) {
     this.#checks = new HealthChecks(world, openProbe);
@@ -25,7 +26,7 @@ export class NodeChecks {
 
   whenKnown(then: () => void): void {
     this.#checks.follow(
-      this.#names.flatMap((name) => {
+      currentOf(this.#names).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
         const host = addresses?.find(({ type }) => type === 'InternalIP')?.address;
         const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0;

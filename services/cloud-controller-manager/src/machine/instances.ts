@@ -1,26 +1,33 @@
 import type { Node } from '@kubelab/api';
+import { currentOf, type MayChange, onChange } from '@kubelab/wire';
 import type { InstanceMetadata, Instances } from '../provider.js';
 
 const scheme = 'kubelab://';
 
 /**
- * The machines of a cluster whose nodes have fixed names. A node that was started with the cluster, and that
- * a later start leaves out (`up --nodes 2` after `--nodes 3`), is gone for good.
+ * The machines of kubelab's own nodes. One that is taken off the list (`kubelab remove`, or `up --nodes 2`
+ * after `--nodes 3`) is gone for good. An empty list means that the machines are not known.
  */
 export class MachineInstances implements Instances {
-  readonly #names: ReadonlySet<string>;
+  readonly #names: MayChange<readonly string[]>;
 
-  constructor(names: readonly string[]) {
-    this.#names = new Set(names);
+  constructor(names: MayChange<readonly string[]>) {
+    this.#names = names;
+  }
+
+  onChange(listener: () => void): () => void {
+    return onChange(this.#names, listener);
   }
 
   metadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
     const found = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
-    return Promise.resolve(this.#names.has(name) ? found : undefined);
+    return Promise.resolve(currentOf(this.#names).includes(name) ? found : undefined);
   }
 
-  /** Nodes that people create by hand have no provider ID of this provider, so they exist. */
+  /** Nodes that are made by hand or by kubeadm have no provider ID of this provider, so they exist. */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
-    return Promise.resolve(this.#names.has(name) || spec?.providerID !== `${scheme}${name}`);
+    const names = currentOf(this.#names);
+    const isGone = spec?.providerID === `${scheme}${name}` && names.length > 0 && !names.includes(name);
+    return Promise.resolve(!isGone);
   }
 }

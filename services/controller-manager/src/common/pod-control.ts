@@ -38,7 +38,7 @@ export function podFromTemplate(
     kind: 'Pod',
     metadata: {
       name: name ?? '',
-      ...(name === undefined ? { generateName: `${owner.metadata.name}-` } : {}),
+      generateName: `${owner.metadata.name}-`,
       ...(namespace === undefined ? {} : { namespace }),
       ...(labels === undefined ? {} : { labels: { ...labels } }),
       ...(annotations === undefined ? {} : { annotations: { ...annotations } }),

@@ -207,6 +207,8 @@ class Daemons {
     const nowMs = context.world.clock.nowMs();
     const template = podFromTemplate(set, daemonSetKind, set.spec?.template);
     const minReady = set.spec?.minReadySeconds ?? 0;
+    const isUpdated = (pod: Pod | undefined) => pod?.metadata.labels?.[revisionHashLabel] === seen.hash;
+    const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
     const count = { desired: 0, current: 0, misscheduled: 0, ready: 0, available: 0, updated: 0 };
     for (const node of context.informer<Node>(nodeKind).list()) {
       const pods = seen.byNode.get(node.metadata.name) ?? [];
@@ -217,10 +219,15 @@ class Daemons {
       count.desired += 1;
       if (pods.length === 0) continue;
       count.current += 1;
-      const ready = pods.filter((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined);
-      if (ready.length > 0) count.ready += 1;
-      if (ready.some((pod) => availability(pod, minReady, nowMs).available)) count.available += 1;
-      if (pods.some((pod) => pod.metadata.labels?.[revisionHashLabel] === seen.hash)) count.updated += 1;
+      // During a surge the oldest pod stands for its node. Within one second, the outdated pod is the older.
+      const sorted = [...pods].sort(
+        (a, b) => createdMs(a) - createdMs(b) || Number(isUpdated(a)) - Number(isUpdated(b)),
+      );
+      if (isUpdated(sorted[0])) count.updated += 1;
+      const staying = sorted.find(({ metadata }) => metadata.deletionTimestamp === undefined);
+      if (staying === undefined || !isReady(staying)) continue;
+      count.ready += 1;
+      if (availability(staying, minReady, nowMs).available) count.available += 1;
     }
     const { collisionCount } = seen.revisions;
     const status: DaemonSetStatus = {

@@ -17,12 +17,14 @@ export function planRollout(
   old: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
-  if (current === undefined) return [];
   const desired = deployment.spec?.replicas ?? 1;
   if (deployment.spec?.strategy?.type === 'Recreate') {
     const shrink = old.filter((set) => sizeOf(set) > 0).map((set) => ({ set, replicas: 0 }));
-    return oldPodsExist || shrink.length > 0 ? shrink : [{ set: current, replicas: desired }];
+    return current === undefined || oldPodsExist || shrink.length > 0
+      ? shrink
+      : [{ set: current, replicas: desired }];
   }
+  if (current === undefined) return [];
   const up = scaleUp(deployment, current, old, desired);
   return up.replicas !== sizeOf(current) ? [up] : [up, ...scaleDown(deployment, current, old, desired)];
 }

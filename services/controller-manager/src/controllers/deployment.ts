@@ -78,20 +78,21 @@ async function reconcile(
     call,
   );
   const isTerminating = deployment.metadata.deletionTimestamp !== undefined;
-  const written = isTerminating ? deployment : await roll(context, deployment, sets, call);
+  const revised = isTerminating ? deployment : await roll(context, deployment, sets, call);
   const owned = context
     .informer<ReplicaSet>(replicaSetKind)
     .inNamespace(deployment.metadata.namespace)
     .filter((set) => isOwnedBy(set, deployment));
   const current = newSetOf(deployment, owned);
   const { status, checkAfterMs } = deploymentStatus(deployment, owned, current, context.world.clock.nowMs());
-  if (!deepEqual(status, deployment.status))
-    await context.client.for<Deployment>(deploymentKind).updateStatus({ ...written, status }, call);
+  // The revision is written with the status, where a changed annotation makes no new generation.
+  if (revised !== deployment || !deepEqual(status, deployment.status))
+    await context.client.for<Deployment>(deploymentKind).updateStatus({ ...revised, status }, call);
   if (checkAfterMs !== undefined) queue.addAfter(key, checkAfterMs);
   return undefined;
 }
 
-/** Performs the next steps of the rollout. Returns the Deployment with the changes that this made. */
+/** Performs the next steps of the rollout. Returns the Deployment with its current revision. */
 async function roll(
   context: ControllerContext,
   deployment: Deployment,
@@ -100,30 +101,44 @@ async function roll(
 ): Promise<Deployment> {
   const found = newSetOf(deployment, sets);
   const paused = deployment.spec?.paused === true;
+  // Recreate makes the new set only after the old pods have ended.
+  const isDraining =
+    found === undefined &&
+    !paused &&
+    deployment.spec?.strategy?.type === 'Recreate' &&
+    (sets.some(({ spec }) => (spec?.replicas ?? 0) > 0) || hasRunningPods(context, deployment, sets));
   const current =
-    found === undefined ? (paused ? undefined : await createSet(context, deployment, sets, call)) : found;
-  const written =
+    found ?? (paused || isDraining ? undefined : await createSet(context, deployment, sets, call));
+  const revised =
     current === undefined || paused
       ? deployment
       : await syncRevision(context, deployment, current, sets, call);
   const old = sets.filter((set) => set.metadata.uid !== current?.metadata.uid);
-  if (current === undefined || isScaling(deployment, sets)) {
+  if (!isDraining && (current === undefined || isScaling(deployment, sets))) {
     const all = current === undefined || sets.includes(current) ? sets : [...sets, current];
     const steps = scaleProportionally(deployment, all, current);
     for (const { set, replicas } of steps) await scale(context, deployment, set, replicas, call);
     // Continue the rollout only after the informer has the new sizes. A plan based on the old
     // ones would create too many pods.
-    if (steps.length > 0) return written;
+    if (steps.length > 0) return revised;
   }
-  if (paused) return written;
-  const pods = context.informer<Pod>(podKind).inNamespace(deployment.metadata.namespace);
-  // Ended pods no longer run anything, but terminating ones still do.
-  const runs = (pod: Pod) => pod.status?.phase !== 'Failed' && pod.status?.phase !== 'Succeeded';
-  const oldPods = pods.some((pod) => runs(pod) && old.some((set) => isOwnedBy(pod, set)));
-  for (const { set, replicas } of planRollout(deployment, current ?? found, old, oldPods))
+  if (paused) return revised;
+  const oldPods = hasRunningPods(context, deployment, old);
+  for (const { set, replicas } of planRollout(deployment, current, old, oldPods))
     await scale(context, deployment, set, replicas, call);
   await cleanUp(context, deployment, old, call);
-  return written;
+  return revised;
+}
+
+/** Ended pods no longer run anything, but terminating ones still do. */
+function hasRunningPods(
+  context: ControllerContext,
+  { metadata }: Deployment,
+  sets: readonly ReplicaSet[],
+): boolean {
+  const runs = ({ status }: Pod) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded';
+  const pods = context.informer<Pod>(podKind).inNamespace(metadata.namespace);
+  return pods.some((pod) => runs(pod) && sets.some((set) => isOwnedBy(pod, set)));
 }
 
 function isComplete({ metadata, spec, status }: Deployment): boolean {
@@ -256,8 +271,8 @@ async function createSet(
 }
 
 /**
- * Gives the current set the highest revision, and stores that revision in the Deployment. Returns the updated
- * Deployment.
+ * Gives the current set the highest revision, and returns the Deployment with that revision. The caller
+ * writes it.
  */
 async function syncRevision(
   context: ControllerContext,
@@ -293,10 +308,8 @@ async function syncRevision(
       );
   }
   if (deployment.metadata.annotations?.[revisionAnnotation] === String(revision)) return deployment;
-  const patch = { metadata: { annotations: { [revisionAnnotation]: String(revision) } } };
-  return context.client
-    .for<Deployment>(deploymentKind)
-    .patch({ namespace, name: deployment.metadata.name }, 'merge', patch, call);
+  const revised = { ...deployment.metadata.annotations, [revisionAnnotation]: String(revision) };
+  return { ...deployment, metadata: { ...deployment.metadata, annotations: revised } };
 }
 
 /**

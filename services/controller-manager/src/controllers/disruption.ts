@@ -1,6 +1,7 @@
 import {
   deepEqual,
   definitionKind,
+  getField,
   matchesSelector,
   type Pod,
   type PodDisruptionBudget,
@@ -206,7 +207,7 @@ function budgetStatus(
   const healthy = pods.filter(
     (pod) =>
       pod.metadata.deletionTimestamp === undefined &&
-      disrupted[pod.metadata.name] === undefined &&
+      getField(disrupted, pod.metadata.name) === undefined &&
       isReady(pod),
   ).length;
   const { expectedPods: count, desiredHealthy } = expected;

@@ -100,7 +100,9 @@ export function serviceFamilies({ spec }: Service): readonly IpFamily[] {
 function targetPort(port: ServicePort, pod: Pod): number | undefined {
   const target = port.targetPort ?? port.port;
   if (typeof target === 'number') return target;
-  const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const ports = [...containers, ...sidecars].flatMap((container) => container.ports ?? []);
   return ports.find((one) => one.name === target && (one.protocol ?? 'TCP') === (port.protocol ?? 'TCP'))
     ?.containerPort;
 }
@@ -186,6 +188,7 @@ async function reconcileEndpoints(
   }
   if (service.spec?.selector === undefined || Object.keys(service.spec.selector).length === 0)
     return undefined;
+  if (service.spec.type === 'ExternalName') return undefined;
   const { namespace, name, labels } = service.metadata;
   // Endpoints have only the first family of a Service. Its EndpointSlices have both.
   const [family = 'IPv4'] = serviceFamilies(service);
@@ -225,6 +228,8 @@ function subset(
   service: Service,
   { ports, pods, family }: { ports: readonly ResolvedPort[]; pods: readonly Pod[]; family: IpFamily },
 ): EndpointSubset[] {
+  // Pods that have none of the Service's ports are left out. A headless Service needs no ports.
+  if (ports.length === 0 && (service.spec?.ports ?? []).length > 0) return [];
   const all = service.spec?.publishNotReadyAddresses === true;
   const address = (pod: Pod): EndpointAddress => ({
     ip: podAddress(pod, family) ?? '',
@@ -232,7 +237,7 @@ function subset(
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     targetRef: targetRef(pod),
   });
-  const serves = (pod: Pod) => pod.metadata.deletionTimestamp === undefined && (all || isReady(pod));
+  const serves = (pod: Pod) => all || (pod.metadata.deletionTimestamp === undefined && isReady(pod));
   const ofPods = (some: readonly Pod[]) => some.map(address).sort((a, b) => (a.ip < b.ip ? -1 : 1));
   const addresses = ofPods(pods.filter(serves));
   const notReadyAddresses = ofPods(

@@ -154,7 +154,7 @@ function endpointOf(context: ControllerContext, service: Service, pod: Pod, addr
   const zone = context.informer<Node>(nodeKind).get(nodeName ?? '')?.metadata.labels?.[zoneLabel];
   return {
     addresses: [podAddress(pod, addressType) ?? ''],
-    conditions: { ready: all || (serving && !terminating), serving: all || serving, terminating },
+    conditions: { ready: all || (serving && !terminating), serving, terminating },
     ...hostnameIn(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),
@@ -226,6 +226,7 @@ async function writeSlices(context: ControllerContext, wanted: Wanted, call: Cal
     if (wanted.owner === undefined) break;
     const metadata = {
       name: generateName(`${name}-`, context.world.random),
+      generateName: `${name}-`,
       ...(namespace === undefined ? {} : { namespace }),
       labels,
       ownerReferences: [controllerReference(wanted.ownerKind, wanted.owner)],

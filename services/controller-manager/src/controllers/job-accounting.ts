@@ -65,7 +65,7 @@ export function countPods(job: Job, pods: readonly Pod[]): Counted {
     if (action === 'Ignore') continue;
     fresh.failures += 1;
     uncounted.failed.push(uid);
-    if (job.spec?.backoffLimitPerIndex === undefined || index === undefined) continue;
+    if (job.spec?.backoffLimitPerIndex === undefined || index === undefined || index >= end) continue;
     const limit = job.spec.backoffLimitPerIndex;
     if (action === 'FailIndex' || failureCount(pod) >= limit) failedIndexes.add(index);
   }

@@ -1,5 +1,4 @@
 import type { Container, Job, JobStatus, Pod } from '@kubelab/api';
-import { generateName } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import { isTrue } from '../common/conditions.js';
 import type { Expectations } from '../common/expectations.js';
@@ -14,6 +13,8 @@ import { finishedAtMs, indexOf, isFailed, isIndexed, replacesOnlyFailed } from '
 /** A failed index is retried with increasing delays, like a whole job. */
 const indexBackoffMinMs = 10_000;
 const indexBackoffMaxMs = 600_000;
+/** The apiserver shortens a longer generateName, which would cut off the index. */
+const prefixLengthMax = 58;
 
 export interface PodPlan {
   /**
@@ -160,14 +161,14 @@ export async function runPodPlan(
   const failure = await slowStart(
     create.length,
     call,
-    (at, own) => createPod(context, job, podOf(context, job, create[at] ?? {}), own),
+    (at, own) => createPod(context, job, podOf(job, create[at] ?? {}), own),
     () => expectations.created(key),
   );
   const first = failure ?? results.find((one) => one !== undefined);
   if (first !== undefined) throw first;
 }
 
-function podOf(context: ControllerContext, job: Job, { index, failures }: PodPlan['create'][number]): Pod {
+function podOf(job: Job, { index, failures }: PodPlan['create'][number]): Pod {
   const template = job.spec?.template;
   const base = podFromTemplate(job, jobKind, template);
   const finalizers = isTracked(base)
@@ -176,13 +177,13 @@ function podOf(context: ControllerContext, job: Job, { index, failures }: PodPla
   const metadata = { ...base.metadata, ...(finalizers === undefined ? {} : { finalizers }) };
   if (index === undefined || base.spec === undefined) return { ...base, metadata };
   const name = `${job.metadata.name}-${index}`;
-  const { generateName: _generateName, ...named } = metadata;
+  const suffix = `-${index}-`;
   const identity = { [completionIndexKey]: String(index) };
   return {
     ...base,
     metadata: {
-      ...named,
-      name: generateName(`${name}-`, context.world.random),
+      ...metadata,
+      generateName: job.metadata.name.slice(0, prefixLengthMax - suffix.length) + suffix,
       labels: { ...metadata.labels, ...identity },
       annotations: {
         ...metadata.annotations,

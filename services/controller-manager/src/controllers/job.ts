@@ -172,7 +172,8 @@ class Jobs {
     const terminatingNow = terminating.length + plan.remove.length;
     const { active: known, ...rest } = status;
     // While earlier changes are not confirmed, keep the old count. Otherwise it would go down and up again.
-    const shown = settled ? activeNow : (known ?? 0);
+    // The apiserver refuses fewer active than ready pods, and active pods of a finished job.
+    const shown = settled || ending ? activeNow : Math.max(known ?? 0, ready);
     return {
       status: { ...rest, ...(shown === 0 ? {} : { active: shown }), ready, terminating: terminatingNow },
       plan,
@@ -191,8 +192,7 @@ class Jobs {
         reason: 'JobSuspended',
         message: 'Job suspended',
       };
-      const { startTime: _startTime, ...rest } = status;
-      return { ...rest, conditions: withCondition(status.conditions, condition, nowMs) };
+      return { ...status, conditions: withCondition(status.conditions, condition, nowMs) };
     }
     const startTime = status.startTime ?? timestamp(nowMs);
     if (known?.status !== 'True') return { ...status, startTime };
@@ -282,9 +282,12 @@ class Jobs {
     const { reason = '', message = '' } = ending;
     const isFailure = ending.type === 'FailureTarget';
     const final = { type: isFailure ? 'Failed' : 'Complete', status: 'True', reason, message };
+    // A finished job needs a start that is not after its end, even if the former leader's clock was ahead.
+    const { startTime = timestamp(nowMs) } = status;
     return {
       ...status,
-      ...(isFailure ? {} : { completionTime: timestamp(nowMs) }),
+      startTime,
+      ...(isFailure ? {} : { completionTime: timestamp(Math.max(nowMs, Date.parse(startTime))) }),
       conditions: withCondition(status.conditions, final, nowMs),
     };
   }

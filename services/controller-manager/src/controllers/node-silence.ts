@@ -1,4 +1,4 @@
-import type { Node } from '@kubelab/api';
+import { hasForeignKubelet, type Node } from '@kubelab/api';
 import type { ProcessWatch } from '@kubelab/client';
 import { ObservedTime } from '@kubelab/world';
 import type { ControllerContext, ControllerOptions } from '../controller.js';
@@ -127,6 +127,11 @@ export class NodeSilence {
   #watch(node: Node): ProcessWatch | undefined {
     if (this.#stopped) return undefined;
     const { name } = node.metadata;
+    // Kubernetes' kubelet has no wire port, so only its Lease counts.
+    if (hasForeignKubelet(node)) {
+      this.#unwatch(name);
+      return undefined;
+    }
     const host = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
     const key = `${host}:${port}`;

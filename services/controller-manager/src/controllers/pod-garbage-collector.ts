@@ -14,7 +14,7 @@ const orphanGraceMs = 5_000;
  * By setting this taint, an administrator confirms that nothing runs on the node anymore and nothing
  * will start by itself (KEP-2268).
  */
-const outOfService = 'node.kubernetes.io/out-of-service';
+export const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
 /** This key stands for no pod, but for the removal of surplus terminated pods. */
 const sweepKey = '';
 
@@ -59,7 +59,7 @@ export const podGarbageCollector: Controller = {
 };
 
 function isOut(node: Node | undefined): boolean {
-  const isTainted = node?.spec?.taints?.some(({ key }) => key === outOfService) === true;
+  const isTainted = node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true;
   return isTainted && !isTrue(node.status?.conditions, 'Ready');
 }
 

@@ -117,9 +117,8 @@ function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: num
 
 /**
  * Returns whether a new pod with this ordinal gets the current revision instead of the updated one.
- * During a rolling update this applies to pods below the partition, also if it is 0: the status may be
- * older than the deletion of a pod by the update. Only without a partition, pods that the update has
- * not reached keep their revision.
+ * During a rolling update this applies to pods below the partition. Without a partition, pods that the
+ * update has not reached keep their revision.
  */
 export function needsCurrentRevision(set: StatefulSet, ordinal: number, currentReplicas: number): boolean {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};

@@ -1,6 +1,6 @@
 import {
   ApiError,
-  type KubeObject,
+  deepEqual,
   type OwnerReference,
   type PersistentVolumeClaim,
   type Pod,
@@ -15,6 +15,7 @@ import { podFromTemplate } from '../common/pod-control.js';
 import { revisionHashLabel } from '../common/revisions.js';
 import type { ControllerContext } from '../controller.js';
 import { persistentVolumeClaimKind, statefulSetKind } from '../kinds.js';
+import { controllerReference } from '../owners.js';
 
 const podNameLabel = 'statefulset.kubernetes.io/pod-name';
 const podIndexLabel = 'apps.kubernetes.io/pod-index';
@@ -127,14 +128,8 @@ export function retentionOwners(
   condemned: boolean,
 ): OwnerReference[] {
   const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
-  const reference = (owner: KubeObject, apiVersion: string, kind: string): OwnerReference => ({
-    apiVersion,
-    kind,
-    name: owner.metadata.name,
-    uid: owner.metadata.uid ?? '',
-  });
-  if (condemned && whenScaled === 'Delete' && pod !== undefined) return [reference(pod, 'v1', podKind.kind)];
-  return whenDeleted === 'Delete' ? [reference(set, 'apps/v1', statefulSetKind.kind)] : [];
+  if (condemned && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
+  return whenDeleted === 'Delete' ? [controllerReference(statefulSetKind, set)] : [];
 }
 
 /** Updates the owners of a pod's claims according to the current policy. */
@@ -146,7 +141,6 @@ export async function syncClaimOwners(
   call: CallContext,
 ): Promise<void> {
   const { namespace, uid: setUid } = set.metadata;
-  const wanted = retentionOwners(set, pod, condemned);
   for (const template of set.spec?.volumeClaimTemplates ?? []) {
     const name = claimName(set, template, ordinal);
     const claim = context
@@ -158,9 +152,11 @@ export async function syncClaimOwners(
       (one) => one.uid === setUid || (one.kind === 'Pod' && one.name === pod.metadata.name),
     );
     const others = known.filter((one) => !mine.includes(one));
-    const same =
-      mine.length === wanted.length && mine.every((one) => wanted.some(({ uid }) => uid === one.uid));
-    if (same) continue;
+    // An object has at most one controller, so the policy does not apply to another controller's claim.
+    const wanted = others.some(({ controller }) => controller === true)
+      ? []
+      : retentionOwners(set, pod, condemned);
+    if (deepEqual(mine, wanted)) continue;
     const { uid, resourceVersion } = claim.metadata;
     const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...wanted] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);

@@ -105,7 +105,7 @@ async function reconcile(parts: Parts, key: string, call: CallContext): Promise<
   try {
     if (!(await syncClaims(context, set, layout, call))) queue.addAfter(key, claimAgainMs);
     for (const step of planStatefulSet(set, layout, { update }, nowMs))
-      await carryOut(parts, { key, set, current, update: revisions.update }, step, call);
+      await carryOut(parts, { key, set, pods, current, update: revisions.update }, step, call);
   } catch (error) {
     failure = error;
   }
@@ -144,13 +144,14 @@ async function carryOut(
   about: {
     readonly key: string;
     readonly set: StatefulSet;
+    readonly pods: readonly Pod[];
     readonly current: ControllerRevision;
     readonly update: ControllerRevision;
   },
   step: Step,
   call: CallContext,
 ): Promise<void> {
-  const { key, set, current, update } = about;
+  const { key, set, pods, current, update } = about;
   const nowMs = context.world.clock.monotonicMs();
   if (step.do !== 'create') {
     const { pod } = step;
@@ -167,7 +168,8 @@ async function carryOut(
     queue.addAfter(key, claimAgainMs);
     return;
   }
-  const stays = needsCurrentRevision(set, step.ordinal, set.status?.currentReplicas ?? 0);
+  // The status may still count the pod that the update has deleted.
+  const stays = needsCurrentRevision(set, step.ordinal, countOfRevision(pods, current.metadata.name));
   const revision = stays ? current : update;
   const template = templateOf(revision) ?? set.spec?.template;
   const pod = podOfOrdinal(set, step.ordinal, { name: revision.metadata.name, template });
@@ -178,6 +180,11 @@ async function carryOut(
     expectations.created(key);
     throw error;
   }
+}
+
+function countOfRevision(pods: readonly Pod[], name: string): number {
+  return pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] === name)
+    .length;
 }
 
 async function writeStatus(
@@ -195,12 +202,10 @@ async function writeStatus(
   const pods = seen.pods.filter((pod) => ordinalOf(set, pod.metadata.name) !== undefined);
   const currentName = current.metadata.name;
   const updateName = revisions.update.metadata.name;
-  const of = (name: string) =>
-    pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] === name).length;
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
   const minReady = set.spec?.minReadySeconds ?? 0;
   const available = ready.filter((pod) => availability(pod, minReady, nowMs).available).length;
-  const updated = of(updateName);
+  const updated = countOfRevision(pods, updateName);
   // The update becomes the current revision when all pods have it and are ready.
   const isDone =
     set.spec?.updateStrategy?.type !== 'OnDelete' && updated === pods.length && ready.length === pods.length;
@@ -209,7 +214,7 @@ async function writeStatus(
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: available,
-    currentReplicas: isDone ? updated : of(currentName),
+    currentReplicas: isDone ? updated : countOfRevision(pods, currentName),
     updatedReplicas: updated,
     currentRevision: isDone ? updateName : currentName,
     updateRevision: updateName,

@@ -1,4 +1,13 @@
-import { deepEqual, type Node, nodeKind, type Pod, podKind, type Taint, tolerates } from '@kubelab/api';
+import {
+  deepEqual,
+  getField,
+  type Node,
+  nodeKind,
+  type Pod,
+  podKind,
+  type Taint,
+  tolerates,
+} from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { type Step, secondsText } from '@kubelab/telemetry';
 import { unlessGone } from '../common/claim.js';
@@ -127,7 +136,7 @@ function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
   return {
     kind: 'pod.evicted',
     subject: podSubject(pod),
-    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${outlooks[owner ?? 'none'] ?? ''}`,
+    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(outlooks, owner ?? 'none') ?? ''}`,
     causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
     wait: toleratedMs === 0 ? undefined : { setting, value: secondsText(toleratedMs), kubernetes: '300 s' },
     endsHere: owner === undefined ? true : undefined,

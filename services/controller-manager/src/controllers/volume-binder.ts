@@ -1,10 +1,13 @@
 import {
   deepEqual,
+  isLocallyProvisioned,
   localProvisioner,
   type Node,
   nodeKind,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  provisionedByAnnotation,
+  quantityValue,
   type StorageClass,
   timestamp,
 } from '@kubelab/api';
@@ -12,7 +15,14 @@ import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
 import { unlessGone } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../kinds.js';
-import { classOf, findVolume, isDefaultClass, isFor, selectedNodeAnnotation } from './volume-match.js';
+import {
+  classOf,
+  findVolume,
+  isDefaultClass,
+  isFor,
+  mismatchOf,
+  selectedNodeAnnotation,
+} from './volume-match.js';
 import { provision, removeData } from './volume-provisioner.js';
 
 const bindCompleted = 'pv.kubernetes.io/bind-completed';
@@ -252,8 +262,26 @@ class Binder {
       }
       return;
     }
+    const mismatch = isDone || volume.spec?.claimRef !== undefined ? undefined : mismatchOf(volume, claim);
+    if (mismatch !== undefined) {
+      const message = `Cannot bind to requested volume "${volumeName}": ${mismatch}`;
+      this.#say(claim, 'Warning', 'VolumeMismatch', message);
+      return this.#status(claim, { phase: 'Pending' }, call);
+    }
     if (volume.spec?.claimRef?.uid !== claim.metadata.uid || !isDone) return this.#bind(claim, volume, call);
-    const { accessModes = [], capacity = {} } = volume.spec ?? {};
+    const { accessModes = [], capacity: size = {} } = volume.spec ?? {};
+    if (
+      isLocallyProvisioned(volume) &&
+      quantityValue(claim.spec?.resources?.requests?.storage) > quantityValue(size.storage)
+    )
+      this.#say(
+        claim,
+        'Warning',
+        'VolumeResizeFailed',
+        `${localProvisioner} cannot expand volumes; the class "disk" can`,
+      );
+    // The claim of an expanded volume gets its new capacity from the resizer or the kubelet.
+    const capacity = (claim.status?.phase === 'Bound' ? claim.status.capacity : undefined) ?? size;
     await this.#status(claim, { phase: 'Bound', accessModes, capacity }, call);
   }
 
@@ -289,8 +317,10 @@ class Binder {
 
   async #reclaim(volume: PersistentVolume, call: CallContext): Promise<void> {
     const policy = volume.spec?.persistentVolumeReclaimPolicy ?? 'Retain';
-    if (policy !== 'Delete') return this.#phase(volume, 'Released', '', call);
     await this.#phase(volume, 'Released', '', call);
+    const provisioner = volume.metadata.annotations?.[provisionedByAnnotation] ?? localProvisioner;
+    const isExternal = provisioner !== localProvisioner && !provisioner.startsWith('kubernetes.io/');
+    if (policy !== 'Delete' || isExternal) return;
     const failure = await removeData(this.#context, volume);
     if (failure !== undefined) {
       this.#say(volume, 'Warning', 'VolumeFailedDelete', failure);

@@ -29,6 +29,27 @@ export function isFor(volume: PersistentVolume, claim: PersistentVolumeClaim): b
   return reference.uid === undefined || reference.uid === '' || reference.uid === uid;
 }
 
+/** Returns why a claim cannot have the free volume that it names, in Kubernetes' words. Pure. */
+export function mismatchOf(
+  { metadata, spec }: PersistentVolume,
+  claim: PersistentVolumeClaim,
+): string | undefined {
+  const wanted = claim.spec ?? {};
+  if (metadata.deletionTimestamp !== undefined) return `the volume is marked for deletion "${metadata.name}"`;
+  if (quantityValue(spec?.capacity?.storage) < quantityValue(wanted.resources?.requests?.storage))
+    return 'requested PV is too small';
+  if (
+    (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (classOf(claim) ?? '')
+  )
+    return 'storageClassName does not match';
+  if ((spec?.volumeAttributesClassName ?? '') !== (wanted.volumeAttributesClassName ?? ''))
+    return 'volumeAttributesClassName does not match';
+  if ((spec?.volumeMode ?? 'Filesystem') !== (wanted.volumeMode ?? 'Filesystem'))
+    return 'incompatible volumeMode';
+  const hasModes = (wanted.accessModes ?? []).every((mode) => spec?.accessModes?.includes(mode));
+  return hasModes ? undefined : 'incompatible accessMode';
+}
+
 /**
  * Returns the smallest free volume that fulfils the claim. A volume that is reserved for
  * the claim has precedence. Pure.

@@ -38,6 +38,13 @@ function nodeFor(context: ControllerContext, selected: string | undefined): Node
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
 
+function refusalOf({ spec }: PersistentVolumeClaim): string | undefined {
+  if ((spec?.dataSource ?? spec?.dataSourceRef) !== undefined)
+    return `${localProvisioner} does not support a dataSource; the class "disk" can clone its own claims`;
+  if (spec?.selector !== undefined) return 'claim Selector is not supported';
+  return spec?.volumeAttributesClassName ? 'volumeAttributesClassName is not supported' : undefined;
+}
+
 /**
  * Creates a volume for a claim. The node's kubelet creates the folder when a
  * pod mounts it for the first time.
@@ -53,8 +60,10 @@ export async function provision(
     context.events.record(claim, { type, reason, message, trace: call.trace });
   const node = nodeFor(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
-  if (node === undefined) {
-    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: no node is ready to hold it`);
+  const refusal = refusalOf(claim);
+  if (node === undefined || refusal !== undefined) {
+    const why = refusal ?? 'no node is ready to hold it';
+    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;

@@ -147,6 +147,11 @@ function Content() {
         <Notice title="There is nothing here">
           <a href="#/">Go to the topology</a>
         </Notice>
+      ) : view.needs !== undefined && session.value?.isTestCluster === true ? (
+        <Notice title={`${view.title}: not in a test cluster`}>
+          This view needs {view.needs}, which a cluster of <code>kubelab up</code> has.{' '}
+          <a href="#/objects">Go to the objects</a>
+        </Notice>
       ) : view.group === 'Live' && session.value?.operator !== true ? (
         <Notice title="Only operators can see the live views">
           You are {session.value?.user}, in no group called <code>kubelab:operators</code>.{' '}

@@ -7,6 +7,8 @@ export interface Session {
   readonly groups: readonly string[];
   /** Operators may read the components' messages and inject faults. */
   readonly operator: boolean;
+  /** The cluster is that of `kubelab test` or startCluster(). */
+  readonly isTestCluster?: boolean;
 }
 
 /** undefined: not known yet; null: nobody is signed in. */

@@ -11,5 +11,7 @@ export interface View {
   readonly group: 'Live' | 'History' | 'Cluster' | 'Offline';
   /** The path data of a 24x24 icon, drawn with lines. */
   readonly icon: string;
+  /** The part of a full cluster that the view needs, if a test cluster lacks it. */
+  readonly needs?: string;
   readonly load: () => Promise<{ readonly default: ComponentType }>;
 }

@@ -13,6 +13,7 @@ export const views: readonly View[] = [
   {
     path: '/raft',
     title: 'Raft',
+    needs: 'a store with Raft members',
     group: 'Live',
     icon: 'M4 6h16M4 12h16M4 18h16M9 4v4M15 10v4M12 16v4',
     load: () => import('./live/raft/raft-view.js'),
@@ -20,6 +21,7 @@ export const views: readonly View[] = [
   {
     path: '/traces',
     title: 'Traces',
+    needs: 'the history service',
     group: 'Live',
     icon: 'M3 5h8M7 10h10M11 15h6M13 20h8',
     load: () => import('./live/traces/traces-view.js'),
@@ -27,6 +29,7 @@ export const views: readonly View[] = [
   {
     path: '/chaos',
     title: 'Chaos',
+    needs: 'the chaos service',
     group: 'Live',
     icon: 'M13 2 5 13h6l-1 9 9-12h-6l1-8Z',
     load: () => import('./live/chaos/chaos-view.js'),
@@ -34,6 +37,7 @@ export const views: readonly View[] = [
   {
     path: '/incidents',
     title: 'Incidents',
+    needs: 'the history service',
     group: 'History',
     icon: 'M12 4 3 19.5h18L12 4Zm0 6v4.5m0 2.5h.01',
     load: () => import('./incidents/incidents-view.js'),
@@ -41,6 +45,7 @@ export const views: readonly View[] = [
   {
     path: '/logs',
     title: 'Logs',
+    needs: 'the history service',
     group: 'History',
     icon: 'M5 5h14M5 9.5h9M5 14h14M5 18.5h6',
     load: () => import('./logs/logs-view.js'),
@@ -48,6 +53,7 @@ export const views: readonly View[] = [
   {
     path: '/usage',
     title: 'Usage',
+    needs: 'the history service',
     group: 'History',
     icon: 'M4 4v16h16M7.5 15l4-5 3 3 5-7',
     load: () => import('./usage/usage-view.js'),

@@ -30,7 +30,7 @@ export async function answerHistory(sources: HistorySources, path: string, body:
 }
 
 /** Handles /dashboard/traces, with the fields of earlier releases too. */
-export async function listTraces({ ask }: HistorySources): Promise<unknown> {
+export async function listTraces({ ask }: Pick<HistorySources, 'ask'>): Promise<unknown> {
   const { traces }: TraceList = Object(await ask('traces', { routine: true }));
   return {
     traces: traces.map((trace) => {

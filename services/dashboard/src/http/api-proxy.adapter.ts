@@ -3,6 +3,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Logger } from '@kubelab/telemetry';
+import { currentOf, type MayChange } from '@kubelab/wire';
 import type { Address, Identity, TlsMaterial } from '@kubelab/world';
 import { dataHeaders } from './guard.js';
 import { impersonationHeaders } from './impersonation.js';
@@ -49,8 +50,7 @@ const notReturned: ReadonlySet<string> = new Set([
 ]);
 
 export interface ApiProxyOptions {
-  /** Sorted by their numbers. */
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;
   readonly log: Logger;
 }
@@ -66,10 +66,10 @@ export interface ApiProxy {
    */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, path: string, visitor: Identity): void;
   /**
-   * Closes all connections to apiserver-NUMBER, which no longer responds. They would otherwise stay open
+   * Closes all connections to an apiserver that no longer responds. They would otherwise stay open
    * without data. The clients then use another apiserver.
    */
-  leave(number: number): void;
+  leave(address: Address): void;
   close(): void;
 }
 
@@ -77,8 +77,7 @@ interface Target {
   readonly path: string;
   /** The Impersonate-* headers with the visitor's identity. */
   readonly visitor: OutgoingHttpHeaders;
-  /** The number of the apiserver. */
-  readonly number: number;
+  readonly address: Address;
   /** The number of previous attempts. */
   readonly attempt: number;
   /** Replaces the Accept header of the request. */
@@ -111,8 +110,15 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
       if (visitor === undefined)
         return refuse(response, { code: 403, reason: 'Forbidden', message: unsayable });
       const body = await bodyOf(request);
+      const address = proxy.preferred;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
-      else proxy.attempt(request, response, { path, visitor, number: proxy.preferred, attempt: 0 }, body);
+      else if (address === undefined)
+        refuse(response, {
+          code: 503,
+          reason: 'ServiceUnavailable',
+          message: 'the cluster has no apiserver',
+        });
+      else proxy.attempt(request, response, { path, visitor, address, attempt: 0 }, body);
     },
     upgrade: (request, socket, head, path, identity) => {
       const visitor = impersonationHeaders(identity);
@@ -120,10 +126,11 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
         socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n');
         return;
       }
-      const target = { ...withAccept(path), visitor, number: proxy.preferred, attempt: 0 };
-      proxy.join(request, socket, head, target);
+      const address = proxy.preferred;
+      if (address === undefined) socket.destroy();
+      else proxy.join(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
     },
-    leave: (number) => proxy.leave(number),
+    leave: (address) => proxy.leave(address),
     close: () => proxy.close(),
   };
 }
@@ -131,14 +138,12 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
 class Proxying {
   readonly #options: ApiProxyOptions;
   readonly #agent: Agent;
-  /** The apiserver that responded last, which is tried first. */
-  preferred = 0;
-  /** Open connections by apiserver, including those of streams. */
-  readonly #sockets: readonly Set<Socket>[];
+  #lastAnswering: Address | undefined;
+  /** Open connections with their apiservers, including those of streams. */
+  readonly #sockets = new Map<Socket, Address>();
 
   constructor(options: ApiProxyOptions) {
     this.#options = options;
-    this.#sockets = options.apiservers.map(() => new Set());
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
     this.#agent = new Agent({ ca, cert, key, keepAlive: true, maxSockets: socketsMax });
   }
@@ -147,20 +152,29 @@ class Proxying {
     this.#agent.destroy();
   }
 
-  leave(number: number): void {
-    if (this.preferred === number) this.preferred = this.#next(number);
-    for (const socket of this.#sockets[number] ?? []) socket.destroy();
+  /** The apiserver that responded last is tried first, as long as it is listed. */
+  get preferred(): Address | undefined {
+    return this.#apiservers.find((address) => isSame(address, this.#lastAnswering)) ?? this.#apiservers[0];
+  }
+
+  get #apiservers(): readonly Address[] {
+    return currentOf(this.#options.apiservers);
+  }
+
+  leave(address: Address): void {
+    if (isSame(address, this.preferred)) this.#lastAnswering = this.#next(address);
+    for (const [socket, to] of this.#sockets) if (isSame(address, to)) socket.destroy();
   }
 
   attempt(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
-    const { apiservers, log } = this.#options;
+    const { log } = this.#options;
     const upstream = this.#open(request, target);
     const dial = watchDial(upstream);
     const limit = isStream(target.path) || request.method !== 'GET' ? undefined : giveUpLater(upstream);
     upstream.on('close', () => clearTimeout(limit));
     upstream.on('response', (answer) => {
       clearTimeout(limit);
-      this.preferred = target.number;
+      this.#lastAnswering = target.address;
       response.writeHead(answer.statusCode ?? 502, { ...returned(answer), ...dataHeaders });
       response.flushHeaders();
       answer.pipe(response);
@@ -173,7 +187,7 @@ class Proxying {
       }
       // A request that reached a server may have been executed, so only reads are repeated.
       const mayRepeat = !dial.connected || request.method === 'GET';
-      if (mayRepeat && target.attempt + 1 < roundsMax * apiservers.length) {
+      if (mayRepeat && target.attempt + 1 < roundsMax * this.#apiservers.length) {
         this.attempt(request, response, this.#again(target), body);
         return;
       }
@@ -189,7 +203,7 @@ class Proxying {
     const upstream = this.#open(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);
     upstream.on('upgrade', (answer, other, first) => {
-      this.preferred = target.number;
+      this.#lastAnswering = target.address;
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${rawHeaders(answer)}\r\n`, 'latin1');
       socket.write(first);
       other.write(head);
@@ -204,7 +218,7 @@ class Proxying {
       answer.pipe(socket);
     });
     upstream.on('error', () => {
-      if (target.attempt + 1 < this.#options.apiservers.length && !socket.destroyed)
+      if (target.attempt + 1 < this.#apiservers.length && !socket.destroyed)
         this.join(request, socket, head, this.#again(target));
       else socket.destroy();
     });
@@ -213,11 +227,10 @@ class Proxying {
 
   #open(
     request: IncomingMessage,
-    { path, visitor, number, accept }: Target,
+    { path, visitor, address, accept }: Target,
     upgrade?: string,
   ): ClientRequest {
-    const { apiservers, tls } = this.#options;
-    const address = apiservers[number];
+    const { tls } = this.#options;
     const headers = { ...headersFor(request, visitor), ...(accept === undefined ? {} : { accept }) };
     const { caPem: ca, certPem: cert, keyPem: key } = tls;
     const common = { ...address, method: request.method, path };
@@ -226,24 +239,29 @@ class Proxying {
       upgrade === undefined
         ? httpsRequest({ ...common, agent: this.#agent, headers })
         : httpsRequest({ ...common, agent: false, ca, cert, key, headers: upgrading });
-    upstream.on('socket', (socket) => this.#remember(socket, this.#sockets[number]));
+    upstream.on('socket', (socket) => this.#remember(socket, address));
     return upstream;
   }
 
-  #next(number: number): number {
-    return (number + 1) % this.#options.apiservers.length;
+  #next(after: Address): Address {
+    const all = this.#apiservers;
+    return all[all.findIndex((address) => isSame(address, after)) + 1] ?? all[0] ?? after;
   }
 
   #again(target: Target): Target {
-    return { ...target, number: this.#next(target.number), attempt: target.attempt + 1 };
+    return { ...target, address: this.#next(target.address), attempt: target.attempt + 1 };
   }
 
   /** Stores the socket until it closes, because a kept-alive connection serves many requests. */
-  #remember(socket: Socket, open: Set<Socket> | undefined): void {
-    if (open === undefined || open.has(socket)) return;
-    open.add(socket);
-    socket.once('close', () => open.delete(socket));
+  #remember(socket: Socket, address: Address): void {
+    if (this.#sockets.has(socket)) return;
+    this.#sockets.set(socket, address);
+    socket.once('close', () => this.#sockets.delete(socket));
   }
+}
+
+function isSame({ host, port }: Address, other: Address | undefined): boolean {
+  return host === other?.host && port === other.port;
 }
 
 /** A watch or a followed log may have nothing to send at first. */

@@ -64,7 +64,9 @@ interface Visit {
 }
 
 /** Serves the page and its service over HTTPS for everybody, and over HTTP for browsers on this machine. */
-export async function serveWeb(options: WebServerOptions): Promise<{ close(): void }> {
+export async function serveWeb(
+  options: WebServerOptions,
+): Promise<{ readonly plainPort: number | undefined; close(): void }> {
   const { tls, secure, plain } = options;
   const tlsOptions = {
     ca: tls.caPem,
@@ -93,7 +95,9 @@ export async function serveWeb(options: WebServerOptions): Promise<{ close(): vo
   };
   await start(createHttpsServer(tlsOptions), secure);
   if (plain !== undefined) await start(createHttpServer(), plain);
+  const bound = servers[1]?.address();
   return {
+    plainPort: typeof bound === 'object' ? bound?.port : undefined,
     close: () => {
       for (const server of servers) {
         server.close();

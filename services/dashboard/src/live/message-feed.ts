@@ -29,7 +29,12 @@ export class MessageFeed {
     if (this.#over !== undefined) return;
     this.#listener = listener;
     this.#over = new AbortController();
-    for (const name of this.#calls.names) void this.#follow(name, this.#over.signal);
+    const { signal } = this.#over;
+    for (const name of this.#calls.names) void this.#follow(name, signal);
+    const stopFollowing = this.#calls.onConnection((name, change) => {
+      if (change === 'added') void this.#follow(name, signal);
+    });
+    signal.addEventListener('abort', stopFollowing, { once: true });
   }
 
   stop(): void {
@@ -42,7 +47,7 @@ export class MessageFeed {
     const { timers } = this.#context.world;
     const client = this.#calls.client(name);
     if (client === undefined) return;
-    while (!signal.aborted) {
+    while (!signal.aborted && this.#calls.client(name) === client) {
       const request = { head: { since: this.#since.get(name) ?? 0 }, payload: noBytes };
       const own = new AbortController();
       const end = () => own.abort();

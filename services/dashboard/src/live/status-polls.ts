@@ -10,6 +10,8 @@ const usedForMs = 30_000;
 const answerDeadlineMs = 900;
 /** After this many polls without a response, a component counts as silent and not just busy. */
 const silentPolls = 3;
+/** An added component that has not answered yet counts as starting for this long. */
+const startingMs = 30_000;
 
 export interface ComponentState {
   readonly name: string;
@@ -23,6 +25,8 @@ export interface ComponentState {
    */
   readonly sinceMs: number;
   readonly role: string;
+  /** The name of a program that runs in the component's place: the last reported value. */
+  readonly program?: string;
   readonly ready: boolean;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
@@ -55,7 +59,10 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
   const { timers, clock } = context.world;
   const unanswered = new Map<string, number>();
   const answeredAtMs = new Map<string, number>();
-  const states = new Map<string, ComponentState>(calls.names.map((name) => [name, unknownState(name)]));
+  const addedAtMs = new Map<string, number>();
+  const isAwaited = (name: string) =>
+    !answeredAtMs.has(name) && clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startingMs;
+  const states = new Map<string, ComponentState>();
   const stateOf = (name: string) => states.get(name) ?? unknownState(name);
   const set = (after: ComponentState) => {
     const before = stateOf(after.name);
@@ -64,26 +71,34 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
   };
   const ask = async (name: string) => {
     const askedAtMs = clock.nowMs();
+    const client = calls.client(name);
     const head = await statusOf(calls, name);
+    // The component was removed meanwhile.
+    if (calls.client(name) !== client) return;
     if (head !== undefined) {
       unanswered.delete(name);
       answeredAtMs.set(name, clock.nowMs());
       return set(answering(stateOf(name), head, clock.nowMs()));
     }
+    if (isAwaited(name)) return;
     const lastMs = answeredAtMs.get(name) ?? askedAtMs;
     // A later request was answered, on a new connection.
     if (lastMs > askedAtMs && answers(stateOf(name))) return;
     const polls = (unanswered.get(name) ?? 0) + 1;
     unanswered.set(name, polls);
-    const client = calls.client(name);
     const isDown = client?.connected === false && client.dialFailures > 0;
     // A busy component can miss one poll. One that is paused misses the next as well.
     if (isDown || polls > 1) set(absent(stateOf(name), isDown ? 'down' : 'silent', lastMs));
     if (polls === silentPolls) listener.silent(name);
   };
   const stopListening = calls.onConnection((name, change) => {
-    if (change === 'opened') void ask(name);
-    else set(absent(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
+    if (change === 'added' || change === 'removed') {
+      for (const known of [states, unanswered, answeredAtMs, addedAtMs]) known.delete(name);
+      if (change === 'added') addedAtMs.set(name, clock.nowMs());
+      listener.changed();
+    } else if (change === 'opened') void ask(name);
+    else if (!isAwaited(name))
+      set(absent(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
   });
   let usedAtMs = clock.monotonicMs();
   let isResting = false;
@@ -103,11 +118,11 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
   return {
     states: () => {
       void used();
-      return [...states.values()];
+      return calls.names.map(stateOf);
     },
     fresh: async () => {
       await used();
-      return [...states.values()];
+      return calls.names.map(stateOf);
     },
     used: () => void used(),
     stop: () => {
@@ -176,6 +191,7 @@ function answering(before: ComponentState, head: Record<string, unknown>, nowMs:
     state: ready ? 'running' : 'starting',
     sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : answers(before) ? before.sinceMs : nowMs,
     role: textOf(head.role),
+    ...(typeof head.program === 'string' ? { program: head.program } : {}),
     ready,
     memoryBytes: numberOf(head.memoryBytes),
     pid: numberOf(head.pid),

@@ -8,6 +8,7 @@ import {
   type WatchProcess,
 } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
+import { type MayChange, PerEntry } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { dnsNamespace, dnsService, dnsSlice, sliceNameOf } from './objects.js';
 
@@ -30,8 +31,14 @@ export interface PublisherOptions {
   /** The address of the Service. */
   readonly clusterIp: string;
   /** The other servers, with their wire addresses. */
-  readonly peers: readonly { readonly name: string; readonly address: Address }[];
+  readonly peers: MayChange<Readonly<Record<string, Address>>>;
   readonly watch: WatchProcess;
+}
+
+interface Peer {
+  close(): void;
+  /** The server has been removed from the cluster. */
+  end(): void;
 }
 
 /**
@@ -41,8 +48,7 @@ export interface PublisherOptions {
  */
 export class Publisher {
   readonly #options: PublisherOptions;
-  readonly #peers: ProcessWatch[] = [];
-  readonly #looks: Timer[] = [];
+  #peers: PerEntry<Address, Peer> | undefined;
   #isReady = true;
   #work: Promise<void> = Promise.resolve();
 
@@ -52,7 +58,7 @@ export class Publisher {
 
   /** The informers must be synced. */
   start(): void {
-    const { slices, name, peers, watch } = this.#options;
+    const { slices, name, peers } = this.#options;
     this.#soon(() => this.#createService());
     this.#soon(() => this.#writeOwn());
     const own = `${dnsNamespace}/${sliceNameOf(name)}`;
@@ -61,15 +67,25 @@ export class Publisher {
         this.#soon(() => this.#writeOwn());
     };
     slices.handle({ changed: check, deleted: check });
-    for (const { name: peer, address } of peers) {
-      const watched = watch({
-        to: peer,
-        address,
-        ended: () => this.#soon(() => this.#takeOut(peer, () => watched.confirmEnded())),
-      });
-      this.#peers.push(watched);
-      this.#looks.push(this.#lookForSilence(peer, watched));
-    }
+    this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
+  }
+
+  #watch(peer: string, address: Address): Peer {
+    const watched = this.#options.watch({
+      to: peer,
+      address,
+      ended: () => this.#soon(() => this.#takeOut(peer, () => watched.confirmEnded())),
+    });
+    const looks = this.#lookForSilence(peer, watched);
+    const close = () => {
+      watched.close();
+      looks.cancel();
+    };
+    const end = () => {
+      close();
+      this.#soon(() => this.#takeOut(peer, async () => this.#peers?.get(peer) === undefined));
+    };
+    return { close, end };
   }
 
   /**
@@ -87,8 +103,8 @@ export class Publisher {
   /** Takes this server out of the Service. */
   async stop(): Promise<void> {
     this.#isReady = false;
-    for (const peer of this.#peers) peer.close();
-    for (const look of this.#looks) look.cancel();
+    this.#peers?.stop();
+    for (const peer of this.#peers?.values() ?? []) peer.close();
     this.#work = this.#work.then(() => this.#writeOwn()).catch((error: unknown) => this.#failed(error));
     await this.#work;
   }

@@ -1,4 +1,4 @@
-import { protobuf } from '@kubelab/store/etcd';
+import * as protobuf from '@kubelab/wire/protobuf';
 
 /** The buckets in the database of etcd 3.4. The comments give the format of keys and values. */
 export const bucketNames = {

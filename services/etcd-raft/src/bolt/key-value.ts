@@ -1,5 +1,5 @@
-import { protobuf } from '@kubelab/store/etcd';
 import { varintBytes } from '@kubelab/wire';
+import * as protobuf from '@kubelab/wire/protobuf';
 import {
   fieldBytes,
   keyValueBytes,

@@ -11,16 +11,18 @@ import { alarmMember, authNames, bucketNames, lease, metaKeys, role, user } from
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
+import { hashBytes } from './with-hash.js';
 
 /**
  * The hash follows the database. Pages are a multiple of 512 bytes, so the length of the file
  * shows whether there is a hash.
  */
-const hashBytes = 32;
 const hashedAlignment = 512;
 const readBytes = 1 << 20;
 /** Hashes that this store can check; see passwords.adapter.ts. */
 const ownHash = /^(scrypt\$|$)/;
+
+export type SnapshotSource = Pick<DiskFile, 'path' | 'size' | 'read'>;
 
 export interface LoadOptions {
   /** Set this for a copy of a member's database, which has no hash at its end. */
@@ -29,6 +31,11 @@ export interface LoadOptions {
   readonly clusterId: ClusterId;
   readonly timers: Pick<Timers, 'setImmediate'>;
   readonly nowMs: () => number;
+  /**
+   * Returns a later revision for that of the snapshot. The store continues there, and counts everything
+   * before it as compacted.
+   */
+  readonly bump?: ((revision: number) => number) | undefined;
 }
 
 export interface LoadedState {
@@ -41,12 +48,12 @@ export interface LoadedState {
  * Loads the state from a file of saveState(), from `etcdctl snapshot save`, or from an etcd member's data
  * directory. The state is in memory and has no members. Rejects with BoltError if the file is damaged.
  */
-export async function loadState(file: DiskFile, options: LoadOptions): Promise<LoadedState> {
+export async function loadState(file: SnapshotSource, options: LoadOptions): Promise<LoadedState> {
   const { bytes, digest } = await checkHash(file, options.skipHashCheck);
   const database = await openBolt(file, bytes);
   if (!(await database.bucketNames()).includes(bucketNames.keys))
     throw new BoltError(`${file.path} is a database, but not one of etcd`);
-  const backend = await readVersions(database);
+  const backend = await readVersions(database, options.bump);
   const state = new StoreState({
     openStore: (leases) =>
       new MvccStore({
@@ -76,7 +83,7 @@ export async function loadState(file: DiskFile, options: LoadOptions): Promise<L
 
 /** Checks the hash. Returns the length of the database and its SHA-256. */
 async function checkHash(
-  file: DiskFile,
+  file: SnapshotSource,
   skip: boolean,
 ): Promise<{ readonly bytes: number; readonly digest: Buffer }> {
   const size = await file.size();
@@ -99,7 +106,7 @@ async function checkHash(
   return { bytes, digest };
 }
 
-async function readVersions(database: BoltReader): Promise<LoadedBackend> {
+async function readVersions(database: BoltReader, bump: LoadOptions['bump']): Promise<LoadedBackend> {
   const meta = new Map(
     (await readAll(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
   );
@@ -114,7 +121,7 @@ async function readVersions(database: BoltReader): Promise<LoadedBackend> {
       const { version, parts } = readVersion(key, value);
       backend.take(version, parts);
     }
-  backend.begin(compactRevision);
+  backend.begin(compactRevision, bump);
   return backend;
 }
 
@@ -129,9 +136,16 @@ class LoadedBackend extends MemoryBackend {
   }
 
   /** An empty store is at revision 1. */
-  begin(compactRevision: number): void {
+  begin(compactRevision: number, bump: LoadOptions['bump']): void {
     const revision = Math.max(1, compactRevision, this.#versions.at(-1)?.main ?? 0);
-    this.#state = { revision, compactRevision, appliedIndex: 0 };
+    const bumped = bump?.(revision);
+    if (bumped !== undefined && !Number.isSafeInteger(bumped))
+      throw new BoltError(`the revision would be ${bumped}, but must stay below 2^53`);
+    this.#state = {
+      revision: bumped ?? revision,
+      compactRevision: bumped ?? compactRevision,
+      appliedIndex: 0,
+    };
   }
 
   override load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {

@@ -1,6 +1,7 @@
 import { dataDirectoryError } from '@kubelab/component';
 import type { ClusterId, MemberId } from '@kubelab/store';
 import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
+import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
 
 const recordName = 'member.json';
 const recordFormat = 1;
@@ -20,6 +21,8 @@ export interface MemberRecord {
    * addresses until its state has them.
    */
   readonly joined?: readonly InitialMember[] | undefined;
+  /** The cluster began with a saved snapshot, so its id need not follow from the flags. */
+  readonly restored?: true;
 }
 
 export interface InitialMember {
@@ -70,9 +73,7 @@ export async function readDataDirectory(world: World, directory: string): Promis
 
 function parse(path: string, bytes: Uint8Array): MemberRecord {
   const damaged = (why: string) =>
-    new Error(
-      `${path} is damaged (${why}): move the data directory away and start the member with an empty one`,
-    );
+    new UnusableDataError(`${path} is damaged (${why}). ${lostDataRemedy('NAME')}`);
   try {
     const record = decodeDocument(path, bytes, recordFormat);
     if (isRecord(record)) return record;

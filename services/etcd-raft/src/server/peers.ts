@@ -40,7 +40,7 @@ export interface LeaseTime {
 
 export interface ClusterView {
   readonly clusterId: ClusterId;
-  readonly members: readonly Pick<Member, 'id' | 'name' | 'peerUrls'>[];
+  readonly members: readonly Pick<Member, 'id' | 'name' | 'peerUrls' | 'clientUrls'>[];
 }
 
 /** Requests that members send to the leader on behalf of their clients. All reject with StoreError. */
@@ -276,7 +276,8 @@ function isClusterView(head: unknown): head is ClusterView {
       (member: unknown) =>
         typeof field(member, 'id') === 'string' &&
         typeof field(member, 'name') === 'string' &&
-        Array.isArray(field(member, 'peerUrls')),
+        Array.isArray(field(member, 'peerUrls')) &&
+        Array.isArray(field(member, 'clientUrls')),
     )
   );
 }

@@ -39,6 +39,7 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
     ...{ role, term, commitIndex, appliedIndex, lastIndex },
     vote: named(hardState.votedFor),
     leader: named(leader),
+    voters: configuration.voters.map(nameOf),
     firstIndex: log.firstIndex,
     terms: latestTerms(log),
     ...(role === 'leader' ? { followers } : {}),

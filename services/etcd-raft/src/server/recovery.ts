@@ -1,4 +1,5 @@
 import type { Logger } from '@kubelab/telemetry';
+import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
 import type { Configuration, StateMachine } from '../contract.js';
 import { noMembers } from '../raft/configuration.js';
 import { RaftLog } from '../raft/log.js';
@@ -47,9 +48,8 @@ export async function recover(parts: {
   // in a restored cluster, data would be lost.
   const begins = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
   const known = state ?? (begins ? begin(stateMachine, bootstrap) : undefined);
-  const missing = new Error(
-    `${parts.directory}: the log begins after entry ${beginOf(contents)} and no whole snapshot reaches it. The other members have ` +
-      'the data: remove this member from the cluster, and add it again with an empty directory',
+  const missing = new UnusableDataError(
+    `${parts.directory}: the log begins after entry ${beginOf(contents)} and no whole snapshot reaches it. ${lostDataRemedy('NAME')}`,
   );
   if (known === undefined) throw missing;
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));

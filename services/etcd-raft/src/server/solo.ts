@@ -41,20 +41,28 @@ const noTls: TlsMaterial = {
  * proposed, and lost when the process ends. Test suites use it to run many apiservers at once without disk,
  * elections or heartbeats. `close()` frees everything.
  */
-export function openSoloStore(world: World, telemetry: Telemetry): Store {
-  const { server, close } = openSoloServer(world, telemetry);
+export function openSoloStore(world: World, telemetry: Telemetry): Store & SoloSnapshots {
+  const { server, snapshots, close } = openSoloServer(world, telemetry);
   let closed: Promise<void> | undefined;
-  return new SoloStore(server, () => {
+  const store = new SoloStore(server, () => {
     closed ??= close();
     return closed;
   });
+  return Object.assign(store, snapshots);
+}
+
+/** Carries the content of a store, with its revisions and history, from one process to a later one. */
+export interface SoloSnapshots {
+  snapshot(): Uint8Array;
+  /** Call it before any other method. Rejects if the snapshot is damaged. */
+  restore(snapshot: Uint8Array): Promise<void>;
 }
 
 /** The server behind that store, for tests of its other interfaces. */
 export function openSoloServer(
   world: World,
   telemetry: Telemetry,
-): { readonly server: EtcdServer; close(): Promise<void> } {
+): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
   const record = newCluster({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
   const { state, header, follow } = openState(world, record, new MemoryBackend());
   const node = new SoloNode(record.id, state);
@@ -74,7 +82,11 @@ export function openSoloServer(
     await links.close();
     await state.store.close('etcdserver: server stopped');
   };
-  return { server: running.server, close };
+  const snapshots: SoloSnapshots = {
+    snapshot: () => Buffer.concat([...state.snapshot()]),
+    restore: (snapshot) => node.restore(snapshot),
+  };
+  return { server: running.server, snapshots, close };
 }
 
 /** A RaftNode without a log: proposals are committed and applied at once. */
@@ -92,6 +104,12 @@ class SoloNode implements RaftNode {
   begin(...[configuration, context]: ConfigurationEntry): void {
     this.#index += 1;
     this.#state.applyConfiguration(this.#index, configuration, context);
+    this.#state.finishBatch(this.#index);
+  }
+
+  async restore(snapshot: Uint8Array): Promise<void> {
+    await this.#state.restore([snapshot]);
+    this.#index = this.#state.store.appliedIndex;
     this.#state.finishBatch(this.#index);
   }
 

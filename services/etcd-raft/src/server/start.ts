@@ -2,6 +2,9 @@ import { type ComponentConfig, type RunningComponent, withDataDirectory } from '
 import type { MemberId } from '@kubelab/store';
 import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
+import { foundingService } from '../backup/founding.js';
+import { snapshotService } from '../backup/snapshot-service.js';
 import type { RaftNode } from '../contract.js';
 import type { EtcdServer } from '../etcd-server.js';
 import type { Gateway } from '../gateway/gateway.adapter.js';
@@ -17,6 +20,7 @@ import {
   type MemberRecord,
   readDataDirectory,
 } from './data-directory.js';
+import { memberService } from './member-service.js';
 import { addressOf, bootstrapOf, clientAddress, type NewCluster, newCluster, urlOf } from './new-cluster.js';
 import { openState, serverDefaults } from './open-state.js';
 import { askForCluster, PeerLinks, peerService } from './peers.js';
@@ -92,7 +96,12 @@ export function startEtcdRaft(world: World, config: EtcdRaftConfig): Promise<Run
   return withDataDirectory(world, { name, directory, log: telemetry.log }, () => startMember(world, config));
 }
 
-async function startMember(world: World, config: EtcdRaftConfig): Promise<RunningComponent> {
+/** The caller holds the lock of the data directory. `services` are served beside the member's own. */
+export async function startMember(
+  world: World,
+  config: EtcdRaftConfig,
+  services: readonly WireService[] = [],
+): Promise<RunningComponent> {
   const { telemetry, links, tls } = config;
   const context = { world, telemetry, links };
   const { record, others } = await whoAmI(context, config);
@@ -130,7 +139,8 @@ async function startMember(world: World, config: EtcdRaftConfig): Promise<Runnin
   });
   raftMetrics(telemetry.metrics, node);
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: namesOf(record, state, peers) });
-  return serve({ context, config, record, state, node, receiver, running, peers, leader, debugRaft, failed });
+  const more = [debugRaft, ...services];
+  return serve({ context, config, record, state, node, receiver, running, peers, leader, more, failed });
 }
 
 interface StartedMember {
@@ -143,7 +153,7 @@ interface StartedMember {
   readonly running: RunningEtcdServer;
   readonly peers: PeerLinks;
   readonly leader: () => MemberId | undefined;
-  readonly debugRaft: WireService;
+  readonly more: readonly WireService[];
   readonly failed: Promise<Error>;
 }
 
@@ -171,10 +181,13 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
       tls: config.tls,
       services: [
         storeService({ server: running.server, leaderElsewhere }),
+        memberService(running.server),
         peerService(running.asLeader, cluster),
         raftService(member.receiver),
         config.debug,
-        member.debugRaft,
+        snapshotService(running.server),
+        foundingService(() => ({ clusterId: record.clusterId, started: startedIn(state) })),
+        ...member.more,
       ],
     });
     const gateway = await serveClients(context, config, running).catch(async (error: unknown) => {
@@ -196,6 +209,10 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
     await stopMember();
     throw error;
   }
+}
+
+function startedIn({ members }: StoreState): MemberId[] {
+  return members.list.filter(({ clientUrls }) => clientUrls.length > 0).map(({ id }) => id);
 }
 
 /** Returns a member's name, or its id if it has not published one. */
@@ -268,8 +285,11 @@ async function whoAmI(
       `${name} is not in its initial cluster (${Object.keys(initialCluster).join(', ')}): add it to --initial-cluster`,
     );
   const known = await readDataDirectory(world, dataDirectory);
+  const isRestoredHere =
+    known?.restored === true &&
+    known.initialMembers.some(({ id, peerUrls }) => id === known.id && peerUrls.includes(urlOf(own)));
   const wanted =
-    config.initialClusterState !== 'existing'
+    config.initialClusterState !== 'existing' && !isRestoredHere
       ? newCluster(config)
       : known === undefined
         ? await joinCluster(context, config, own)
@@ -287,11 +307,23 @@ async function joinCluster(
   const addresses = Object.entries(initialCluster)
     .filter(([other]) => other !== name)
     .map(([, address]) => address);
-  const { clusterId, members } = await askForCluster(context, { addresses, tls, deadlineMs: askDeadlineMs });
+  const { clusterId, members } = await askForCluster(context, {
+    addresses,
+    tls,
+    deadlineMs: askDeadlineMs,
+  }).catch((error: Error) => {
+    throw new Error(
+      `${error.message}. If the store has lost its quorum for good, use 'kubelab restore FILE'`,
+    );
+  });
   const self = members.find((member) => member.peerUrls.includes(urlOf(own)));
   if (self === undefined)
     throw new Error(
       `the cluster has no member at ${urlOf(own)}: add it there first (member add), then start it with --initial-cluster-state existing`,
+    );
+  if (self.clientUrls.length > 0)
+    throw new UnusableDataError(
+      `${name} has lost its data: its log is empty, but it has run before. ${lostDataRemedy(name)}`,
     );
   const joined = members.map((member) => ({ id: member.id, name: member.name, peerUrls: member.peerUrls }));
   return { name, id: self.id, clusterId, initialMembers: [], joined };

@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { ByteReader, BytesError, ByteWriter } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import { type Disk, type DiskFile, NewerFormatError } from '@kubelab/world';
+import { lostDataRemedy } from '../backup/contract.js';
 import { readConfiguration, writeConfiguration } from '../raft/configuration.js';
 import { decodeEntries, encodedRuns } from '../raft/entries.js';
 import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
@@ -51,7 +52,7 @@ export class WalCorruptionError extends Error {
   constructor(path: string, offset: number, what: string) {
     super(
       `${path} is damaged at byte ${offset}: ${what}. Acknowledged data is lost on this member; the other members have it. ` +
-        'Stop this member, move its data directory away, and start it with an empty one: it will catch up from the leader',
+        lostDataRemedy('NAME'),
     );
   }
 }

@@ -16,15 +16,14 @@ export interface CollectorParts {
   readonly folder: DataFolder;
   readonly gaps: Gaps;
   readonly sinks: Readonly<Partial<Record<Lane, LaneSink>>>;
-  readonly stopping: AbortSignal;
 }
 
-/** Stores the journal of a component until history-0 stops. It continues where the sinks have ended. */
-export async function collect(parts: CollectorParts, { name, client }: Source): Promise<void> {
-  const { world, sinks, stopping } = parts;
-  while (!stopping.aborted) {
+/** Stores the journal of a component until it is `over`. It continues where the sinks have ended. */
+export async function collect(parts: CollectorParts, { name, client, over }: Source): Promise<void> {
+  const { world, sinks } = parts;
+  while (!over.aborted) {
     const cursors = Object.fromEntries(lanes.map((lane) => [lane, sinks[lane]?.cursor(name) ?? null]));
-    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopping };
+    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: over };
     const stream = client.openStream(journalMethod, { head: { cursors }, payload: noBytes }, options);
     let pauseMs = retryMs;
     try {
@@ -33,7 +32,7 @@ export async function collect(parts: CollectorParts, { name, client }: Source): 
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, stopping).catch(() => aborted(stopping));
+    await world.timers.sleep(pauseMs, over).catch(() => aborted(over));
   }
 }
 

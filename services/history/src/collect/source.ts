@@ -1,10 +1,43 @@
-import { dialWire, type WireContext } from '@kubelab/wire';
-import type { Address, TlsMaterial } from '@kubelab/world';
-import type { Source } from '../keeper.js';
+import { dialWire, type MayChange, PerEntry, type WireContext } from '@kubelab/wire';
+import { type Address, aborted, type TlsMaterial } from '@kubelab/world';
+import type { Source, Sources } from '../keeper.js';
 
 type Listener = Parameters<Source['follow']>[0];
 
-export function dialSource(context: WireContext, tls: TlsMaterial, name: string, address: Address): Source {
+/** Connects to each component as long as it belongs to the cluster, and until `stopping` aborts. */
+export function dialSources(
+  context: WireContext,
+  tls: TlsMaterial,
+  addresses: MayChange<Readonly<Record<string, Address>>>,
+  stopping: AbortSignal,
+): Sources {
+  const starters = new Set<(source: Source) => void>();
+  const sources = new PerEntry(addresses, (name, address) => {
+    const source = dialSource(context, tls, name, address);
+    for (const start of starters) start(source);
+    return source;
+  });
+  stopping.addEventListener('abort', () => {
+    sources.stop();
+    for (const source of sources.values()) source.end();
+  });
+  return {
+    list: () => sources.values(),
+    each: async (work) => {
+      const running = new Set<Promise<void>>();
+      const start = (source: Source) => {
+        const done = work(source).finally(() => running.delete(done));
+        running.add(done);
+      };
+      starters.add(start);
+      for (const source of sources.values()) start(source);
+      await aborted(stopping);
+      await Promise.all(running);
+    },
+  };
+}
+
+function dialSource(context: WireContext, tls: TlsMaterial, name: string, address: Address) {
   const listeners = new Set<Listener>();
   const report: Listener = (event) => {
     for (const listener of listeners) listener(event);
@@ -17,12 +50,18 @@ export function dialSource(context: WireContext, tls: TlsMaterial, name: string,
     refused: () => report('refused'),
     lost: (_server, how) => report(how),
   });
+  const over = new AbortController();
   return {
     name,
     client,
-    follow: (listener) => {
+    over: over.signal,
+    follow: (listener: Listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
+    },
+    end: () => {
+      over.abort();
+      void client.close();
     },
   };
 }

@@ -2,7 +2,7 @@ import type { StepKind, StepRecord } from '@kubelab/telemetry';
 import { instanceNamed, machineOf } from '@kubelab/topology';
 import { type Link, type LinkedStep, linkSteps } from './causes.js';
 import { Outages } from './outages.js';
-import { problemsEndedBy, problemsGoneWith } from './problems.js';
+import { problemsEndedBy, problemsGoneWith, problemsOf, removedBy } from './problems.js';
 import { Story } from './story.js';
 
 /** These begin an incident, unless they have a cause that belongs to one. */
@@ -45,7 +45,7 @@ export function beginsIncident({ kind, endsHere }: StepRecord): boolean {
 
 /** Joins steps to the stories of incidents, in the order of their beginnings. Pure. */
 export function assembleStories(records: readonly StepRecord[], components: readonly string[]): Story[] {
-  const assembly = new Assembly(new Outages(components));
+  const assembly = new Assembly(new Outages([...components, ...records.flatMap(removedBy)]));
   const steps = linkSteps(records);
   const shutdowns = shutdownsIn(steps);
   for (const step of steps)
@@ -77,6 +77,8 @@ class Assembly {
   readonly #waiting = new Map<string, Set<Story>>();
   readonly #byGroup = new Map<string, Story>();
   readonly #startedMs = new Map<string, number>();
+  /** The keys of the problems of removed components. Nobody waits for these, so they do not begin. */
+  readonly #moot = new Set<string>();
 
   constructor(outages: Outages) {
     this.#outages = outages;
@@ -85,7 +87,14 @@ class Assembly {
   /** A step belongs to the stories of its causes, and to those in which it ends a problem. */
   take(step: LinkedStep): void {
     const { record } = step;
-    if (record.kind === 'component.started') this.#startedMs.set(record.instance, step.timeMs);
+    if (record.kind === 'component.started') {
+      this.#startedMs.set(record.instance, step.timeMs);
+      // This is a new component, which only has the name of a removed one.
+      if (this.#moot.has(record.subject)) step.causes = [];
+      for (const key of problemsOf(record.instance)) this.#moot.delete(key);
+    }
+    const moot = removedBy(record).flatMap(problemsOf);
+    for (const key of moot) this.#moot.add(key);
     const joined = new Map<Story, Link[]>();
     for (const cause of step.causes)
       for (const story of this.#storiesOf.get(cause.step) ?? [])
@@ -93,14 +102,14 @@ class Assembly {
     const home = joined.size === 0 ? this.#homeOf(step) : undefined;
     if (home !== undefined) joined.set(home, []);
     const outages = this.#outages.take(record);
-    const ended = [...problemsEndedBy(record), ...outages.ended];
+    const ended = [...problemsEndedBy(record), ...outages.ended, ...moot];
     for (const [story, since] of this.#end(ended))
       if (!joined.has(story)) joined.set(story, [{ step: since, inferred: true }]);
     const gone = problemsGoneWith(record);
     for (const [story] of this.#end(gone)) story.forget(gone);
     for (const [story, causes] of joined) {
       if (record.group !== undefined) this.#byGroup.set(record.group, story);
-      for (const key of story.add(step, causes, { ended, outages: outages.begun }))
+      for (const key of story.add(step, causes, { ended, outages: outages.begun, moot: this.#moot }))
         this.#waiting.set(key, (this.#waiting.get(key) ?? new Set()).add(story));
     }
     if (joined.size > 0) this.#storiesOf.set(step, [...joined.keys()]);

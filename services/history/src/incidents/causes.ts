@@ -60,13 +60,17 @@ function isNoticedLate({ record: { kind } }: LinkedStep): boolean {
   return lateKinds.has(kind);
 }
 
-/** A kubelet that has started again reports the crashes that it finds once more. */
+/**
+ * A kubelet that has started again reports the crashes that it finds once more. Each of the verdict's clients
+ * reports the loss of a member.
+ */
 function withoutRepeats(records: readonly StepRecord[]): StepRecord[] {
-  const crashes = new Map<string, number>();
-  return records.filter(({ kind, text, timeMs }) => {
-    if (kind !== 'container.crashed') return true;
-    const isRepeat = Math.abs(timeMs - (crashes.get(text) ?? 0)) < clockErrorMs;
-    crashes.set(text, timeMs);
+  const lastMs = new Map<string, number>();
+  return records.filter(({ kind, subject, text, timeMs }) => {
+    const isOfVerdict = subject === 'link/chaos-0/etcd-raft';
+    if (kind !== 'container.crashed' && !isOfVerdict) return true;
+    const isRepeat = Math.abs(timeMs - (lastMs.get(text) ?? 0)) < (isOfVerdict ? noticeMs : clockErrorMs);
+    lastMs.set(text, timeMs);
     return !isRepeat;
   });
 }

@@ -26,7 +26,7 @@ interface Parts {
   readonly folder: DataFolder;
   readonly steps: SegmentLog;
   readonly archive: Archive;
-  readonly components: readonly string[];
+  readonly components: () => readonly string[];
 }
 
 /**
@@ -125,7 +125,7 @@ export class Chronicle {
     for await (const { body } of steps.blocks({ sinceMs: fromMs - leadMs }))
       records.push(...parseLines<StepRecord>(body));
     const startedMs = world.clock.monotonicMs();
-    const stories = assembleStories([...records, ...this.#unsaved], this.#parts.components);
+    const stories = assembleStories([...records, ...this.#unsaved], this.#parts.components());
     this.#tookMs = world.clock.monotonicMs() - startedMs;
     this.#restUntilMs = world.clock.monotonicMs() + restFactor * this.#tookMs;
     // The beginnings of older incidents have been removed, so their files are all that is known of them.
@@ -167,7 +167,7 @@ export class Chronicle {
   }
 }
 
-function isOpen({ state }: Entry['summary']): boolean {
+export function isOpen({ state }: Entry['summary']): boolean {
   return state === 'ongoing' || state === 'recovered';
 }
 

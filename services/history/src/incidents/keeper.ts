@@ -5,7 +5,7 @@ import type { Keeper, KeeperContext, Question } from '../keeper.js';
 import { numberIn, periodIn } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import { Archive } from './archive.js';
-import { Chronicle } from './chronicle.js';
+import { Chronicle, isOpen } from './chronicle.js';
 import { watchSources } from './watcher.js';
 
 const stepsShare = 0.016;
@@ -25,13 +25,14 @@ export async function keepIncidents(context: KeeperContext): Promise<Keeper> {
     folder,
     steps,
     archive,
-    components: context.sources.map(({ name }) => name),
+    components: () => context.sources.list().map(({ name }) => name),
   });
   const watcher = await watchSources(context, {
     store: (record) => chronicle.record(record),
     isKnown: (source) => steps.cursor(source) !== undefined,
+    awaited: archive.entries().flatMap(({ summary }) => (isOpen(summary) ? summary.subjects : [])),
   });
-  const earlierRuns = new Map(context.sources.map(({ name }) => [name, steps.cursor(name)?.run]));
+  const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, steps.cursor(name)?.run]));
   const current = async ({ reader }: Question) => {
     reader.requireOperator('incidents');
     await chronicle.update();

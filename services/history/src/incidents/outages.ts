@@ -1,21 +1,27 @@
 import type { StepRecord } from '@kubelab/telemetry';
 import { instanceNamed } from '@kubelab/topology';
-import type { Problem } from './problems.js';
+import { type Problem, removedBy } from './problems.js';
 
 /** Finds the moments at which the last instance of a kind fails, and the first one is back. */
 export class Outages {
   readonly #components: readonly string[];
   readonly #down = new Set<string>();
   readonly #silent = new Set<string>();
+  readonly #removed = new Set<string>();
 
-  /** `components` are the names of all instances of the cluster. */
+  /** `components` are the names of all instances of the cluster, and of those that the steps remove. */
   constructor(components: readonly string[]) {
     this.#components = components;
   }
 
   /** Takes each step in turn. Returns the problems that begin, and the keys of those that end. */
-  take({ kind, subject }: StepRecord): { readonly begun: Problem[]; readonly ended: string[] } {
+  take(record: StepRecord): { readonly begun: Problem[]; readonly ended: string[] } {
+    const { kind, subject } = record;
+    const removed = removedBy(record);
+    if (removed.length > 0) return { begun: [], ended: removed.flatMap((name) => this.#remove(name)) };
     const name = subject.slice('component/'.length);
+    if (kind === 'component.started') this.#removed.delete(name);
+    if (this.#removed.has(name)) return { begun: [], ended: [] };
     const description = kind.startsWith('component.') ? instanceNamed(name)?.description : undefined;
     if (description === undefined || description.observer) return { begun: [], ended: [] };
     const key = `kind ${description.kind}`;
@@ -28,8 +34,20 @@ export class Outages {
     if (kind === 'component.silent') this.#silent.add(name);
     else if (kind === 'component.ended' || kind === 'component.exited') this.#down.add(name);
     else return { begun: [], ended: [] };
-    const all = this.#components.filter((other) => instanceNamed(other)?.description === description);
     const problem = { key, text: `no ${description.kind} runs`, blocks: true };
-    return { begun: all.every(isGone) ? [problem] : [], ended: [] };
+    return { begun: this.#remaining(description.kind).every(isGone) ? [problem] : [], ended: [] };
+  }
+
+  /** A cluster whose last instance of a kind was removed does not wait for one. */
+  #remove(name: string): string[] {
+    this.#removed.add(name);
+    const kind = instanceNamed(name)?.description.kind;
+    return kind !== undefined && this.#remaining(kind).length === 0 ? [`kind ${kind}`] : [];
+  }
+
+  #remaining(kind: string): string[] {
+    return this.#components.filter(
+      (name) => instanceNamed(name)?.description.kind === kind && !this.#removed.has(name),
+    );
   }
 }

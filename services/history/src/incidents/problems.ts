@@ -109,6 +109,18 @@ export function problemsEndedBy(step: StepRecord): string[] {
   }
 }
 
+/** Returns the components that leave the cluster with a step. */
+export function removedBy({ kind, subject, targets = [] }: StepRecord): readonly string[] {
+  if (kind === 'component.removed') return [nameOf(subject)];
+  return kind === 'command.given' && subject === 'command/remove' ? targets : [];
+}
+
+/** Returns the keys of all problems that only this component can end. */
+export function problemsOf(name: string): string[] {
+  const states = ['silent', 'paused', 'leader', 'missed', 'evictions'].map((state) => `${state} ${name}`);
+  return [`component/${name}`, `node/${name}`, `link/${name}/apiserver`, ...states];
+}
+
 /** Returns the keys of the problems that a component no longer has, because it has ended. */
 export function problemsGoneWith({ kind, subject }: StepRecord): string[] {
   if (kind !== 'component.ended' && kind !== 'component.started') return [];

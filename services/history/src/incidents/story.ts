@@ -22,6 +22,8 @@ interface Effects {
   readonly ended: readonly string[];
   /** Problems that begin with it because of earlier failures. */
   readonly outages: readonly Problem[];
+  /** The keys of problems that do not begin, because their component has been removed. */
+  readonly moot: ReadonlySet<string>;
 }
 
 /** The steps that follow from one failure, or from several that came together. */
@@ -50,7 +52,7 @@ export class Story {
   }
 
   /** Returns the keys of the problems that begin with the step. */
-  add(step: LinkedStep, causes: readonly Link[], { ended, outages }: Effects): string[] {
+  add(step: LinkedStep, causes: readonly Link[], { ended, outages, moot }: Effects): string[] {
     const { kind, subject, instance } = step.record;
     this.steps.set(step, causes);
     this.lastMs = step.timeMs;
@@ -62,7 +64,7 @@ export class Story {
       this.#noticedByMs = step.timeMs + endNoticedMs;
     const [wasBlocked, wasOpen] = [this.#isBlocked(), this.isOpen];
     this.forget(ended);
-    const begun = [...this.#problemsFrom(step), ...outages];
+    const begun = [...this.#problemsFrom(step), ...outages].filter(({ key }) => !moot.has(key));
     for (const problem of begun) this.#open.set(problem.key, { ...problem, since: step });
     if ((wasBlocked && !this.#isBlocked()) || this.#extendsRecovery(step)) this.#recovery = step;
     // A workload that fails for good has not recovered, even if it was ready for a moment.

@@ -9,6 +9,8 @@ const commands: Readonly<Record<string, string>> = {
   'command/pause': 'paused',
   'command/stop': 'stopped',
   'command/restart': 'restarted',
+  'command/remove': 'removed',
+  'command/replace': 'replaced',
   'command/expire': 'given an expired certificate',
 };
 const outcomes: Readonly<Partial<Record<StepKind, string>>> = {

@@ -1,6 +1,6 @@
 import type { Step, StepCause, StepRecord } from '@kubelab/telemetry';
 import { limits } from '@kubelab/wire';
-import type { Timer } from '@kubelab/world';
+import { aborted, type Timer } from '@kubelab/world';
 import type { KeeperContext, Source } from '../keeper.js';
 
 /** A command or a fault that is older than this is not taken as the reason for an end or a silence. */
@@ -9,11 +9,15 @@ const commandMs = 3_000;
 const confirmMs = 2_000;
 /** A component that is still missing this long after the start of history-0 failed before it. */
 const missingMs = 60_000;
+/** A component leaves the list of peers within this time after the command that removes it. */
+const removalMs = 60_000;
 
 interface WatcherParts {
   readonly store: (record: StepRecord) => Promise<void>;
   /** Whether the component has ever run. */
   readonly isKnown: (source: string) => boolean;
+  /** The subjects of the incidents that are open at the start. */
+  readonly awaited: readonly string[];
 }
 
 interface Watcher {
@@ -31,7 +35,7 @@ type RecordStep = (instance: string, step: Step) => Promise<void>;
  */
 export async function watchSources(
   context: KeeperContext,
-  { store, isKnown }: WatcherParts,
+  { store, isKnown, awaited }: WatcherParts,
 ): Promise<Watcher> {
   const { world, telemetry, folder, sources } = context;
   const { instance: self, tracer } = telemetry;
@@ -46,10 +50,22 @@ export async function watchSources(
     await record(self, { kind: 'component.ended', subject, text, causes, timeMs, inferred: true });
   }
   await folder.attempt(() => world.disk.writeFileAtomic(mark, ''));
-  const others = sources.filter(({ name }) => name !== self);
-  const watches = others.map((source) => new SourceWatch(context, source, record));
+  const present = sources.list().map(({ name }) => name);
+  for (const [, name = ''] of [...new Set(awaited)].map((text) => /^component\/(.+)$/.exec(text) ?? []))
+    if (name !== '' && !present.includes(name)) await record(name, removal(name));
+  const watches = new Set<SourceWatch>();
+  const watching = sources.each(async (source) => {
+    if (source.name === self) return;
+    const watch = new SourceWatch(context, source, record);
+    watches.add(watch);
+    await aborted(source.over);
+    watch.stop();
+    watches.delete(watch);
+    if (!context.stopping.aborted) await record(source.name, removal(source.name));
+  });
+  const first = [...watches];
   const lookForMissing = () => {
-    for (const watch of watches) if (isKnown(watch.name)) watch.recordIfMissing();
+    for (const watch of first) if (watches.has(watch) && isKnown(watch.name)) watch.recordIfMissing();
   };
   const looking = world.timers.setTimeout(lookForMissing, missingMs);
   let hasResumed = false;
@@ -61,11 +77,17 @@ export async function watchSources(
     },
     stop: async () => {
       looking.cancel();
-      for (const watch of watches) watch.stop();
+      await watching;
       await record(self, { kind: 'history.stopped', subject, text: 'stops together with the whole cluster' });
       await folder.attempt(() => world.disk.remove(mark));
     },
   };
+}
+
+function removal(name: string): Step {
+  const subject = `component/${name}`;
+  const causes = [guess('command.given', subject, removalMs)];
+  return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };
 }
 
 function guess(kind: StepCause['kind'], subject: string, withinMs?: number): StepCause {
@@ -144,7 +166,9 @@ class SourceWatch {
 
   #silent(): void {
     const { sources, telemetry } = this.#context;
-    const others = sources.filter(({ name }) => name !== telemetry.instance && name !== this.#source.name);
+    const others = sources
+      .list()
+      .filter(({ name }) => name !== telemetry.instance && name !== this.#source.name);
     if (others.length > 0 && !others.some(({ client }) => client.connected)) return;
     this.#isSilenceRecorded = true;
     this.#record({

@@ -12,11 +12,12 @@ import type { LogStore } from './store.js';
 const reconnectMs = 100;
 const retryMs = 5_000;
 
-/** Stores the logs of a kubelet's containers until history-0 stops. */
+/** Stores the logs of a kubelet's containers until it is `over`. */
 export async function collectContainers(context: KeeperContext, store: LogStore, kubelet: Source) {
-  const { world, stopping } = context;
-  while (!stopping.aborted) {
-    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopping };
+  const { world } = context;
+  const { over } = kubelet;
+  while (!over.aborted) {
+    const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: over };
     const stream = kubelet.client.openStream(containerLogsMethod, { head: {}, payload: noBytes }, options);
     let pauseMs = retryMs;
     try {
@@ -25,7 +26,7 @@ export async function collectContainers(context: KeeperContext, store: LogStore,
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, stopping).catch(() => aborted(stopping));
+    await world.timers.sleep(pauseMs, over).catch(() => aborted(over));
   }
 }
 

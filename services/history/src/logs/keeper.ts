@@ -13,8 +13,9 @@ const searchesMax = 32;
 export async function keepLogs(context: KeeperContext): Promise<Keeper> {
   const store = await LogStore.open(context.folder, context.world.clock);
   const exporter = await startExport(context, store);
-  const kubelets = context.sources.filter(({ name }) => kindOf(name) === 'kubelet');
-  const collecting = Promise.all(kubelets.map((kubelet) => collectContainers(context, store, kubelet)));
+  const collecting = context.sources.each(async (source) => {
+    if (kindOf(source.name) === 'kubelet') await collectContainers(context, store, source);
+  });
   let searches = 0;
   return {
     lanes: { logs: store.components },

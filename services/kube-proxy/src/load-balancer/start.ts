@@ -11,7 +11,7 @@ import {
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { serveWire } from '@kubelab/wire';
+import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
@@ -24,9 +24,9 @@ import type { PublishedPorts } from './published-ports.js';
 const settleMs = 20;
 
 export interface LoadBalancerConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly published: PublishedPorts;
-  readonly nodeNames: readonly string[];
+  readonly nodeNames: MayChange<readonly string[]>;
   /** The address at which it listens for the published ports. */
   readonly host: string;
   readonly healthPorts: HealthPorts;
@@ -69,7 +69,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
 
 /** Calls `apply` with the objects that decide about listeners, whenever they change. */
 function listenerController(
-  nodeNames: readonly string[],
+  nodeNames: MayChange<readonly string[]>,
   apply: (known: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
 ): ControllerOf<ControllerBase & ControllerRun> {
   return {
@@ -82,11 +82,13 @@ function listenerController(
       for (const source of [services, slices]) source.handle({ changed: soon, deleted: soon });
       const allNodes = new ClusterNodes({ world, log, client, changed: soon });
       stopping.addEventListener('abort', () => allNodes.stop(), { once: true });
+      stopping.addEventListener('abort', onChange(nodeNames, soon), { once: true });
       soon();
       return async () => {
         const nodes = allNodes.list();
-        if (nodes !== undefined)
-          apply({ services: services.list(), slices: slices.list(), nodes: targetNodes(nodes, nodeNames) });
+        if (nodes === undefined) return undefined;
+        const targets = targetNodes(nodes, currentOf(nodeNames));
+        apply({ services: services.list(), slices: slices.list(), nodes: targets });
         return undefined;
       };
     },

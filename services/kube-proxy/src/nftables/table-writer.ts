@@ -1,9 +1,8 @@
 import type { TableWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
+import { networkCommand } from './command.js';
 import type { NftTable } from './table.js';
 import { filterChange } from './table-change.js';
-
-const commandTimeoutMs = 20_000;
 
 /** Tells the owner of a table that somebody else has removed it. The next write() writes it as a whole. */
 export interface LossNotice {
@@ -67,16 +66,6 @@ export class TableWriter {
   }
 
   async #nft(commands: string): Promise<void> {
-    const { exitCode, stderr } = await this.#world.processes.run({
-      command: 'nft',
-      args: ['-f', '-'],
-      env: { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' },
-      workingDirectory: '/',
-      stdin: new TextEncoder().encode(`${commands}\n`),
-      timeoutMs: commandTimeoutMs,
-      outputBytesMax: 4_096,
-    });
-    if (exitCode !== 0)
-      throw new Error(`nft: ${new TextDecoder().decode(stderr).trim() || `exit code ${exitCode}`}`);
+    await networkCommand(this.#world, 'nft', ['-f', '-'], `${commands}\n`);
   }
 }

@@ -69,7 +69,7 @@ export class NodePolicies {
   }
 }
 
-function hasPodNetworks(node: Node | undefined): boolean {
+export function hasPodNetworks(node: Node | undefined): boolean {
   const conditions = node?.status?.conditions ?? [];
   return conditions.some(({ type, status }) => type === packetFilterCondition && status === 'True');
 }

@@ -28,6 +28,11 @@ export interface LocalClients {
   readonly nodeIps?: readonly string[] | undefined;
 }
 
+/** A local client has the address that it connects to, unless it chose one. */
+export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'client' | 'service'>): boolean {
+  return client.address === service.address || client.address.startsWith('127.') || client.address === '::1';
+}
+
 /**
  * Applies the NetworkPolicies to a proxied connection. The endpoint only sees the proxy's address, so
  * nobody else can check it. A node always reaches its own pods.
@@ -39,10 +44,8 @@ export function isPermitted(
 ): boolean {
   const target = { ...index.targetAt(backend.host, backend.port), protocol };
   const from = index.partyAt(client.address);
-  // A local client has the address that it connects to, unless it chose one.
-  const isLocal =
-    client.address === service.address || client.address.startsWith('127.') || client.address === '::1';
-  if ('pod' in from || !isLocal) return allowed(index, { from, ...target }).allowed;
+  if ('pod' in from || !isLocalClient({ client, service }))
+    return allowed(index, { from, ...target }).allowed;
   const nodeIp = nodeIps?.find((address) => isIP(address) === isIP(backend.host));
   if (nodeIp !== undefined) return allowed(index, { from: { address: nodeIp }, ...target }).allowed;
   // Search only if the answer can matter.

@@ -5,6 +5,7 @@ import type { ProxySpans } from '../proxy-spans.js';
 import type { HealthCheck } from '../rules/health-checks.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
+import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
 import { TcpProxy } from './tcp-proxy.adapter.js';
 import { UdpProxy } from './udp-proxy.adapter.js';
@@ -14,6 +15,7 @@ export interface DataPlaneOptions {
   readonly telemetry: Telemetry;
   readonly spans: ProxySpans;
   readonly permits: Permits;
+  readonly openLink: OpenLink;
   /** The hosts at which the healthCheckNodePorts of Services answer, one of each IP family. */
   readonly healthHosts: readonly string[];
   readonly meetingAddress: Address | undefined;

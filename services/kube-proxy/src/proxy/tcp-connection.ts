@@ -1,12 +1,18 @@
 import type { Timer, Timers } from '@kubelab/world';
+import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
+import { DelayLine } from './delay-line.js';
+import type { Link, OpenLink, Way } from './link.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
+/** A new connection waits for the end of a partition for this time. Then it is reset. */
+const partitionedMsMax = 30_000;
 
 export interface TcpConnectionOptions {
   readonly timers: Timers;
   readonly connect: ConnectStream;
+  readonly openLink?: OpenLink | undefined;
   /**
    * Returns the backend to try next. `refused` are those that did not accept the
    * connection. None: the client is refused.
@@ -15,6 +21,10 @@ export interface TcpConnectionOptions {
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly connected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   readonly closed: (connection: TcpConnection) => void;
+}
+
+export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedConnection {
+  return { client: client.remoteAddress(), service: client.localAddress(), backend, protocol: 'TCP' };
 }
 
 /**
@@ -26,7 +36,10 @@ export class TcpConnection {
   readonly #client: TcpStream;
   readonly #refused: Backend[] = [];
   #backend: TcpStream | undefined;
-  #timeout: Timer | undefined;
+  #timeout: Pick<Timer, 'cancel'> | undefined;
+  #describe: (() => ProxiedConnection) | undefined;
+  #link: Link | undefined;
+  #directions: readonly Direction[] = [];
   /** Directions that have not ended. */
   #open = 2;
 
@@ -38,13 +51,34 @@ export class TcpConnection {
   /** Connects to a backend. If it does not accept the connection, tries the next one. */
   dial(): void {
     const client = this.#client;
-    const { timers, choose, connect } = this.#options;
-    const target = choose(client, this.#refused);
+    const target = this.#options.choose(client, this.#refused);
     if (target === undefined) {
       client.reset(); // The client notices the rejection immediately, as with a packet filter.
       this.destroy();
       return;
     }
+    this.#describe = () => proxiedConnection(client, target);
+    this.#link = undefined;
+    const link = this.link();
+    if (link === undefined) this.#connect(target);
+    else this.#connectAfterPartition(target, link, link.monotonicMs() + partitionedMsMax);
+  }
+
+  /** Returns undefined until there are faults between pods. */
+  link(): Link | undefined {
+    if (this.#describe !== undefined) this.#link ??= this.#options.openLink?.(this.#describe);
+    return this.#link;
+  }
+
+  #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
+    const leftMs = untilMs - link.monotonicMs();
+    if (Number.isFinite(link.delayMs('toBackend'))) this.#connect(target);
+    else if (leftMs <= 0) this.broken(this.#client);
+    else this.#timeout = link.wait(leftMs, () => this.#connectAfterPartition(target, link, untilMs));
+  }
+
+  #connect(target: Backend): void {
+    const { timers, connect } = this.#options;
     const done = (isConnected: boolean) => {
       this.#timeout?.cancel();
       if (isConnected) {
@@ -62,6 +96,7 @@ export class TcpConnection {
 
   destroy(): void {
     this.#timeout?.cancel();
+    for (const direction of this.#directions) direction.close();
     this.#client.close();
     this.#backend?.close();
     this.#options.closed(this);
@@ -70,8 +105,11 @@ export class TcpConnection {
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
     const first = this.#options.connected(client, target);
-    backend.start(new Direction(this, { from: backend, to: client, first }));
-    client.start(new Direction(this, { from: client, to: backend, first: undefined }));
+    const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first });
+    const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: undefined });
+    this.#directions = [toClient, toBackend];
+    backend.start(toClient);
+    client.start(toBackend);
   }
 
   ended(to: TcpStream): void {
@@ -87,6 +125,7 @@ export class TcpConnection {
 }
 
 interface DirectionOptions {
+  readonly way: Way;
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
@@ -101,10 +140,14 @@ class Direction implements StreamReader {
   readonly #connection: TcpConnection;
   readonly #from: TcpStream;
   readonly #to: TcpStream;
+  readonly #way: Way;
   #first: (() => void) | undefined;
+  /** Takes over once a fault has hit this direction. */
+  #line: DelayLine | undefined;
 
-  constructor(connection: TcpConnection, { from, to, first }: DirectionOptions) {
+  constructor(connection: TcpConnection, { way, from, to, first }: DirectionOptions) {
     this.#connection = connection;
+    this.#way = way;
     this.#from = from;
     this.#to = to;
     this.#first = first;
@@ -115,15 +158,40 @@ class Direction implements StreamReader {
       this.#first();
       this.#first = undefined;
     }
-    if (!this.#to.write(bytes, this.#written)) this.#from.pause();
+    const line = this.#delayLine();
+    if (line !== undefined) line.data(bytes);
+    else if (!this.#to.write(bytes, this.#written)) this.#from.pause();
   }
 
   ended(): void {
-    this.#connection.ended(this.#to);
+    const line = this.#delayLine();
+    if (line !== undefined) line.ended();
+    else this.#connection.ended(this.#to);
   }
 
   broken(): void {
-    this.#connection.broken(this.#to);
+    const line = this.#delayLine();
+    if (line !== undefined) line.broken();
+    else this.#connection.broken(this.#to);
+  }
+
+  close(): void {
+    this.#line?.close();
+  }
+
+  #delayLine(): DelayLine | undefined {
+    if (this.#line !== undefined) return this.#line;
+    const link = this.#connection.link();
+    if (link === undefined || link.delayMs(this.#way) === 0) return undefined;
+    this.#line = new DelayLine({
+      link,
+      way: this.#way,
+      from: this.#from,
+      to: this.#to,
+      ended: () => this.#connection.ended(this.#to),
+      broken: () => this.#connection.broken(this.#to),
+    });
+    return this.#line;
   }
 
   readonly #written = () => this.#from.resume();

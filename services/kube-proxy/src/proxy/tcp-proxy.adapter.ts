@@ -9,9 +9,10 @@ import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
 import { type ConnectionCounts, connectionMetrics } from './connection-metrics.js';
+import type { OpenLink } from './link.js';
 import { backendListens } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
-import { TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
+import { proxiedConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 
@@ -36,6 +37,8 @@ export interface TcpProxyOptions {
   readonly spans?: ProxySpans | undefined;
   /** Default: every connection is permitted. */
   readonly permits?: Permits;
+  /** Default: there are no faults between pods. */
+  readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
   readonly health?: BackendHealth;
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
@@ -110,6 +113,7 @@ class ProxyListener {
     this.#connectionOptions = {
       timers: options.world.timers,
       connect: connectStream,
+      openLink: options.openLink,
       choose: (client, refused) => this.#choose(client, refused),
       connected: (client, backend) => this.#connected(client.remoteAddress().address, backend),
       closed: (connection) => {
@@ -214,13 +218,7 @@ class ProxyListener {
   }
 
   #isPermitted(client: TcpStream, backend: Backend): boolean {
-    const isPermitted =
-      this.#options.permits?.(() => ({
-        client: client.remoteAddress(),
-        service: client.localAddress(),
-        backend,
-        protocol: 'TCP',
-      })) ?? true;
+    const isPermitted = this.#options.permits?.(() => proxiedConnection(client, backend)) ?? true;
     if (!isPermitted) this.#record(client.remoteAddress().address, backend, 'tcp refused by a NetworkPolicy');
     return isPermitted;
   }

@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import type { Clock } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
+import type { Link, Way } from './link.js';
 
 /**
  * Flows end after this time without a datagram. Linux has the same limits for connections that it translates.
@@ -30,6 +31,8 @@ export interface UdpFlowOptions {
   readonly clock: Clock;
   /** Returns the backend to use. `refused` are those that did not take the client's latest datagrams. */
   readonly choose: (refused: readonly Backend[]) => Backend | undefined;
+  /** Returns undefined while there are no faults between pods. */
+  readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   readonly answer: (data: Uint8Array, flow: UdpFlow) => void;
   /** No backend is left. The owner closes the flow. */
   readonly failed: (flow: UdpFlow) => void;
@@ -43,6 +46,7 @@ export class UdpFlow {
   readonly #options: UdpFlowOptions;
   readonly #startMs: number;
   #backend: Backend | undefined;
+  #link: Link | undefined;
   #refused: Backend[] = [];
   #socket: Socket | undefined;
   #connected = false;
@@ -100,6 +104,7 @@ export class UdpFlow {
   #connect(): void {
     const backend = this.#options.choose(this.#refused);
     this.#backend = backend;
+    this.#link = undefined;
     if (backend === undefined) {
       this.#options.failed(this);
       return;
@@ -118,8 +123,10 @@ export class UdpFlow {
       // Clients may ask twice at once: a resolver asks for IPv4 and IPv6 addresses.
       this.#kept.shift();
       this.#refused = [];
-      this.#options.answer(data, this);
-      this.answered = true;
+      this.#pass('toClient', data, () => {
+        this.#options.answer(data, this);
+        this.answered = true;
+      });
     });
     socket.once('connect', () => {
       if (this.#socket !== socket) return;
@@ -130,7 +137,20 @@ export class UdpFlow {
     socket.connect(backend.port, backend.host);
   }
 
+  /** Calls `send` when the faults between the client and the backend allow it. */
+  #pass(way: Way, data: Uint8Array, send: () => void): void {
+    if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
+    if (this.#link === undefined) send();
+    else this.#link.passDatagram(way, data.byteLength, send);
+  }
+
   #transmit(data: Uint8Array): void {
+    const socket = this.#socket;
+    // The flow may end, or choose another backend, while the datagram waits.
+    this.#pass('toBackend', data, () => this.#socket === socket && this.#sendToBackend(data));
+  }
+
+  #sendToBackend(data: Uint8Array): void {
     const socket = this.#socket;
     socket?.send(data, (error) => {
       // The system reports the refusal of an earlier datagram here, and does not send this one. Other errors

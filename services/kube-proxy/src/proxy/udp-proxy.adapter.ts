@@ -8,6 +8,7 @@ import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
+import type { OpenLink } from './link.js';
 import { backendListens } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
 import type { Client } from './udp-flow.adapter.js';
@@ -21,6 +22,8 @@ export interface UdpProxyOptions {
   readonly spans?: ProxySpans | undefined;
   /** Default: every flow is permitted. */
   readonly permits?: Permits;
+  /** Default: there are no faults between pods. */
+  readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
   /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
   readonly denied?: ((service: string) => void) | undefined;
@@ -142,10 +145,12 @@ class UdpListener {
   }
 
   #serve(socket: Socket): UdpServer {
-    const { world, spans, flowsMax } = this.#options;
+    const { world, spans, flowsMax, openLink } = this.#options;
+    const service = { address: this.#spec.host, port: this.#spec.port };
     return new UdpServer(socket, {
       ...{ world, flowsMax },
       choose: (client, refused) => this.#choose(client, refused),
+      openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {
         const first = spans?.connection(this.#spec.service);
         return (backend) => first?.(backend.name);

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:dgram';
 import type { Timer, World } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
-import { type Client, UdpFlow } from './udp-flow.adapter.js';
+import { type Client, UdpFlow, type UdpFlowOptions } from './udp-flow.adapter.js';
 
 /** Limit of flows per server, each of which has a socket. The one that was silent for longest is closed. */
 const flowsMaxDefault = 2_048;
@@ -12,6 +12,7 @@ export interface UdpServerOptions {
   readonly flowsMax?: number | undefined;
   /** Returns the backend for a client. `refused` are those that did not take its latest datagrams. */
   readonly choose: (client: Client, refused: readonly Backend[]) => Backend | undefined;
+  readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. The result is called with its first answer. */
   readonly started?: () => (backend: Backend) => void;
 }
@@ -74,6 +75,7 @@ export class UdpServer {
     return new UdpFlow({
       client,
       clock: world.clock,
+      openLink: this.#options.openLink,
       choose: (refused) => choose(client, refused),
       answer: (data, { answered, backend }) => {
         if (!answered && backend !== undefined) first?.(backend);

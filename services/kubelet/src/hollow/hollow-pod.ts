@@ -1,18 +1,25 @@
 import type { Container, Pod } from '@kubelab/api';
-import { hollowDomain, hollowSetting, parseDuration } from '../runtime/hollow/life.js';
+import {
+  type Annotations,
+  hollowDomain,
+  hollowSetting,
+  missingImagesAnnotation,
+  readyMsOf,
+} from '../runtime/hollow/life.js';
+import { annotationsWithRules, type ParsedRule } from './pod-rules.js';
 
 const runMsOfJobs = '1s';
 
 /**
  * Prepares a pod for a hollow node. Removes everything that needs a disk, process or network (volumes,
  * environment, hooks, probes) and the RuntimeClass, whose handler no hollow node has. Adds annotations with
- * the defaults of the containers' life. `ready-delay` becomes a readiness probe, which the runtime answers.
- * Pure.
+ * the rules and the defaults of the containers' life. `ready` and `ready-delay` become a readiness probe,
+ * which the runtime answers. Pure.
  */
-export function hollowPod(pod: Pod): Pod {
+export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
-  const annotations: Record<string, string> = { ...pod.metadata.annotations };
+  const annotations = annotationsWithRules(pod, rules);
   const endsByItself = (name: string) => {
     if (hollowSetting(annotations, 'run-duration', name) === undefined)
       annotations[`${name}.${hollowDomain}/run-duration`] = runMsOfJobs;
@@ -20,6 +27,10 @@ export function hollowPod(pod: Pod): Pod {
   for (const one of spec.initContainers ?? []) if (one.restartPolicy !== 'Always') endsByItself(one.name);
   if ((spec.restartPolicy ?? 'Always') !== 'Always')
     for (const one of spec.containers) endsByItself(one.name);
+  const missing = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
+    pullFails(annotations, name),
+  );
+  if (missing.length > 0) annotations[missingImagesAnnotation] = missing.map(({ image }) => image).join(' ');
   const { volumes: _volumes, runtimeClassName: _runtimeClass, ...rest } = spec;
   const bare = (one: Container) => bareContainer(one, annotations);
   return {
@@ -33,9 +44,15 @@ export function hollowPod(pod: Pod): Pod {
   };
 }
 
+function pullFails(annotations: Annotations, container: string): boolean {
+  return hollowSetting(annotations, 'image-pull-fails', container) === 'true';
+}
+
 function bareContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
-  const { name, image, imagePullPolicy, restartPolicy, resources, resizePolicy } = container;
-  const waits = (parseDuration(hollowSetting(annotations, 'ready-delay', name) ?? '') ?? 0) > 0;
+  const { name, image, restartPolicy, resources, resizePolicy } = container;
+  // A hollow node has every image, so only this policy leads to a pull.
+  const imagePullPolicy = pullFails(annotations, name) ? 'Always' : container.imagePullPolicy;
+  const waits = readyMsOf(annotations, name) > 0;
   return {
     name,
     ...(image === undefined ? {} : { image }),

@@ -12,6 +12,8 @@ import { lookEveryMs } from '../stats/collector.js';
 import type { UsageReport } from '../stats/snapshot.js';
 import type { HollowNodeSpec } from './hollow-nodes.js';
 import { hollowPod } from './hollow-pod.js';
+import { annotationsWithRules } from './pod-rules.js';
+import { RuleSource, type RuleSourceOptions } from './rule-source.js';
 
 /**
  * The workers of all nodes together. A pod whose containers take time to stop
@@ -19,7 +21,7 @@ import { hollowPod } from './hollow-pod.js';
  */
 const workers = 256;
 
-export interface HollowPodsOptions {
+export interface HollowPodsOptions extends Pick<RuleSourceOptions, 'onInvalidRules'> {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer;
@@ -50,8 +52,9 @@ export class HollowPods {
   readonly #pods: Informer<Pod>;
   readonly #queue: WorkQueue;
   readonly #nodes: ReadonlyMap<string, HollowNode>;
-  /** The node of each known pod, including deleted pods that still have to be cleaned up. */
-  readonly #nodeOf = new Map<string, string>();
+  readonly #ruleSource: RuleSource;
+  /** The nodes that run a pod of this name, or still have to clean up after an earlier one. */
+  readonly #nodesByPod = new Map<string, Set<HollowNode>>();
   readonly #due = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
 
   constructor(options: HollowPodsOptions) {
@@ -60,6 +63,9 @@ export class HollowPods {
     this.#pods = new Informer<Pod>(client, podKind, { world, log });
     this.#queue = new WorkQueue(world);
     this.#nodes = new Map(nodes.map((node) => [node.name, this.#node(node)]));
+    this.#ruleSource = new RuleSource(options, () => {
+      for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
+    });
     this.#pods.handle({
       changed: (pod, old, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
@@ -70,7 +76,15 @@ export class HollowPods {
   }
 
   get synced(): boolean {
-    return this.#pods.synced;
+    return this.#pods.synced && this.#ruleSource.informer.synced;
+  }
+
+  get rulesRevision(): number {
+    return this.#ruleSource.revision;
+  }
+
+  nodeOf(key: string): HollowNode | undefined {
+    return this.#nodes.get(this.#pods.get(key)?.spec?.nodeName ?? '');
   }
 
   pods(): readonly Pod[] {
@@ -92,7 +106,8 @@ export class HollowPods {
   start(): void {
     const { log } = this.#options;
     this.#pods.start();
-    void this.#pods.whenSynced().then(() =>
+    this.#ruleSource.informer.start();
+    void Promise.all([this.#pods.whenSynced(), this.#ruleSource.informer.whenSynced()]).then(() =>
       runWorkers(this.#queue, (key, { trace }) => this.#reconcile(key, trace), {
         workers,
         log,
@@ -104,16 +119,17 @@ export class HollowPods {
   stop(): void {
     this.#queue.stop();
     this.#pods.stop();
+    this.#ruleSource.informer.stop();
   }
 
-  #node({ podCidr }: HollowNodeSpec): HollowNode {
+  #node({ name: nodeName, podCidr }: HollowNodeSpec): HollowNode {
     const { nodeIp, world, wheel, allocatable = {} } = this.#options;
     const runtime = new HollowRuntime({ world, wheel, podCidr, nodeIp });
     runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
     const pods = {
       get: (key: string) => {
         const pod = this.#pods.get(key);
-        return pod === undefined ? undefined : hollowPod(pod);
+        return pod?.spec?.nodeName === nodeName ? hollowPod(pod, this.#ruleSource.rules) : undefined;
       },
     };
     const services = { list: () => [] }; // Containers get no environment, so services are not needed.
@@ -123,36 +139,39 @@ export class HollowPods {
   }
 
   #take(pod: Pod, trace: Traceparent | undefined): void {
-    const { nodeName = '' } = pod.spec ?? {};
-    if (!this.#nodes.has(nodeName)) return;
+    const node = this.#nodes.get(pod.spec?.nodeName ?? '');
+    if (node === undefined) return;
     const key = keyOf(pod);
-    this.#nodeOf.set(key, nodeName);
+    this.#nodesByPod.set(key, (this.#nodesByPod.get(key) ?? new Set<HollowNode>()).add(node));
     this.#queue.add(key, trace);
   }
 
   /** Delayed reconciliations wait in the timing wheel instead of having a timer each. */
   async #reconcile(key: string, trace: Traceparent | undefined): Promise<undefined> {
-    const nodeName = this.#nodeOf.get(key);
-    const node = this.#nodes.get(nodeName ?? '');
-    if (node === undefined) return undefined;
-    const pod = this.#pods.get(key);
-    const waitMs = pod === undefined ? 0 : this.#delayMs(pod, node.runtime);
-    const again = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
-    const gone = this.#pods.get(key) === undefined;
-    if (gone) this.#nodeOf.delete(key);
-    this.#schedule(key, gone ? undefined : again);
+    const nodes = this.#nodesByPod.get(key) ?? new Set();
+    let againMs: number | undefined;
+    for (const node of [...nodes]) {
+      const pod = this.nodeOf(key) === node ? this.#pods.get(key) : undefined;
+      const waitMs = pod === undefined ? 0 : this.#delayMs(pod, node.runtime);
+      const nextMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
+      if (pod !== undefined) againMs = nextMs;
+      else if (this.nodeOf(key) !== node) nodes.delete(node);
+    }
+    if (nodes.size === 0) this.#nodesByPod.delete(key);
+    this.#schedule(key, againMs);
     return undefined;
   }
 
   /** Returns the remaining start delay of a pod. Restores pods that were started earlier. */
   #delayMs(pod: Pod, runtime: HollowRuntime): number {
-    const { uid = '', annotations = {}, deletionTimestamp } = pod.metadata;
+    const { uid = '', deletionTimestamp } = pod.metadata;
+    const { rules } = this.#ruleSource;
     if (runtime.has(uid) || deletionTimestamp !== undefined) return 0;
     if (pod.status?.podIP !== undefined && pod.status.phase === 'Running') {
-      runtime.adopt(hollowPod(pod));
+      runtime.adopt(hollowPod(pod, rules));
       return 0;
     }
-    const text = hollowSetting(annotations, 'start-delay') ?? '';
+    const text = hollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
     const delayMs = parseDuration(text) ?? this.#options.startDelayMs;
     const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
     const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');

@@ -1,12 +1,22 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { noBytes, type StreamHandler, serveWire, WireError, type WireService } from '@kubelab/wire';
+import {
+  type MayChange,
+  noBytes,
+  type StreamHandler,
+  serveWire,
+  WireError,
+  type WireService,
+} from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { Backoff } from '../pod/backoff.js';
+import { RuntimeError } from '../runtime/cri.js';
 import { noProcess } from '../runtime/hollow/runtime.js';
 import { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 import { kubeletPage } from '../streaming/pages.js';
+import { serveSession } from '../streaming/session.js';
 import { boundedTransport } from './bounded-transport.js';
+import { hollowLogs } from './hollow-logs.js';
 import { HollowNodes, type HollowNodesOptions, hollowNodeSpecs } from './hollow-nodes.js';
 import { HollowPods } from './hollow-pods.js';
 
@@ -17,7 +27,7 @@ import { HollowPods } from './hollow-pods.js';
 const podCallsMax = 48;
 
 export interface HollowKubeletConfig extends ComponentConfig {
-  readonly apiservers: readonly Address[];
+  readonly apiservers: MayChange<readonly Address[]>;
   readonly nodes: number;
   readonly nodeIp: string;
   readonly capacity: HollowNodesOptions['capacity'];
@@ -26,13 +36,20 @@ export interface HollowKubeletConfig extends ComponentConfig {
   readonly containerRestartBackoffMs: number;
   /** Whether the pods' events are written: three per container. */
   readonly withEvents: boolean;
+  /** Reports invalid pod rules, in addition to the log and an Event. */
+  readonly onInvalidRules?: (message: string) => void;
+}
+
+export interface RunningHollowKubelet extends RunningComponent {
+  /** The resourceVersion of the pod rules that are in effect. */
+  rulesRevision(): number;
 }
 
 /** Starts one kubelet for many nodes, whose pods have no processes. */
 export async function startHollowKubelet(
   world: World,
   config: HollowKubeletConfig,
-): Promise<RunningComponent> {
+): Promise<RunningHollowKubelet> {
   const { telemetry, links, tls, nodeIp } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
@@ -50,8 +67,13 @@ export async function startHollowKubelet(
     ...{ ...shared, client: podsClient, events, backoff, nodeIp, startDelayMs },
     allocatable: { ...capacity },
     tracer: telemetry.tracer,
+    onInvalidRules: (configMap, message) => {
+      log.warn({ reason: message }, 'pod rules are invalid');
+      recorder.record(configMap, { type: 'Warning', reason: 'InvalidPodRules', message });
+      config.onInvalidRules?.(message);
+    },
   });
-  const service = hollowService(pods);
+  const service = hollowService(world, pods);
   const server = await serveWire(context, { address: config.listen, tls, services: [service, config.debug] });
   const address = { host: nodeIp, port: server.address.port };
   const heartbeats = new HollowNodes({ ...shared, address, capacity, tainted });
@@ -59,6 +81,7 @@ export async function startHollowKubelet(
   heartbeats.start();
   return {
     address: server.address,
+    rulesRevision: () => pods.rulesRevision,
     role: () => 'hollow',
     ready: () => pods.synced && heartbeats.registered,
     stop: async () => {
@@ -72,7 +95,16 @@ export async function startHollowKubelet(
   };
 }
 
-function hollowService(pods: HollowPods): WireService {
+function hollowService(world: World, pods: HollowPods): WireService {
+  // The session begins and then fails, because kubectl does not show the reason of a refused upgrade.
+  const failCommand: StreamHandler = (stream) =>
+    serveSession(
+      world,
+      stream,
+      () => Promise.reject(new RuntimeError(noProcess)),
+      { stdin: false, stdout: false, stderr: false },
+      'command',
+    );
   const refuse: StreamHandler = async () => {
     throw new WireError('failedPrecondition', noProcess);
   };
@@ -82,9 +114,9 @@ function hollowService(pods: HollowPods): WireService {
       'kubelet.stats': () => ({ head: pods.usage(), payload: noBytes }),
     },
     stream: {
-      'kubelet.containerLogs': refuse,
-      'kubelet.exec': refuse,
-      'kubelet.attach': refuse,
+      'kubelet.containerLogs': hollowLogs(world, pods),
+      'kubelet.exec': failCommand,
+      'kubelet.attach': failCommand,
       'kubelet.portForward': refuse,
     },
     authorize: (peer) => {

@@ -1,4 +1,5 @@
 import { ApiError, type Node, nodeKind, timestamp } from '@kubelab/api';
+import { controllerAttachesAnnotation } from '@kubelab/api/csi-volumes';
 import { type CallContext, type Client, Informer, isNotFound, renewNodeLease } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -7,6 +8,7 @@ import { shutdownMessages } from '../pod/shutdown-messages.js';
 import type { OpenRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';
+import type { NodeTraits } from './node-flags.js';
 import { pressures } from './pressure.js';
 
 /** Returns the node's capacity: the whole machine, and the whole disk that holds `dataDirectory`. */
@@ -35,6 +37,8 @@ export interface HeartbeatOptions {
   readonly kubeletPort: number;
   readonly machine: Machine;
   readonly capacity: Readonly<Record<string, string>>;
+  /** Its labels and taints only count when the Node is created. */
+  readonly traits?: NodeTraits | undefined;
   /** The node reports pressure when a resource falls below its threshold. */
   readonly thresholds: readonly Threshold[];
   readonly runtimeInfo: Omit<OpenRuntime, 'runtime'>;
@@ -126,7 +130,8 @@ export class Heartbeat {
   }
 
   async #register(call?: CallContext): Promise<Node> {
-    const { client, nodeName, podCidrs, machine } = this.#options;
+    const { client, nodeName, podCidrs, machine, traits } = this.#options;
+    const taints = traits?.taints.length ? { taints: [...traits.taints] } : {};
     const nodes = client.for<Node>(nodeKind);
     try {
       return await nodes.get(undefined, nodeName, call);
@@ -136,8 +141,12 @@ export class Heartbeat {
     return nodes.create({
       apiVersion: 'v1',
       kind: 'Node',
-      metadata: { name: nodeName, labels: nodeLabels(nodeName, machine) },
-      spec: { podCIDR: podCidrs[0] ?? '', podCIDRs: [...podCidrs] },
+      metadata: {
+        name: nodeName,
+        labels: { ...nodeLabels(nodeName, machine), ...traits?.labels },
+        annotations: { [controllerAttachesAnnotation]: 'true' },
+      },
+      spec: { podCIDR: podCidrs[0] ?? '', podCIDRs: [...podCidrs], ...taints },
     });
   }
 

@@ -1,4 +1,4 @@
-import { type Node, nodeKind } from '@kubelab/api';
+import { containsCidr, hasForeignKubelet, type Node, nodeKind, parseCidr } from '@kubelab/api';
 import { type Client, Informer, type InformerHandlers, runWorkers, WorkQueue } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
@@ -13,6 +13,11 @@ export interface NodeRoutesOptions {
   readonly log: Logger;
   readonly client: Client;
   readonly nodeName: string;
+  /**
+   * Set if kubelab's nodes share the network of this machine: the range of the cluster's pods. Then only
+   * nodes with another kubelet get routes, within this range, and stop() removes them from the machine.
+   */
+  readonly sharedRange?: string | undefined;
 }
 
 interface Route {
@@ -57,10 +62,14 @@ export class NodeRoutes {
     void runWorkers(this.#queue, (name) => this.#reconcile(name), { workers: 1, log, name: 'node-routes' });
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
     this.#nodes.stop();
     this.#queue.stop();
     this.#timer?.cancel();
+    const { world, log, sharedRange } = this.#options;
+    if (sharedRange === undefined) return;
+    for (const { cidr } of this.#set.values())
+      await removeRoute(world, cidr).catch((error: unknown) => log.warn({ error, cidr }, 'a route stays'));
   }
 
   async #findLost(): Promise<void> {
@@ -75,9 +84,10 @@ export class NodeRoutes {
 
   /** Rejects with RuntimeError if `ip` fails; the queue then retries. */
   async #reconcile(name: string): Promise<undefined> {
-    const { world, nodeName } = this.#options;
+    const { world, nodeName, sharedRange } = this.#options;
     if (name === nodeName) return undefined;
-    const wanted = routeOf(this.#nodes.get(name));
+    const node = this.#nodes.get(name);
+    const wanted = sharedRange === undefined || hasJoined(node, sharedRange) ? routeOf(node) : undefined;
     const known = this.#set.get(name);
     const isSame = wanted?.cidr === known?.cidr && wanted?.via === known?.via;
     if (isSame && !this.#lost.has(name)) return undefined;
@@ -114,6 +124,12 @@ async function removeRoute(world: World, cidr: string): Promise<void> {
     // `RTNETLINK answers: No such process` means that the route no longer exists.
     if (!(error instanceof RuntimeError) || !error.message.includes('No such process')) throw error;
   }
+}
+
+function hasJoined(node: Node | undefined, range: string): boolean {
+  const [outer, inner] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
+  if (node === undefined || outer === undefined || inner === undefined) return false;
+  return hasForeignKubelet(node) && containsCidr(outer, inner);
 }
 
 function routeOf(node: Node | undefined): Route | undefined {

@@ -44,7 +44,8 @@ async function closeParent(parent: string): Promise<boolean> {
   const { mode, uid } = await stat(parent);
   if ((mode & 0o077) === 0) return true;
   if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return false;
-  const names = await readdir(parent);
+  // The cloud provider keeps its disks beside these volumes.
+  const names = (await readdir(parent)).filter((name) => name !== 'disks');
   if (!names.every((name) => name.startsWith('pvc-'))) return false;
   await chmod(parent, 0o700);
   // Older kubelets made the parent and the volumes with the same mode. Volumes that a pod changed stay.

@@ -174,7 +174,7 @@ interface Wanted {
 
 /** Tries all credentials that fit the image. Without any, the pull is anonymous. */
 async function pullWithAny(
-  { runtime, runtimeHandler }: ImagePullerParts,
+  { runtime, runtimeHandler, pod }: ImagePullerParts,
   { image, reference, secrets }: Wanted,
 ): Promise<Image> {
   let all: readonly Credentials[];
@@ -188,7 +188,7 @@ async function pullWithAny(
   const errors: RuntimeError[] = [];
   for (const credentials of all.length === 0 ? [undefined] : all) {
     try {
-      return await runtime.PullImage(image, credentials, runtimeHandler);
+      return await runtime.PullImage(image, credentials, runtimeHandler, pod.metadata.uid);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       errors.push(error);

@@ -6,6 +6,7 @@ import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime
 import { Admission, type AdmissionParts } from './admission.js';
 import type { Backoff } from './backoff.js';
 import { ContainerManager, failureRetryMs, type PreparedPod } from './containers.js';
+import { type CsiVolumes, VolumePending } from './csi-contract.js';
 import type { PodDns } from './dns.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './empty-dir.adapter.js';
 import { ConfigError, type EnvSources } from './env.js';
@@ -49,6 +50,8 @@ export interface PodManagerOptions extends Pick<AdmissionParts, 'allocatable' | 
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   /** The folder of the local provisioner's volumes. */
   readonly localVolumeDirectory?: string | undefined;
+  /** Undefined on nodes without processes. */
+  readonly csi?: CsiVolumes | undefined;
   /** Returns how the pod resolves names. Undefined on nodes without processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }
@@ -95,12 +98,13 @@ export class PodManager {
     key: string,
     context: { readonly trace: Traceparent | undefined },
   ): Promise<{ requeueAfterMs?: number } | undefined> {
-    const { pods, runtime } = this.#options;
+    const { pods, runtime, csi } = this.#options;
     const pod = pods.get(key);
     const sandboxes = (await runtime.ListPodSandbox()).filter(
       (one) => `${one.namespace}/${one.name}` === key,
     );
     for (const sandbox of sandboxes) if (sandbox.uid !== pod?.metadata.uid) await this.#takeDown(sandbox);
+    await csi?.tearDown(key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
     const memory = this.#remember(pod.metadata.uid);
     followTrace(memory, context.trace, pod, this.#options.world.clock.monotonicMs());
@@ -111,6 +115,7 @@ export class PodManager {
       memory.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
+      await csi?.tearDown(key);
       return undefined;
     }
     const leftMs = activeMsLeft(pod, this.#options.world.clock.nowMs());
@@ -238,7 +243,7 @@ export class PodManager {
       volumes = await this.#starts.run(() => this.#mounted(withUsedVolumes(pod), memory, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      this.#event(pod, 'Warning', 'FailedMount', error.message);
+      if (!(error instanceof VolumePending)) this.#event(pod, 'Warning', 'FailedMount', error.message);
       await this.#reporter.report(pod, memory, sandbox);
       return { requeueAfterMs: unmetRetryMs };
     }
@@ -267,15 +272,22 @@ export class PodManager {
   }
 
   async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
-    const { world, localVolumeDirectory } = this.#options;
+    const { world, localVolumeDirectory, csi } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
     const known = memory.mounted;
-    if (known?.inputs === inputs && world.clock.monotonicMs() < known.dueMs) return known;
+    const isCurrent = known?.inputs === inputs && world.clock.monotonicMs() < known.dueMs;
+    // A pod that was ended because its disk was detached must not start again without it.
+    if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
-    const directories = await setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory });
-    const syncMs = hasLiveVolumes(pod) ? volumeSyncMs : Number.POSITIVE_INFINITY;
+    const directories = await setUpVolumes(world, pod, sandbox, sources, {
+      isInUse,
+      localVolumeDirectory,
+      csi,
+    });
+    const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
+    const syncMs = isLive ? volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));
     memory.mounted = { directories, dueMs, inputs };
     return memory.mounted;
@@ -306,6 +318,7 @@ export class PodManager {
       await this.#stopper.stopAll(pod, sandbox);
       await this.#reporter.report(pod, memory, sandbox);
     }
+    await this.#options.csi?.tearDown(`${namespace}/${name}`);
     try {
       await client
         .for<Pod>(podKind)

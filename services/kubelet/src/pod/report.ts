@@ -12,11 +12,14 @@ import { containersOf, isFromFile } from './spec.js';
 import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
 import { isCurrent } from './written-status.js';
 
+/** A pod is not restarted while its status is being written, and the API may be down until it is. */
+const staticPodReportMsMax = 3_000;
+
 export interface StatusReporterParts {
   readonly world: World;
   readonly tracer?: Tracer;
   readonly client: Client;
-  readonly runtime: ContainerRuntime;
+  readonly runtime: Pick<ContainerRuntime, 'ListContainers'>;
   readonly nodeIp: string;
   readonly nodeIpv6?: string | undefined;
   readonly resizePending: (uid: string) => PodView['resizePending'];
@@ -54,10 +57,11 @@ export class StatusReporter {
     try {
       const target = { namespace, name, subresource: 'status' };
       const patch = { status: statusPatch(status) };
+      const limit = isFromFile(pod) ? { deadlineMs: staticPodReportMsMax } : {};
       const timeMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, { trace: memory.trace });
+        .patch(target, 'strategic', patch, { trace: memory.trace, ...limit });
       recordReadiness(tracer, { pod, memory }, status, timeMs);
       memory.written = text;
       memory.writtenVersion = updated.metadata.resourceVersion;

@@ -8,7 +8,10 @@ import { terminationLogOf, terminationMessage } from './termination-message.js';
 /** The runs of a pod's containers by name, latest first. */
 export type Runs = ReadonlyMap<string, readonly ContainerStatus[]>;
 
-export async function listRuns(runtime: ContainerRuntime, sandbox: PodSandbox): Promise<Runs> {
+export async function listRuns(
+  runtime: Pick<ContainerRuntime, 'ListContainers'>,
+  sandbox: PodSandbox,
+): Promise<Runs> {
   const runs = new Map<string, ContainerStatus[]>();
   for (const one of await runtime.ListContainers(sandbox.id))
     runs.set(one.name, [...(runs.get(one.name) ?? []), one]);
@@ -18,7 +21,7 @@ export async function listRuns(runtime: ContainerRuntime, sandbox: PodSandbox): 
 
 /** Returns the runs together with their termination messages. */
 export async function listRunsWithMessages(
-  { runtime, world }: { readonly runtime: ContainerRuntime; readonly world: World },
+  { runtime, world }: { readonly runtime: Pick<ContainerRuntime, 'ListContainers'>; readonly world: World },
   pod: Pod,
   memory: PodMemory,
   sandbox: PodSandbox,

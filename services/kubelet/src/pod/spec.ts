@@ -56,7 +56,7 @@ export function mountsOf(
   features: NodeRuntimeHandler['features'] = {},
 ): Mount[] {
   const isReadOnly = (volume: Volume) =>
-    isWrittenByKubelet(volume) || volume.persistentVolumeClaim?.readOnly === true;
+    isWrittenByKubelet(volume) || (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true;
   const readOnlyVolumes = new Set(volumes.filter(isReadOnly).map(({ name }) => name));
   return (container.volumeMounts ?? []).flatMap((mount): Mount[] => {
     const { name, mountPath, readOnly, recursiveReadOnly, mountPropagation = 'None' } = mount;

@@ -67,6 +67,13 @@ export class StaticPods {
     return status === undefined ? own : { ...own, status };
   }
 
+  /** Returns the uid of a mirror's static pod. Other uids stay as they are. */
+  runtimeUid(uid: string): string {
+    for (const [key, { metadata }] of this.#pods)
+      if (this.#options.pods.get(key)?.metadata.uid === uid) return metadata.uid ?? uid;
+    return uid;
+  }
+
   async #check(): Promise<void> {
     if (this.#checking) return;
     this.#checking = true;

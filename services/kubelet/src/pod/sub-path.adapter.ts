@@ -39,7 +39,8 @@ export async function makeSubPaths(
       await makeFolders(volume, path).catch((error) => {
         throw fail(error instanceof Error ? error.message : String(error));
       });
-    made.push({ ...mount, subPath: { volume, path } });
+    // The link to a disk ends when the disk is detached, so it is resolved again when the container starts.
+    made.push({ ...mount, subPath: { volume: directory, path } });
   }
   return made;
 }

@@ -13,6 +13,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import type { Backoff } from './backoff.js';
+import type { CsiVolumes } from './csi-contract.js';
 import type { PodDns } from './dns.js';
 import type { Allocatable } from './env.js';
 import { PodManager } from './manager.js';
@@ -53,6 +54,7 @@ export interface PodSyncLoopOptions {
   /** See PodManagerOptions. */
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   readonly localVolumeDirectory?: string | undefined;
+  readonly csi?: CsiVolumes;
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
 }
 
@@ -114,6 +116,16 @@ export class PodSyncLoop {
   /** Returns the pod `namespace/name` that the node is to run, which may be a static pod. */
   pod(key: string): Pod | undefined {
     return this.#static.get(key);
+  }
+
+  /** Returns the uid under which the runtime knows a pod of the API. */
+  runtimeUid(uid: string): string {
+    return this.#static.runtimeUid(uid);
+  }
+
+  /** Has the pod `namespace/name` reconciled. */
+  wake(key: string): void {
+    this.#queue.add(key);
   }
 
   start(): void {

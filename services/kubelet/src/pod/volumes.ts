@@ -12,6 +12,7 @@ import {
 import type { World } from '@kubelab/world';
 import { type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writePayload } from './atomic-writer.adapter.js';
+import type { CsiRequest, CsiVolumes } from './csi-contract.js';
 import { emptyDirOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
 import { ConfigError, type EnvSources } from './env.js';
 import { checkHostPath, makeProvisionedFolder } from './host-path.adapter.js';
@@ -51,6 +52,7 @@ export interface VolumeOptions {
   /** Whether containers of any pod may already use this folder. Default: no. */
   readonly isInUse?: (path: string) => Promise<boolean>;
   readonly localVolumeDirectory?: string | undefined;
+  readonly csi?: CsiVolumes | undefined;
 }
 
 interface VolumeContext extends VolumeOptions {
@@ -96,6 +98,7 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   if (hostPath !== undefined)
     return onHost(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', fail);
   if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return claimed(volume, context);
+  if (volume.csi !== undefined) return ofDriver({ volume }, context);
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   const files = await volumeFiles(volume, context);
@@ -106,6 +109,12 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
   await makeNestedMountPoints(world, pod, volume.name, directory);
   return directory;
+}
+
+function ofDriver(volume: Pick<CsiRequest, 'volume' | 'bound'>, context: VolumeContext): Promise<string> {
+  const { pod, csi, sources, isInUse, fail } = context;
+  if (csi === undefined) throw fail('this kind of volume is not supported: csi');
+  return csi.setUp({ ...volume, pod, isInUse, token: (source) => sources.serviceAccountToken(source) });
 }
 
 async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<string> {
@@ -158,9 +167,10 @@ async function onHost(path: string, type: string, fail: (why: string) => ConfigE
 }
 
 /**
- * Returns the directory of a claim's volume, which must be bound and on this machine (`local` or `hostPath`).
+ * Returns the directory of a claim's volume, which must be bound, and `local`, `hostPath` or `csi`.
  */
-async function claimed({ name, persistentVolumeClaim }: Volume, context: VolumeContext): Promise<string> {
+async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
+  const { name, persistentVolumeClaim } = ofPod;
   const { pod, sources, fail, isInUse } = context;
   // A generic ephemeral volume has a claim that belongs to the pod (KEP-1698).
   const claimName = persistentVolumeClaim?.claimName ?? `${pod.metadata.name}-${name}`;
@@ -181,6 +191,7 @@ async function claimed({ name, persistentVolumeClaim }: Volume, context: VolumeC
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
+  if (volume?.spec?.csi !== undefined) return ofDriver({ volume: ofPod, bound: { claim, volume } }, context);
   if (mountOptions.length > 0) throw fail('mountOptions are not supported');
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.

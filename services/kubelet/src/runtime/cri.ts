@@ -57,8 +57,9 @@ export interface ContainerRuntime {
   /**
    * Fetches an image from its registry, even if an older one of that name is present. Runtimes without
    * registries only look it up. Rejects with RuntimeError, whose message never contains the credentials.
+   * `podUid` names the pod that needs the image (CRI's sandbox_config).
    */
-  PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string): Promise<Image>;
+  PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string, podUid?: string): Promise<Image>;
   /**
    * Returns how far a download is; undefined once it is complete. Not in CRI;
    * absent in runtimes that do not know.

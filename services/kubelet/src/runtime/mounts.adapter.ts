@@ -30,6 +30,12 @@ export async function runMountTool(
  * RuntimeError if a mount remains. Idempotent.
  */
 export async function removeWithMounts(world: World, directory: string): Promise<void> {
+  await unmountBelow(world, directory);
+  await world.disk.remove(directory);
+}
+
+/** Rejects with RuntimeError if a mount remains. */
+export async function unmountBelow(world: World, directory: string): Promise<void> {
   if ((await lstat(directory).catch(unlessAbsent)) === undefined) return;
   // A link in place of the folder is removed, not followed.
   const root = join(await realpath(dirname(directory)), basename(directory));
@@ -43,7 +49,6 @@ export async function removeWithMounts(world: World, directory: string): Promise
       if ((await mountPoints()).includes(last)) throw error;
     }
   }
-  await world.disk.remove(directory);
 }
 
 const mountPoints = async () => (await mountTable()).map(({ path }) => path);

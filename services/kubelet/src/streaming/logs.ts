@@ -5,7 +5,7 @@ import { LogReader } from '../log/reader.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import { logBegun } from '../runtime/log-writer.js';
 
-const followPollMs = 100;
+export const followPollMs = 100;
 
 export interface LogParts {
   readonly world: World;
@@ -30,7 +30,7 @@ interface LogOptions {
   readonly stream: LogStream | undefined;
 }
 
-function logOptions(head: unknown, nowMs: number): LogOptions {
+export function logOptions(head: unknown, nowMs: number): LogOptions {
   const field = (name: string): string | undefined => {
     const value: unknown = typeof head === 'object' && head !== null ? Reflect.get(head, name) : undefined;
     return value === undefined || value === null || value === '' ? undefined : String(value);
@@ -72,7 +72,7 @@ const waitingTexts: Readonly<Record<string, string>> = {
  * Chooses the container run whose log was requested. Throws a WireError with
  * Kubernetes' text if there is none.
  */
-async function chosenRun(parts: LogParts, options: LogOptions): Promise<ContainerStatus> {
+export async function chosenRun(parts: LogParts, options: LogOptions): Promise<ContainerStatus> {
   const { uid, container, pod, previous } = options;
   // Ask this before listing the runs, which takes time. A run that starts in between ends the waiting
   // and may be missing from the list.
@@ -132,7 +132,7 @@ export function containerLogs(parts: LogParts): StreamHandler {
 }
 
 /** Formats entries like `kubectl logs`. */
-class LogText {
+export class LogText {
   readonly #options: Pick<LogOptions, 'timestamps' | 'stream'>;
   readonly #since: string;
   /** A line that consists of several entries gets only one timestamp. */

@@ -16,6 +16,7 @@ import {
 } from '../../src/runtime/namespace/pod-network.js';
 import { missingForNamespaces } from '../../src/runtime/namespace/preflight.js';
 import { world } from '../cluster.js';
+import { testPodFaults } from './pod-faults.js';
 import type { Probe } from './prober.js';
 import { runScript } from './run-script.js';
 
@@ -248,5 +249,14 @@ t.test('packets between pods', async (t) => {
     t.same(await ask(closedMs), [false]);
     await apply(index);
     t.same(await ask(openMs), [true]);
+  });
+
+  await t.test('faults between pods', async (t) => {
+    await apply(new PolicyIndex({ policies: [], pods, namespaces }));
+    await testPodFaults(t, {
+      pods,
+      nodes: nodes.map(({ name, network }) => ({ name, podCidr: network.podCidr })),
+      probe: (from, probes) => probe(children[pods.indexOf(from)] ?? assert.fail('no such pod'), probes),
+    });
   });
 });

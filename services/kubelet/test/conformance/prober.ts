@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 
 /**
  * Runs in the network namespace of a pod under test. It serves some ports, and tries connections on request.
@@ -11,6 +11,8 @@ export interface Probe {
   readonly protocol: 'TCP' | 'UDP';
   /** The time in which an answer has to come. */
   readonly waitMs: number;
+  /** Asks for an echo on a TCP connection that stays open for later probes of this address. */
+  readonly isKept?: true;
 }
 
 const tcpPorts = [80, 81];
@@ -32,11 +34,30 @@ if (process.send !== undefined) {
   listening.push(new Promise((resolve) => echo.bind(udpPort, resolve)));
   process.on('message', async (probes: readonly Probe[]) => {
     process.send?.(
-      await Promise.all(probes.map((probe) => (probe.protocol === 'TCP' ? byTcp : byUdp)(probe))),
+      await Promise.all(
+        probes.map((probe) => (probe.isKept ? byKeptTcp : probe.protocol === 'TCP' ? byTcp : byUdp)(probe)),
+      ),
     );
   });
   process.on('disconnect', () => process.exit(0));
   void Promise.all(listening).then(() => process.send?.('listening'));
+}
+
+const kept = new Map<string, Socket>();
+
+function byKeptTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
+  const socket: Socket = kept.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
+  kept.set(host, socket);
+  return new Promise((resolve) => {
+    const end = (isOpen: boolean) => {
+      clearTimeout(timer);
+      socket.off('data', read);
+      resolve(isOpen);
+    };
+    const read = () => socket.bytesRead === socket.bytesWritten && end(true);
+    const timer = setTimeout(() => end(false), waitMs);
+    socket.on('data', read).write('ping');
+  });
 }
 
 function byTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { getField } from '@kubelab/api';
 import type { NodeInfo } from '../framework/node-info.js';
 
 /**
@@ -37,7 +38,7 @@ export class DomainCounts {
   /** Updates the counts for a node that changed or was deleted. */
   take(name: string, node: NodeInfo | undefined): void {
     const before = this.#shares.get(name);
-    const value = node?.labels?.[this.#query.topologyKey];
+    const value = getField(node?.labels, this.#query.topologyKey);
     const counted = node !== undefined && value !== undefined && this.#query.includes(node);
     const pods = counted ? this.#query.count(node) : 0;
     if (counted && before?.value === value && before.pods === pods) return;

@@ -1,3 +1,4 @@
+import { getField } from '@kubelab/api';
 import type { AffinityTerm } from '../framework/affinity-term.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodAffinities, PodInfo } from '../framework/pod-info.js';
@@ -45,7 +46,7 @@ export class TermIndex {
   }
 
   #add(terms: TermsByText, term: AffinityTerm, { node }: NodeInfo, sign: 1 | -1): void {
-    const value = node.metadata.labels?.[term.topologyKey];
+    const value = getField(node.metadata.labels, term.topologyKey);
     if (value === undefined) return;
     let entry = terms.get(term.text);
     if (entry === undefined) {

@@ -8,6 +8,7 @@ import type {
   PodDisruptionBudget,
   ReplicaSet,
   ReplicationController,
+  ResourceResourceClaim as ResourceClaim,
   Service,
   StatefulSet,
   StorageClass,
@@ -146,6 +147,7 @@ export interface Listers {
   readonly volumes: Lister<PersistentVolume>;
   readonly storageClasses: Lister<StorageClass>;
   readonly csiNodes: Lister<CSINode>;
+  readonly resourceClaims: Lister<ResourceClaim>;
 }
 
 export interface Lister<T extends KubeObject> {

@@ -1,4 +1,4 @@
-import { matchesAll, type Requirement, requirementsOf, type SelectorLike } from '@kubelab/api';
+import { getField, matchesAll, type Requirement, requirementsOf, type SelectorLike } from '@kubelab/api';
 
 export type Labels = Readonly<Record<string, string>> | undefined;
 
@@ -50,7 +50,7 @@ export function selectorWithKeys(
   if (requirements === undefined) return nothing;
   const extra = (names: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
     (names ?? []).flatMap((key): Requirement[] => {
-      const value = labels?.[key];
+      const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
   return selectorOf([...requirements, ...extra(keys.match, 'In'), ...extra(keys.mismatch, 'NotIn')]);

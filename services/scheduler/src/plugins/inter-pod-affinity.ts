@@ -1,3 +1,4 @@
+import { getField } from '@kubelab/api';
 import type { DomainCounts } from '../cache/domain-counts.js';
 import type { Snapshot } from '../cache/snapshot.js';
 import { type AffinityTerm, type NamespaceLabels, termMatches } from '../framework/affinity-term.js';
@@ -173,18 +174,18 @@ class AffinityFilter implements NodeFilter {
     if (this.#friends.length > 0) {
       let alone = false;
       for (const watched of this.#friends) {
-        const value = labels?.[watched.topologyKey];
+        const value = getField(labels, watched.topologyKey);
         if (value === undefined) return noFriend;
         if (present(watched, value) <= 0) alone = true;
       }
       if (alone && !this.#isFirst()) return noFriend;
     }
     for (const watched of this.#foes) {
-      const value = labels?.[watched.topologyKey];
+      const value = getField(labels, watched.topologyKey);
       if (value !== undefined && present(watched, value) > 0) return foe;
     }
     for (const watched of this.#objections) {
-      const value = labels?.[watched.topologyKey];
+      const value = getField(labels, watched.topologyKey);
       if (value !== undefined && present(watched, value) > 0) return objection;
     }
     return undefined;
@@ -201,7 +202,7 @@ class AffinityFilter implements NodeFilter {
   #count(other: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
     for (const list of [this.#friends, this.#foes, this.#objections]) {
       for (const watched of list) {
-        const value = labels?.[watched.topologyKey];
+        const value = getField(labels, watched.topologyKey);
         if (value === undefined || !watched.counts(other)) continue;
         const sum = (watched.added.get(value) ?? 0) + sign;
         if (sum === 0) watched.added.delete(value);
@@ -260,7 +261,7 @@ function affinityScorer(
     score: ({ labels }) => {
       let sum = 0;
       for (const part of parts) {
-        const value = labels?.[part.topologyKey];
+        const value = getField(labels, part.topologyKey);
         if (value !== undefined) sum += part.weight * part.in(value);
       }
       return sum;

@@ -2,6 +2,7 @@ import type { Handle, Plugin } from '../framework/contract.js';
 import { balancedAllocation } from './balanced-allocation.js';
 import { defaultBinder } from './default-binder.js';
 import { defaultPreemption } from './default-preemption.js';
+import { dynamicResources } from './dynamic-resources.js';
 import { imageLocality } from './image-locality.js';
 import { interPodAffinity } from './inter-pod-affinity.js';
 import { nodeAffinity } from './node-affinity.js';
@@ -50,6 +51,7 @@ export const registry: readonly {
     weight: 2,
     create: (own, handle) => interPodAffinity(args.interPodAffinityArgs(own), handle),
   },
+  { name: 'DynamicResources', create: (_own, handle) => dynamicResources(handle) },
   { name: 'DefaultPreemption', create: (own, handle) => defaultPreemption(args.preemptionArgs(own), handle) },
   {
     name: 'NodeResourcesBalancedAllocation',

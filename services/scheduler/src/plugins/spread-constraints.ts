@@ -1,4 +1,4 @@
-import type { Pod, TopologySpreadConstraint } from '@kubelab/api';
+import { getField, type Pod, type TopologySpreadConstraint } from '@kubelab/api';
 import type { DomainQuery } from '../cache/domain-counts.js';
 import type { Listers } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
@@ -93,7 +93,8 @@ function ownersSelector({ metadata }: Pod, listers: Listers): Selector | undefin
     ReplicaSet: listers.replicaSets,
     StatefulSet: listers.statefulSets,
   };
-  const set = owner?.apiVersion.startsWith('apps/') === true ? sets[owner.kind]?.get(key) : undefined;
+  const set =
+    owner?.apiVersion.startsWith('apps/') === true ? getField(sets, owner.kind)?.get(key) : undefined;
   const requirements = Object.entries(labels).map(([name, value]) => ({
     key: name,
     operator: 'In' as const,
@@ -107,7 +108,7 @@ function ownersSelector({ metadata }: Pod, listers: Listers): Selector | undefin
 }
 
 export function hasAllKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
-  for (const { topologyKey } of constraints) if (labels?.[topologyKey] === undefined) return false;
+  for (const { topologyKey } of constraints) if (getField(labels, topologyKey) === undefined) return false;
   return true;
 }
 

@@ -1,4 +1,4 @@
-import type { Pod } from '@kubelab/api';
+import { getField, type Pod } from '@kubelab/api';
 import type { DomainCounts } from '../cache/domain-counts.js';
 import type { Snapshot } from '../cache/snapshot.js';
 import type { Handle, NodeFilter, NodeScorer, Plugin } from '../framework/contract.js';
@@ -106,7 +106,7 @@ class SpreadFilter implements NodeFilter {
 
   filter({ labels }: NodeInfo): Status | undefined {
     for (const { constraint, counts, self, added } of this.#hard) {
-      const value = labels?.[constraint.topologyKey];
+      const value = getField(labels, constraint.topologyKey);
       if (value === undefined) return noLabel;
       const pods = counts.in(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
       const enough = counts.domains >= constraint.minDomains;
@@ -131,7 +131,7 @@ class SpreadFilter implements NodeFilter {
     for (const { constraint, added } of this.#hard) {
       if (constraint.selector.isEmpty || !constraint.selector.matches(other.labels)) continue;
       if (!includesNode(constraint, this.#info, node)) continue;
-      const value = node.labels?.[constraint.topologyKey] ?? '';
+      const value = getField(node.labels, constraint.topologyKey) ?? '';
       const sum = (added.get(value) ?? 0) + sign;
       if (sum === 0) added.delete(value);
       else added.set(value, sum);
@@ -165,7 +165,7 @@ function spreadScorer(
       if (isIgnored(node)) return 0;
       let sum = 0;
       for (const { constraint, counts, weight } of soft) {
-        const value = node.labels?.[constraint.topologyKey];
+        const value = getField(node.labels, constraint.topologyKey);
         if (value === undefined) continue;
         sum += counts.in(value) * weight + (constraint.maxSkew - 1);
       }
@@ -193,6 +193,6 @@ function spreadScorer(
 /** Counts the domains of the nodes. Nodes without the label form one domain. */
 function countValues(nodes: readonly NodeInfo[], topologyKey: string): number {
   const values = new Set<string>();
-  for (const { labels } of nodes) values.add(labels?.[topologyKey] ?? '');
+  for (const { labels } of nodes) values.add(getField(labels, topologyKey) ?? '');
   return values.size;
 }

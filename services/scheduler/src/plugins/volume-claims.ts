@@ -1,5 +1,6 @@
 import {
   compileNodeTerms,
+  getField,
   type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -118,7 +119,7 @@ export function canProvision(storageClass: StorageClass | undefined, node: Node)
     allowedTopologies.length === 0 ||
     allowedTopologies.some(({ matchLabelExpressions = [] }) =>
       matchLabelExpressions.every(({ key, values }) => {
-        const value = node.metadata.labels?.[key];
+        const value = getField(node.metadata.labels, key);
         return value !== undefined && values.includes(value);
       }),
     )

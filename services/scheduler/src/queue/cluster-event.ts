@@ -8,6 +8,7 @@ export type PodEventKind =
   | 'AssignedPod/Delete'
   | 'TargetPod/UpdateLabel'
   | 'TargetPod/UpdateToleration'
+  | 'TargetPod/UpdateClaims'
   | 'TargetPod/ScaleDown'
   | 'TargetPod/GatesEliminated';
 export type NodeEventKind =
@@ -20,6 +21,7 @@ export type OtherEventKind =
   | 'PersistentVolume/Change'
   | 'PersistentVolumeClaim/Change'
   | 'StorageClass/Change'
+  | 'ResourceClaim/Change'
   | 'CSINode/Change';
 export type EventKind = PodEventKind | NodeEventKind | OtherEventKind;
 
@@ -61,6 +63,8 @@ export function targetPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('TargetPod/UpdateLabel');
   if (!same(before.spec?.tolerations, after.spec?.tolerations)) kinds.push('TargetPod/UpdateToleration');
   if (!same(requestsOf(before)[0], requestsOf(after)[0])) kinds.push('TargetPod/ScaleDown');
+  if (!same(before.status?.resourceClaimStatuses, after.status?.resourceClaimStatuses))
+    kinds.push('TargetPod/UpdateClaims');
   if ((before.spec?.schedulingGates ?? []).length > 0 && (after.spec?.schedulingGates ?? []).length === 0)
     kinds.push('TargetPod/GatesEliminated');
   return kinds.map((kind) => ({ kind, pod: { before, after } }));

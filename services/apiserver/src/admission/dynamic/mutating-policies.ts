@@ -13,6 +13,7 @@ import {
 import { fromJson } from '../../cel/index.js';
 import type { AdmissionPlugin, Attributes, PluginParts } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
+import { shownName } from '../shown-name.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
 import { ExpressionError, type Names } from './expressions.js';
@@ -154,7 +155,7 @@ async function invoke(
 function refusal(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
   const [first] = failures;
   const causes = failures.map(({ message }) => ({ message }));
-  const { details } = statusErrors.forbidden(kind, metadata.name, '', causes).status;
+  const { details } = statusErrors.forbidden(kind, shownName(metadata), '', causes).status;
   return apiError(first?.reason ?? 'Forbidden', first?.message ?? '', {
     ...(details === undefined ? {} : { details }),
     code: 403,

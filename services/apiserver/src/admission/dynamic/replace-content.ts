@@ -9,7 +9,8 @@ const identity = ['name', 'namespace', 'uid', 'creationTimestamp', 'resourceVers
 export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObject): void {
   const { metadata } = object;
   applyDefaults(kind, next);
-  for (const key of identity)
+  // A new object without a name may get one.
+  for (const key of identity.filter((field) => field !== 'name' || metadata.name !== ''))
     if (metadata[key] === undefined) Reflect.deleteProperty(next.metadata, key);
     else Reflect.set(next.metadata, key, metadata[key]);
   for (const key of Object.keys(object)) Reflect.deleteProperty(object, key);

@@ -22,6 +22,7 @@ import { Lookup } from '../../storage/lookup.js';
 import { postReview, type WebhookParts } from '../../webhook/post.js';
 import type { AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
+import { shownName } from '../shown-name.js';
 import { convertObject, Equivalents } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { selectedKind } from './match.js';
@@ -97,7 +98,7 @@ class Webhooks {
       if (!(error instanceof ExpressionError)) throw error;
       if (hook.failurePolicy === 'Ignore') return undefined;
       const { kind, object: subject } = attributes;
-      throw statusErrors.forbidden(kind, subject.metadata.name, error.message);
+      throw statusErrors.forbidden(kind, shownName(subject.metadata), error.message);
     }
   }
 

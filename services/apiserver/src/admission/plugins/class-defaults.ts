@@ -2,6 +2,7 @@ import { type Ingress, type KubeObject, type PersistentVolumeClaim, statusErrors
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { ingressClassKind, ingressKind, persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
+import { shownName } from '../shown-name.js';
 
 const betaClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const ingressAnnotation = 'kubernetes.io/ingress.class';
@@ -55,7 +56,7 @@ export function defaultIngressClass({ storage }: PluginParts): AdmissionPlugin {
       if (classes.length > 1)
         throw statusErrors.forbidden(
           kind,
-          metadata.name,
+          shownName(metadata),
           `${classes.length} default IngressClasses were found, only 1 allowed`,
         );
       if (only !== undefined) spec.ingressClassName = only.metadata.name;

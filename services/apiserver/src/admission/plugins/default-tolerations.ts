@@ -2,7 +2,11 @@ import { type Pod, podKind, type Toleration } from '@kubelab/api';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 
 /** Also runs for updates, because an applied list of tolerations replaces the list that contains these. */
-export function defaultTolerationSeconds({ defaultTolerationSeconds }: PluginParts): AdmissionPlugin {
+export function defaultTolerationSeconds(parts: PluginParts): AdmissionPlugin {
+  const defaults = new Map([
+    ['node.kubernetes.io/not-ready', parts.defaultTolerationSeconds],
+    ['node.kubernetes.io/unreachable', parts.unreachableTolerationSeconds ?? parts.defaultTolerationSeconds],
+  ]);
   return {
     name: 'DefaultTolerationSeconds',
     kinds: [podKind],
@@ -11,9 +15,8 @@ export function defaultTolerationSeconds({ defaultTolerationSeconds }: PluginPar
       const { spec } = object as Pod;
       if (spec === undefined) return;
       const tolerations = spec.tolerations ?? [];
-      for (const key of ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']) {
+      for (const [key, tolerationSeconds] of defaults) {
         if (tolerations.some((one) => toleratesEviction(one, key))) continue;
-        const tolerationSeconds = defaultTolerationSeconds;
         tolerations.push({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds });
       }
       spec.tolerations = tolerations;

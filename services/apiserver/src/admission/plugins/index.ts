@@ -6,9 +6,11 @@ import { certificateApproval, certificateSigning, certificateSubjectRestriction 
 import { persistentVolumeClaimResize } from './claim-resize.js';
 import { defaultIngressClass, defaultStorageClass } from './class-defaults.js';
 import { defaultTolerationSeconds } from './default-tolerations.js';
+import { denyPrivileged } from './deny-privileged.js';
 import { limitRanger } from './limit-ranger.js';
 import { namespaceLifecycle } from './namespace-lifecycle.js';
 import { nodeRestriction } from './node-restriction.js';
+import { ownerReferencesPermissionEnforcement } from './owner-references.js';
 import { podSecurity } from './pod-security.js';
 import { priority } from './priority.js';
 import { resourceQuota } from './resource-quota.js';
@@ -18,9 +20,12 @@ import { serviceAccount } from './service-account.js';
 import { storageObjectInUseProtection } from './storage-protection.js';
 import { taintNodesByCondition } from './taint-nodes.js';
 
-/** All plugins, in Kubernetes' order. */
+const offByDefault = ['DenyPrivileged', 'OwnerReferencesPermissionEnforcement'];
+
+/** The plugins that are on, in Kubernetes' order. */
 export function admissionPlugins(parts: PluginParts): readonly AdmissionPlugin[] {
   return [
+    denyPrivileged,
     namespaceLifecycle(parts),
     limitRanger(parts),
     serviceAccount(parts),
@@ -32,6 +37,7 @@ export function admissionPlugins(parts: PluginParts): readonly AdmissionPlugin[]
     defaultTolerationSeconds(parts),
     defaultStorageClass(parts),
     storageObjectInUseProtection,
+    ownerReferencesPermissionEnforcement(parts),
     persistentVolumeClaimResize(parts),
     runtimeClass(parts),
     certificateApproval(parts),
@@ -43,5 +49,5 @@ export function admissionPlugins(parts: PluginParts): readonly AdmissionPlugin[]
     validatingPolicies(parts),
     validatingWebhooks(parts),
     resourceQuota(parts),
-  ];
+  ].filter(({ name }) => parts.plugins?.get(name) ?? !offByDefault.includes(name));
 }

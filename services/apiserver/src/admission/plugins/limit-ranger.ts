@@ -106,7 +106,7 @@ function podFindings({ spec }: Pod, items: readonly LimitRangeItem[]): string[] 
   });
 }
 
-/** The sum of all containers, or the largest init container if that needs more. */
+/** The pod's own amounts, or else the sum of its containers, or an init container that needs more. */
 function podAmounts(spec: PodSpec): Amounts {
   const total = (list: 'requests' | 'limits') => {
     const sum = spec.containers.reduce<Resources>(
@@ -117,7 +117,7 @@ function podAmounts(spec: PodSpec): Amounts {
     for (const { resources } of spec.initContainers ?? [])
       for (const [name, value] of Object.entries(resources?.[list] ?? {}))
         if (compareQuantities(value, most[name] ?? '0') > 0) most[name] = value;
-    return most;
+    return { ...most, ...spec.resources?.[list] };
   };
   return { requests: total('requests'), limits: total('limits') };
 }

@@ -1,6 +1,7 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
+import { shownName } from '../shown-name.js';
 
 /** Namespaces that the apiserver creates. */
 export const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
@@ -16,7 +17,8 @@ export function namespaceLifecycle({ storage }: PluginParts): AdmissionPlugin {
     name: 'NamespaceLifecycle',
     operations: ['CREATE', 'DELETE'],
     admit: async ({ operation, kind, object }) => {
-      const { namespace = '', name } = object.metadata;
+      const { namespace = '' } = object.metadata;
+      const name = shownName(object.metadata);
       if (operation !== 'CREATE' || !kind.namespaced) return;
       const found = await lookup.one(namespaceKind, '', namespace);
       if (found === undefined) throw statusErrors.notFound(namespaceKind, namespace);

@@ -2,6 +2,7 @@ import { type Pod, type PriorityClass, podKind, statusErrors } from '@kubelab/ap
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { priorityClassKind } from '../kinds.js';
+import { shownName } from '../shown-name.js';
 
 /**
  * Copies the number of the PriorityClass into the pod, so that the scheduler need not look it
@@ -35,17 +36,21 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
       const found =
         name === '' ? await everybodys() : await lookup.one<PriorityClass>(priorityClassKind, '', name);
       if (name !== '' && found === undefined)
-        throw statusErrors.forbidden(kind, metadata.name, `no PriorityClass with name ${name} was found`);
+        throw statusErrors.forbidden(
+          kind,
+          shownName(metadata),
+          `no PriorityClass with name ${name} was found`,
+        );
       if (found !== undefined) spec.priorityClassName = found.metadata.name;
       const value = found?.value ?? 0;
       const policy = found?.preemptionPolicy ?? 'PreemptLowerPriority';
       if (spec.priority !== undefined && spec.priority !== value) {
         const why = `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`;
-        throw statusErrors.forbidden(kind, metadata.name, why);
+        throw statusErrors.forbidden(kind, shownName(metadata), why);
       }
       if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy) {
         const why = `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
-        throw statusErrors.forbidden(kind, metadata.name, why);
+        throw statusErrors.forbidden(kind, shownName(metadata), why);
       }
       spec.priority = value;
       spec.preemptionPolicy = policy;

@@ -1,7 +1,8 @@
-import { deepEqual, type Pod, podKind, type RuntimeClass, statusErrors } from '@kubelab/api';
+import { deepEqual, getField, type Pod, podKind, type RuntimeClass, statusErrors } from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
+import { shownName } from '../shown-name.js';
 
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
@@ -14,7 +15,7 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
       if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
-      const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
+      const refuse = (why: string) => statusErrors.forbidden(kind, shownName(metadata), why);
       const name = spec.runtimeClassName ?? '';
       if (name === '') {
         if (spec.overhead !== undefined)
@@ -29,7 +30,7 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
       if (overhead !== undefined) spec.overhead = { ...overhead };
       const { nodeSelector = {}, tolerations = [] } = found.scheduling ?? {};
       for (const [key, value] of Object.entries(nodeSelector)) {
-        const own = spec.nodeSelector?.[key];
+        const own = getField(spec.nodeSelector, key);
         if (own !== undefined && own !== value)
           throw refuse(
             `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`,

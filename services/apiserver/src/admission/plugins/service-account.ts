@@ -10,6 +10,7 @@ import {
 import type { Timers } from '@kubelab/world';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
+import { shownName } from '../shown-name.js';
 import { mountToken } from './token-volume.js';
 
 const defaultAccount = 'default';
@@ -43,7 +44,8 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
       if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
-      const { namespace = '', name } = metadata;
+      const { namespace = '' } = metadata;
+      const name = shownName(metadata);
       if (metadata.annotations?.[mirrorAnnotation] !== undefined) {
         if ((spec.serviceAccountName ?? '') !== '')
           throw statusErrors.forbidden(kind, name, 'a mirror pod may not reference service accounts');

@@ -1,4 +1,11 @@
-import type { Container, EphemeralContainer, ObjectMeta, PodSpec, Volume } from '@kubelab/api';
+import {
+  type Container,
+  type EphemeralContainer,
+  getField,
+  type ObjectMeta,
+  type PodSpec,
+  type Volume,
+} from '@kubelab/api';
 
 /** The parts of a pod that the Pod Security Standards check. */
 export interface CheckedPod {
@@ -243,7 +250,7 @@ const safeSysctls: Readonly<Record<string, number>> = {
 
 const sysctls: Check = ({ spec, minor }) => {
   const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name);
-  const wrong = names.filter((name) => minor < (safeSysctls[name] ?? Number.POSITIVE_INFINITY));
+  const wrong = names.filter((name) => minor < (getField(safeSysctls, name) ?? Number.POSITIVE_INFINITY));
   return wrong.length === 0 ? undefined : { reason: 'forbidden sysctls', detail: wrong.join(', ') };
 };
 

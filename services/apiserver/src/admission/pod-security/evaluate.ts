@@ -1,4 +1,4 @@
-import { type FieldError, fieldErrors, type ObjectMeta, type PodSpec } from '@kubelab/api';
+import { type FieldError, fieldErrors, getField, type ObjectMeta, type PodSpec } from '@kubelab/api';
 import { baselineChecks, type Check, restrictedChecks, type Violation } from './checks.js';
 
 /**
@@ -26,12 +26,15 @@ type Labels = Readonly<Record<string, string>> | undefined;
 
 /**
  * Like in Kubernetes, an unknown level counts as restricted, so that a typing
- * error does not disable the checks.
+ * error does not disable the checks. Without a level of its own, `warn` follows a valid `enforce`.
  */
 export function policyOf(labels: Labels, mode: Mode): Policy {
-  const level = labels?.[`${prefix}${mode}`];
-  const version = labels?.[`${prefix}${mode}-version`] ?? 'latest';
-  const known = level === undefined ? 'privileged' : levels[level] === undefined ? 'restricted' : level;
+  const isEnforced = Object.hasOwn(levels, labels?.[`${prefix}enforce`] ?? '');
+  const source = mode === 'warn' && isEnforced && labels?.[`${prefix}warn`] === undefined ? 'enforce' : mode;
+  const level = labels?.[`${prefix}${source}`];
+  const version = labels?.[`${prefix}${mode}-version`] ?? labels?.[`${prefix}${source}-version`] ?? 'latest';
+  const known =
+    level === undefined ? 'privileged' : getField(levels, level) === undefined ? 'restricted' : level;
   return { level: known, version: minorOf(version) === undefined ? 'latest' : version };
 }
 
@@ -46,7 +49,7 @@ export function labelErrors(labels: Labels): FieldError[] {
     const level = labels?.[`${prefix}${mode}`];
     const version = labels?.[`${prefix}${mode}-version`];
     return [
-      ...(level === undefined || levels[level] !== undefined
+      ...(level === undefined || getField(levels, level) !== undefined
         ? []
         : [
             fieldErrors.invalid(

@@ -12,7 +12,7 @@ const info = '/healthz /livez /readyz /version /version/';
  * Access to the Lease of one leader election. It is restricted by name, because updating a
  * Lease can end the leader's term.
  */
-const leads = (name: string) => [
+export const leads = (name: string) => [
   'create | coordination.k8s.io | leases',
   `get update | coordination.k8s.io | leases | ${name}`,
 ];
@@ -70,18 +70,15 @@ export const aggregatedRoles: RoleTable = {
   ],
 };
 
-/**
- * Rules of the Node authorizer for resources that do not depend on its graph. The role
- * `system:node` itself is not bound.
- */
-export const nodeRules = [
+/** The rules that the role `system:node`, which is not bound, shares with the Node authorizer. */
+const kubeletRules = [
   'create | authentication.k8s.io | tokenreviews',
   'create | authorization.k8s.io | localsubjectaccessreviews subjectaccessreviews',
   'read | - | services',
   'create read | - | nodes',
   'patch update | - | nodes/status',
   'patch update | - | nodes',
-  'create patch update | - events.k8s.io | events',
+  'create patch update | - | events',
   'read | - | pods',
   'create delete | - | pods',
   'patch update | - | pods/status',
@@ -99,7 +96,13 @@ export const nodeRules = [
   'read | node.k8s.io | runtimeclasses',
   'get | resource.k8s.io | resourceclaims',
   'deletecollection | resource.k8s.io | resourceslices',
-  'create delete get list patch update watch | resource.k8s.io | resourceslices',
+];
+
+/** Rules of the Node authorizer for resources that do not depend on its graph. */
+export const nodeRules = [
+  ...kubeletRules,
+  writesEvents,
+  'create delete patch read update | resource.k8s.io | resourceslices',
 ];
 
 export const clusterRoles: RoleTable = {
@@ -127,16 +130,6 @@ export const clusterRoles: RoleTable = {
   'system:certificates.k8s.io:legacy-unknown-approver': [
     'approve | certificates.k8s.io | signers | kubernetes.io/legacy-unknown',
   ],
-  // Narrower than the role of this name in other distributions, which may change
-  // all nodes, volumes and endpoints.
-  'system:cloud-controller-manager': [
-    writesEvents,
-    ...leads('cloud-controller-manager'),
-    'read | - | services',
-    'patch | - | services/status',
-    'delete patch read | - | nodes',
-    'patch | - | nodes/status',
-  ],
   'system:discovery': [`get | /api /api/* /apis /apis/* /openapi /openapi/* ${info}`],
   'system:heapster': ['read | - | events namespaces nodes pods', 'read | extensions | deployments'],
   'system:kube-aggregator': ['read | - | endpoints services'],
@@ -154,7 +147,9 @@ export const clusterRoles: RoleTable = {
   'system:kube-dns': ['list watch | - | endpoints services'],
   'system:kube-scheduler': [
     writesEvents,
-    ...leads('kube-scheduler'),
+    'create | coordination.k8s.io | leases',
+    'read update | coordination.k8s.io | leases | kube-scheduler',
+    'read write | coordination.k8s.io | leasecandidates',
     'read | - | nodes',
     'delete read | - | pods',
     'create | - | bindings pods/binding',
@@ -165,13 +160,14 @@ export const clusterRoles: RoleTable = {
     'read | policy | poddisruptionbudgets',
     'read | - | persistentvolumeclaims persistentvolumes',
     ...asksWho,
-    'read | storage.k8s.io | csinodes',
+    'read | storage.k8s.io | csinodes volumeattachments',
     'read | - | namespaces',
     'read | storage.k8s.io | csidrivers',
     'read | storage.k8s.io | csistoragecapacities',
     'read | resource.k8s.io | deviceclasses',
     'patch read update | resource.k8s.io | resourceclaims',
-    'patch update | resource.k8s.io | resourceclaims/status',
+    'patch read update | resource.k8s.io | resourceclaims/status',
+    'update | - | pods/finalizers',
     'read | resource.k8s.io | resourceslices',
   ],
   'system:kubelet-api-admin': [
@@ -179,8 +175,11 @@ export const clusterRoles: RoleTable = {
     'proxy | - | nodes',
     '* | - | nodes/configz nodes/healthz nodes/log nodes/metrics nodes/pods nodes/proxy nodes/stats',
   ],
-  'system:monitoring': ['get | /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/*'],
-  'system:node': nodeRules,
+  'system:monitoring': [
+    'get | /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/*',
+    'get | - | nodes/metrics',
+  ],
+  'system:node': [...kubeletRules, 'get | - | serviceaccounts'],
   'system:node-bootstrapper': ['create read | certificates.k8s.io | certificatesigningrequests'],
   'system:node-problem-detector': ['get | - | nodes', 'patch | - | nodes/status', writesEvents],
   'system:node-proxier': [
@@ -198,7 +197,10 @@ export const clusterRoles: RoleTable = {
     writesEvents,
   ],
   'system:public-info-viewer': [`get | ${info}`],
-  'system:service-account-issuer-discovery': ['get | /.well-known/openid-configuration /openid/v1/jwks'],
+  'system:service-account-issuer-discovery': [
+    'get | /.well-known/openid-configuration /.well-known/openid-configuration/',
+    'get | /openid/v1/jwks /openid/v1/jwks/',
+  ],
   'system:volume-scheduler': [
     'patch read update | - | persistentvolumes',
     'read | storage.k8s.io | storageclasses',

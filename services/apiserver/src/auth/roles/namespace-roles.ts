@@ -21,10 +21,12 @@ export const namespaceRoles: Readonly<Record<string, RoleTable>> = {
     'system::leader-locking-kube-controller-manager': [
       'watch | - | configmaps',
       'get update | - | configmaps | kube-controller-manager',
+      'create read update | coordination.k8s.io | leases leasecandidates',
     ],
     'system::leader-locking-kube-scheduler': [
       'watch | - | configmaps',
       'get update | - | configmaps | kube-scheduler',
+      'create read update | coordination.k8s.io | leases leasecandidates',
     ],
     // DNS servers create their Service, and keep its endpoints.
     'kubelab:dns': ['create | - | services', 'create update | discovery.k8s.io | endpointslices'],
@@ -32,7 +34,7 @@ export const namespaceRoles: Readonly<Record<string, RoleTable>> = {
   'kube-public': {
     'system:controller:bootstrap-signer': [
       'read | - | configmaps',
-      'get update | - | configmaps | cluster-info',
+      'update | - | configmaps | cluster-info',
       'create patch update | - events.k8s.io | events',
     ],
   },
@@ -53,7 +55,11 @@ export const namespaceRoleBindings: Readonly<
     [
       'system::leader-locking-kube-controller-manager',
       'system::leader-locking-kube-controller-manager',
-      ['User:system:kube-controller-manager', 'ServiceAccount:kube-controller-manager'],
+      [
+        'User:system:kube-controller-manager',
+        'ServiceAccount:kube-controller-manager',
+        'ServiceAccount:leader-election-controller',
+      ],
     ],
     [
       'system::leader-locking-kube-scheduler',

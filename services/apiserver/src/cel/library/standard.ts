@@ -1,4 +1,4 @@
-import { compilePattern } from '@kubelab/api';
+import { compilePattern, getField } from '@kubelab/api';
 import {
   comparisonCost,
   concatenationCost,
@@ -173,7 +173,8 @@ function doubleOf(text: string): number {
   const special: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
   const [, sign = '', rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
   const value =
-    special[rest.toLowerCase()] ?? (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(rest) ? Number(rest) : undefined);
+    getField(special, rest.toLowerCase()) ??
+    (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(rest) ? Number(rest) : undefined);
   if (value !== undefined && (!Number.isNaN(value) || rest.toLowerCase() === 'nan'))
     return sign === '-' ? -value : value;
   throw new EvaluationError(

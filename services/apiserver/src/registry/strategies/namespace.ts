@@ -6,7 +6,9 @@ import type { Strategy } from '../strategy.js';
  * `kubernetes` from spec.finalizers.
  */
 export const namespaceStrategy: Strategy = {
-  prepareCreate: ({ spec }) => {
+  prepareCreate: ({ metadata, spec }) => {
+    // A generated name is not known yet when the defaults are applied.
+    metadata.labels = { ...metadata.labels, 'kubernetes.io/metadata.name': metadata.name };
     if (!isObject(spec)) return;
     const finalizers: unknown[] = Array.isArray(spec.finalizers) ? spec.finalizers : [];
     if (!finalizers.includes('kubernetes')) spec.finalizers = [...finalizers, 'kubernetes'];

@@ -1,8 +1,9 @@
 import { FlagError } from '@kubelab/component';
 import { parsePortRange, portsIn } from '@kubelab/topology';
 
-export const nodePortMin = 30_000;
-export const nodePortMax = 32_767;
+const nodePortMin = 30_000;
+const nodePortMax = 32_767;
+export const nodePortRangeDefault = { first: nodePortMin, last: nodePortMax };
 
 /** Applies to Services that name no NodePort. A Service can ask for any free one by its number. */
 export interface NodePortPolicy {
@@ -10,6 +11,8 @@ export interface NodePortPolicy {
   readonly preferred: readonly number[];
   /** These are never chosen. */
   readonly reserved: readonly number[];
+  /** All NodePorts, also those that a Service names. Default: 30000 to 32767. */
+  readonly range?: { readonly first: number; readonly last: number };
 }
 
 /** Reads a flag with ports and ranges, such as `30080-30099,31080`. Throws FlagError. */

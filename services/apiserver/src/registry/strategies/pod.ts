@@ -1,10 +1,11 @@
-import { type Pod, qosClass } from '@kubelab/api';
+import { containerResources, isPodLevelResource, type Pod, type PodSpec, qosClass } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 export const podStrategy: Strategy = {
   /** New pods are Pending, regardless of the status that the client sent. */
   prepareCreate: (object) => {
     const { spec } = object as Pod;
+    if (spec !== undefined) defaultPodRequests(spec);
     object.status = { phase: 'Pending', ...(spec === undefined ? {} : { qosClass: qosClass(spec) }) };
   },
   /** Clients that stand in for a kubelet often set only `podIP`. If both fields disagree, that one wins. */
@@ -23,3 +24,18 @@ export const podStrategy: Strategy = {
     return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, wanted), held: false };
   },
 };
+
+/**
+ * A pod with limits of its own requests as much as its containers do, or else its limits (KEP-2837). Only new
+ * pods get this default, because the spec of a stored pod cannot change.
+ */
+function defaultPodRequests(spec: PodSpec): void {
+  const { resources } = spec;
+  if (resources?.limits === undefined) return;
+  // Requests of huge pages are always equal to their limits.
+  const needed = Object.entries(containerResources(spec, 'requests')).filter(
+    ([name]) => name === 'cpu' || name === 'memory',
+  );
+  const limits = Object.entries(resources.limits).filter(([name]) => isPodLevelResource(name));
+  resources.requests = { ...Object.fromEntries([...limits, ...needed]), ...resources.requests };
+}

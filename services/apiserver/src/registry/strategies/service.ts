@@ -17,7 +17,7 @@ import type { World } from '@kubelab/world';
 import { bytesOf, internalPrefix, textOf } from '../../storage/keys.js';
 import { type Companions, guarded } from '../../storage/storage.js';
 import { completeFamilies } from './ip-families.js';
-import { type NodePortPolicy, nodePortMax, nodePortMin } from './node-ports.js';
+import { type NodePortPolicy, nodePortRangeDefault } from './node-ports.js';
 import { parseServiceRanges, type ServiceRange } from './service-range.js';
 import {
   needsHealthCheckPort,
@@ -198,6 +198,7 @@ export class ServiceAllocator {
   }
 
   async #portErrors(port: number, field: string, held: ReadonlySet<string>): Promise<FieldError[]> {
+    const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
     if (port < nodePortMin || port > nodePortMax) {
       const detail = `provided port is not in the valid range. The range of valid ports is ${nodePortMin}-${nodePortMax}`;
       return [fieldErrors.invalid(field, port, detail)];
@@ -234,6 +235,7 @@ export class ServiceAllocator {
       !taken.has(String(port)) && !chosen.has(port) && !reserved.includes(port);
     const first = prefers ? preferred.find(isFree) : undefined;
     if (first !== undefined) return first;
+    const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
     const free =
       this.#pick(count, (at) => isFree(nodePortMin + at) && !preferred.includes(nodePortMin + at)) ??

@@ -1,4 +1,4 @@
-import { apiError, channelHead, channels } from '@kubelab/api';
+import { apiError, channelHead, channels, getField } from '@kubelab/api';
 import { noBytes, WireError } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import type { World } from '@kubelab/world';
@@ -33,7 +33,7 @@ export async function commandOverSpdy(
   });
   const connection = new SpdyConnection(transport, {
     opened: (stream) => {
-      const channel = channelOf[stream.headers.get('streamtype') ?? ''];
+      const channel = getField(channelOf, stream.headers.get('streamtype') ?? '');
       if (channel === undefined) return;
       open.set(channel, stream);
       channelsOpen.set(stream.id, channel);

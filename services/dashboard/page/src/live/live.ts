@@ -12,6 +12,8 @@ export interface ComponentState {
   /** When the component began or ceased to respond. */
   readonly sinceMs: number;
   readonly role: string;
+  /** The name of a program that runs in the component's place. */
+  readonly program?: string;
   readonly ready: boolean;
   readonly memoryBytes: number | null;
   readonly pid: number | null;
@@ -55,6 +57,11 @@ let clockOffsetMs = 0;
 /** Returns the time of the cluster, from which the browser's clock may differ. */
 export function clusterNowMs(): number {
   return Date.now() + clockOffsetMs;
+}
+
+/** Whether the cluster is known to have no component of this kind. */
+export function lacks(kind: string): boolean {
+  return components.value.length > 0 && !components.value.some(({ component }) => component === kind);
 }
 
 export function onFlow(listener: FlowListener): () => void {

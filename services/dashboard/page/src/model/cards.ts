@@ -7,6 +7,7 @@ export interface Reported {
   readonly name: string;
   readonly state: string;
   readonly role: string;
+  readonly program?: string;
   readonly ready: boolean;
   readonly restarts: number;
 }
@@ -21,7 +22,7 @@ export interface MemberMoment {
 export interface Card {
   readonly title: string;
   readonly words: string;
-  readonly look: 'client' | 'running' | 'starting' | 'unready' | 'silent' | 'down';
+  readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
   /** It is the leader of the store, or the active one of its kind. */
   readonly leads: boolean;
   readonly restarts: number;
@@ -62,6 +63,8 @@ function conditionOf(name: string, state: Reported | undefined, members: readonl
   const task = description?.page.task ?? state.role;
   if (description?.elected !== true) return { look: 'running', words: task };
   const leads = state.role === 'active';
+  if (state.program !== undefined)
+    return { look: 'running', words: `${state.role} · ${state.program}`, leads };
   return { look: 'running', words: leads ? `active · ${task}` : state.role, leads };
 }
 
@@ -72,6 +75,7 @@ function memberCondition(state: Reported, members: readonly MemberMoment[]): Con
     ({ name, status }) => name !== state.name && status?.role === 'leader' && status.term >= (own?.term ?? 0),
   );
   if (role === 'leader' && otherLeads) return { look: 'unready', words: 'replaced' };
+  if (role === 'learner') return { look: 'learner', words: 'learner · no vote' };
   if (role === 'leader' || (own === undefined ? state.ready : own.leader !== '')) {
     const words = own === undefined ? role : `${role} · term ${own.term}`;
     return { look: 'running', words, leads: role === 'leader' };

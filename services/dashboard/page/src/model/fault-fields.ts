@@ -1,4 +1,4 @@
-import { dnsAnswers, type Fault, type FaultKind } from '@kubelab/chaos';
+import { apiEffects, apiFaultCodes, dnsAnswers, type Fault, type FaultKind } from '@kubelab/chaos';
 
 /** The form's fields for each kind of fault. The values are the texts that the user typed. */
 export interface FaultField {
@@ -9,6 +9,8 @@ export interface FaultField {
   readonly choices?: readonly string[];
   readonly hint?: string;
   readonly initial: string;
+  /** The field is only shown while the field `effect` has one of these values. */
+  readonly effects?: readonly string[];
 }
 
 export interface FaultChoice {
@@ -39,6 +41,18 @@ const text = (name: string, label: string, hint: string, initial = ''): FaultFie
   initial,
 });
 const flag = (name: string, label: string): FaultField => ({ name, label, type: 'flag', initial: '' });
+
+const choice = (name: string, label: string, choices: readonly string[]): FaultField => ({
+  name,
+  label,
+  type: 'choice',
+  choices,
+  initial: choices[0] ?? '',
+});
+const podEnds = [
+  text('from', 'Between these pods', 'db-0, shop/app=db or shop/*'),
+  text('to', 'And these', 'app=db'),
+];
 
 export const faultChoices: readonly FaultChoice[] = [
   {
@@ -137,12 +151,48 @@ export const faultChoices: readonly FaultChoice[] = [
       number('count', 'How many', '', '1'),
     ],
   },
+  {
+    kind: 'podPartition',
+    title: 'Pod partition',
+    about: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
+    fields: [...podEnds, flag('oneWay', 'Only connections from the first')],
+  },
+  {
+    kind: 'podDelay',
+    title: 'Pod delay',
+    about: 'Data between two sets of pods arrives late, in each direction.',
+    fields: [...podEnds, number('delayMs', 'Delay', 'ms', '200'), flag('oneWay', 'Only data from the first')],
+  },
+  {
+    kind: 'api',
+    title: 'API',
+    about: 'Disturbs the requests that match. An empty field matches all, also those of the control plane.',
+    fields: [
+      text('serviceAccount', 'Service account', 'shop/operator'),
+      text('user', 'User', 'operator'),
+      text('group', 'Group', 'system:nodes'),
+      text('userAgent', 'User agent', 'kubectl'),
+      text('verbs', 'Verbs', 'update, patch'),
+      text('resource', 'Resource', 'pods/status', 'configmaps'),
+      text('namespace', 'Namespace', '', 'default'),
+      text('name', 'Name', 'web-*'),
+      choice('effect', 'Effect', apiEffects),
+      { ...choice('code', 'Status', apiFaultCodes.map(String)), effects: ['fail'] },
+      { ...number('delayMs', 'Time', 'ms', '2000'), effects: ['delay', 'lagWatch', 'holdWatch'] },
+      { ...number('revision', 'Revision', ''), effects: ['staleList'] },
+      number('skip', 'Skip first', ''),
+      number('count', 'How many', ''),
+    ],
+  },
 ];
+
+/** A fault in any of the forms that parseFault reads. */
+export type FaultInput = Fault | { readonly kind: FaultKind; readonly [field: string]: unknown };
 
 type Values = Readonly<Record<string, string>>;
 
 /** Returns the fault that the form describes. The engine validates it. */
-export function faultOf(kind: FaultKind, values: Values): Fault {
+export function faultOf(kind: FaultKind, values: Values): FaultInput {
   const on = (name: string) => values[name] === 'true';
   const said = (name: string) => (values[name] ?? '').trim();
   const numbers = (names: Readonly<Record<string, number>>) =>
@@ -218,6 +268,34 @@ export function faultOf(kind: FaultKind, values: Values): Fault {
         ...numbers({ count: 1 }),
       };
     default:
-      return kind satisfies never;
+      return { kind, ...filledFields(kind, values), ...lasting };
   }
+}
+
+/** Converts the fields of a kind whose form has the same names as its fault. */
+function filledFields(kind: FaultKind, values: Values): Record<string, unknown> {
+  const filled: Record<string, unknown> = {};
+  for (const { name, type } of faultChoices.find((known) => known.kind === kind)?.fields ?? []) {
+    const typed = (values[name] ?? '').trim();
+    if (typed === '') continue;
+    if (type === 'flag') filled[name] = typed === 'true';
+    else if (type === 'number' || name === 'code') filled[name] = Number(typed);
+    else filled[name] = name === 'verbs' ? typed.match(/[^\s,]+/g) : typed;
+  }
+  return filled;
+}
+
+/**
+ * The examples in the form name the instances of a new cluster. Returns the text with others of the same kind
+ * in the place of those that have been removed.
+ */
+export function withPresentNames(text: string, names: readonly string[]): string {
+  const used = new Set<string>(text.match(/[a-z-]+-\d+/g));
+  return text.replace(/([a-z-]+-)\d+/g, (name, prefix: string) => {
+    const other = names.includes(name)
+      ? name
+      : names.find((known) => known.startsWith(prefix) && !used.has(known));
+    used.add(other ?? name);
+    return other ?? name;
+  });
 }

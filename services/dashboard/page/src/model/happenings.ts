@@ -11,6 +11,8 @@ const lagMsMax = 3_000;
 /** The loser of an election, or a member that was restarted, hears from the leader sooner than this. */
 const cutOffMs = 1_500;
 const replacementsMs = 10_000;
+/** A component that is removed is stopped at most this long before. */
+const removalMs = 10_000;
 
 export interface Happening {
   readonly atMs: number;
@@ -34,6 +36,7 @@ interface Member {
   readonly role: string;
   readonly term: number;
   readonly leader: string;
+  readonly voters?: readonly string[] | undefined;
 }
 
 export class Happenings {
@@ -61,6 +64,7 @@ export class Happenings {
 
   /** Compares the states of all components with the previous ones. */
   look(looks: readonly Look[], atMs: number): void {
+    if (this.#looks.size > 0) this.#compareNames(looks, atMs);
     for (const look of looks) this.#compare(this.#looks.get(look.name), look);
     this.#looks = new Map(looks.map((look) => [look.name, look]));
     const kindOf = (name: string) => name.replace(/-\d+$/, '');
@@ -128,8 +132,9 @@ export class Happenings {
   #findCutOff(atMs: number): void {
     const all = [...this.#members.values()].filter(({ name }) => !this.#absences.has(name));
     const leader = all.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
-    const followers = all.filter((member) => member.leader === leader);
-    const hasMajority = 2 * followers.length > this.#members.size;
+    const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
+    const followers = all.filter((member) => member.leader === leader && voters.includes(member.name));
+    const hasMajority = 2 * followers.length > voters.length;
     for (const { name, role, leader: followed } of all) {
       const seekingMs = this.#seekingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
@@ -141,6 +146,21 @@ export class Happenings {
         this.#seekingSinceMs.delete(name);
         if (this.#cutOff.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
       }
+    }
+  }
+
+  #compareNames(looks: readonly Look[], atMs: number): void {
+    for (const { name } of looks)
+      if (!this.#looks.has(name)) this.add({ atMs, name, text: 'is added to the cluster', tone: 'good' });
+    for (const name of this.#looks.keys()) {
+      if (looks.some((look) => look.name === name)) continue;
+      const absence = this.#absences.get(name);
+      // Its stop was a part of the removal, and no failure.
+      if (absence !== undefined && atMs - absence.atMs < removalMs)
+        this.#list = this.#list.filter((other) => other !== absence);
+      for (const known of [this.#absences, this.#members, this.#seekingSinceMs, this.#cutOff])
+        known.delete(name);
+      this.add({ atMs, name, text: 'is removed from the cluster', tone: 'accent' });
     }
   }
 

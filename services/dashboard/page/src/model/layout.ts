@@ -24,7 +24,7 @@ export interface Placed extends Box {
 }
 
 export interface Machine extends Box {
-  /** The name of its kubelet, or `otherNodes`. */
+  /** The name of its node, or `otherNodes`. */
   readonly name: string;
   /** The height of the part with the cards. Pods are below it. */
   readonly cardsHeight: number;
@@ -50,6 +50,8 @@ export interface Contents {
   readonly podsHeight: number;
   /** Some nodes have no component of their own, so they need the box `otherNodes`. */
   readonly hasOtherNodes: boolean;
+  /** Nodes whose kubelet is no component, and that get a box of their own. Default: none. */
+  readonly foreignNodes?: readonly string[];
 }
 
 /** The name of the card for clients of the API that are not components. */
@@ -58,8 +60,8 @@ export const otherNodes = 'other nodes';
 export const cardHeight = 40;
 /** The height of the space above each row of machines. Links run along its middle. */
 export const channelHeight = 30;
-/** The height of the line with the node's name in a machine's box. */
-export const machineTitleHeight = 36;
+/** The height of the lines with the node's name and its facts in a machine's box. */
+export const machineTitleHeight = 52;
 
 const margin = 12;
 const gap = 14;
@@ -71,7 +73,9 @@ const sideWidth = 208;
 const railRoom = 44;
 const memberWidth = { min: 116, max: 140 };
 const apiWidth = 132;
-const membersInOneRowMax = 4;
+/** The width of apiservers that stand in two rows. */
+const apiWidthMin = 116;
+const inOneRowMax = 4;
 const machinePadding = 8;
 const machineCardWidthMin = 106;
 const machineWidthMin = 2 * (machineCardWidthMin + machinePadding) + gap;
@@ -123,13 +127,8 @@ function layoutOf(contents: Contents, room: Size): Layout {
   const beside = sidesOf(names, width, margin - 4, isWide);
   const lowestApiY = bottomOf(beside.places) - cardHeight - 44;
   const apiY = Math.max(storeBottom + 40, isWide ? Math.min(storeBottom + 96, lowestApiY) : 0);
-  const apis = rowOf(inZone(names, 'api'), 'api', {
-    middle: width / 2,
-    y: apiY,
-    width: apiWidth,
-    step: Math.min(apiWidth + 64, (centreWidth + gap) / Math.max(1, inZone(names, 'api').length)),
-  });
-  const busY = apiY + cardHeight + 22;
+  const apis = apiserversOf(inZone(names, 'api'), { middle: width / 2, y: apiY }, centreWidth);
+  const busY = Math.max(apiY + cardHeight, bottomOf(apis)) + 22;
   const sides = isWide ? beside : sidesOf(names, width, busY + 8, isWide);
   const machines = machinesOf(contents, Math.max(busY, bottomOf(sides.places)) + 4, room);
   const places = [...store, ...apis, ...sides.places, ...machines.places];
@@ -171,14 +170,15 @@ function inZone(names: readonly string[], zone: Appearance['zone']): string[] {
   );
 }
 
-/** Many members alternate between two rows, so each takes half of a step. */
-function stepsOfStore(members: number): number {
-  return members > membersInOneRowMax ? (members + 1) / 2 : members;
+/** Many members or apiservers alternate between two rows, so each takes half of a step. */
+function stepsOf(cards: number): number {
+  return cards > inOneRowMax ? (cards + 1) / 2 : cards;
 }
 
 function centreWidthMin(names: readonly string[]): number {
-  const store = stepsOfStore(inZone(names, 'store').length) * (memberWidth.min + gap);
-  return Math.max(store, inZone(names, 'api').length * (apiWidth + gap)) - gap;
+  const store = stepsOf(inZone(names, 'store').length) * (memberWidth.min + gap);
+  const apis = inZone(names, 'api').length;
+  return Math.max(store, stepsOf(apis) * ((apis > inOneRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
 }
 
 function wideWidthMin(names: readonly string[]): number {
@@ -202,14 +202,24 @@ function rowOf(
 }
 
 function storeOf(members: readonly string[], middle: number, room: number): Placed[] {
-  const step = Math.min(220, (room + gap) / Math.max(1, stepsOfStore(members.length)));
+  const step = Math.min(220, (room + gap) / Math.max(1, stepsOf(members.length)));
   const y = margin + captionHeight + 12;
-  if (members.length <= membersInOneRowMax) {
+  if (members.length <= inOneRowMax) {
     const width = Math.max(memberWidth.min, Math.min(memberWidth.max, step - 40));
     return rowOf(members, 'store', { middle, y, width, step });
   }
   const row = rowOf(members, 'store', { middle, y: y - 14, width: memberWidth.min, step: step / 2 });
-  return row.map((place, at) => (at % 2 === 0 ? place : { ...place, y: place.y + cardHeight + 24 }));
+  return inTwoRows(row, 24);
+}
+
+function apiserversOf(names: readonly string[], at: { middle: number; y: number }, room: number): Placed[] {
+  const step = Math.min(apiWidth + 64, (room + gap) / Math.max(1, stepsOf(names.length)));
+  if (names.length <= inOneRowMax) return rowOf(names, 'api', { ...at, width: apiWidth, step });
+  return inTwoRows(rowOf(names, 'api', { ...at, width: apiWidthMin, step: step / 2 }), 8);
+}
+
+function inTwoRows(row: readonly Placed[], distance: number): Placed[] {
+  return row.map((place, at) => (at % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
 }
 
 function sidesOf(names: readonly string[], width: number, top: number, isWide: boolean) {
@@ -236,13 +246,15 @@ function sidesOf(names: readonly string[], width: number, top: number, isWide: b
 }
 
 /** Returns a box for each machine, in rows of equal length. They share the height that is left. */
-function machinesOf({ names, podsHeight, hasOtherNodes }: Contents, top: number, room: Size) {
+function machinesOf(contents: Contents, top: number, room: Size) {
+  const { names, podsHeight, hasOtherNodes, foreignNodes = [] } = contents;
   const cardsOf = new Map<string, string[]>();
   // Guests come last, so that the boxes have the order of the nodes.
   for (const name of names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)))) {
     const machine = machineNameOf(name, names);
     if (machine !== undefined) cardsOf.set(machine, [...(cardsOf.get(machine) ?? []), name]);
   }
+  for (const node of foreignNodes) if (!cardsOf.has(node)) cardsOf.set(node, []);
   if (hasOtherNodes && !cardsOf.has(otherNodes)) cardsOf.set(otherNodes, []);
   const perRowAt = (left: number) => Math.floor((room.width - left - margin + gap) / (machineWidthMin + gap));
   // Links reach the lower rows along the left edge.

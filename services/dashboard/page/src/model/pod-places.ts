@@ -54,7 +54,7 @@ export function podSizeOf(groups: readonly PodGroup[], room: Size): PodSize {
 
 /** Returns the least room for pods in each machine. It grows in few steps, so that the drawing stays calm. */
 export function podsHeightFor(mostPods: number): number {
-  return mostPods <= 60 ? 64 : mostPods <= 150 ? 112 : 192;
+  return mostPods <= 60 ? 48 : mostPods <= 150 ? 112 : 192;
 }
 
 export interface PodMove {

@@ -12,6 +12,8 @@ export interface RaftSample {
   readonly atMs: number;
   /** undefined: the member did not respond. */
   readonly status: RaftMemberStatus | undefined;
+  /** The member has left the cluster. */
+  readonly isRemoved?: true;
 }
 
 export interface RaftEvent {
@@ -51,11 +53,29 @@ export class RaftHistory {
     samples.push({ atMs, status });
     if (samples.length > samplesMax) samples.shift();
     this.#members.set(name, samples);
-    const event = eventOf(atMs, name, before?.status, status, before !== undefined);
+    const isNew = before === undefined ? status?.role === 'learner' : before.isRemoved;
+    if (isNew) this.#note({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
+    else if (before !== undefined) this.#note(eventOf(atMs, name, before.status, status));
+  }
+
+  /** Records that all other members have left the cluster. Returns whether there was one. */
+  keepOnly(timeMs: number, names: readonly string[]): boolean {
+    const left = [...this.#members].filter(
+      ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,
+    );
+    for (const [member, samples] of left) {
+      const atMs = Math.max(timeMs, samples.at(-1)?.atMs ?? 0);
+      samples.push({ atMs, status: undefined, isRemoved: true });
+      this.#note({ atMs, member, text: 'is removed from the cluster', tone: 'plain' });
+    }
+    return left.length > 0;
+  }
+
+  #note(event: RaftEvent | undefined): void {
     if (event !== undefined) this.#events = [...this.#events, event].slice(-eventsMax);
   }
 
-  /** Sorted by name. */
+  /** Sorted by name. They include removed members. */
   get names(): string[] {
     return [...this.#members.keys()].sort();
   }
@@ -74,8 +94,14 @@ export class RaftHistory {
     };
   }
 
+  /** Returns the members that the cluster had at the moment. */
   at(atMs: number): RaftMoment[] {
-    return this.names.map((name) => ({ name, status: latest(this.#members.get(name) ?? [], atMs)?.status }));
+    return this.names.flatMap((name) => {
+      const samples = this.#members.get(name) ?? [];
+      const sample = latest(samples, atMs);
+      const isAbsent = sample === undefined ? samples[0]?.status?.role === 'learner' : sample.isRemoved;
+      return isAbsent ? [] : [{ name, status: sample?.status }];
+    });
   }
 
   timerAt(name: string, atMs: number): RaftElectionTimer | undefined {
@@ -95,15 +121,15 @@ export class RaftHistory {
 
   roles(name: string, toMs: number): RoleSpan[] {
     const spans: RoleSpan[] = [];
-    for (const { atMs, status } of this.#members.get(name) ?? []) {
-      const role = status?.role ?? 'gone';
+    for (const { atMs, status, isRemoved } of this.#members.get(name) ?? []) {
+      const role = status?.role ?? (isRemoved ? 'removed' : 'gone');
       const term = status?.term ?? 0;
       const last = spans.at(-1);
       if (last?.role === role && last.term === term) continue;
       if (last !== undefined) spans[spans.length - 1] = { ...last, toMs: atMs };
       spans.push({ fromMs: atMs, toMs, role, term });
     }
-    return spans;
+    return spans.filter(({ role }) => role !== 'removed');
   }
 }
 
@@ -118,6 +144,17 @@ export function termAt(status: RaftMemberStatus | undefined, index: number): num
   return status.terms?.findLast((start) => start.index <= index)?.term;
 }
 
+/** Returns `quorum 2 of 3 voters`, according to the member with the newest log, and the learners. */
+export function quorumText(moments: readonly RaftMoment[]): string {
+  const statuses = moments
+    .flatMap(({ status }) => status ?? [])
+    .sort((a, b) => b.appliedIndex - a.appliedIndex);
+  const learners = statuses.filter(({ role }) => role === 'learner').length;
+  const voters = statuses[0]?.voters?.length ?? moments.length - learners;
+  const quorum = `quorum ${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'}`;
+  return learners === 0 ? quorum : `${quorum}, ${learners} ${learners === 1 ? 'learner' : 'learners'}`;
+}
+
 /** Formats a role for people. */
 export function roleText(role: string): string {
   return role === 'preCandidate' ? 'pre-candidate' : role;
@@ -128,12 +165,12 @@ function eventOf(
   member: string,
   before: RaftMemberStatus | undefined,
   after: RaftMemberStatus | undefined,
-  known: boolean,
 ): RaftEvent | undefined {
-  if (!known) return undefined;
   if (after === undefined) return { atMs, member, text: 'does not answer', tone: 'gone' };
   if (before === undefined)
     return { atMs, member, text: `is back as ${roleText(after.role)} in term ${after.term}`, tone: 'plain' };
+  if (before.role === 'learner' && after.role === 'follower')
+    return { atMs, member, text: 'is promoted to a voter', tone: 'plain' };
   if (before.role !== after.role) {
     const tone = after.role === 'leader' ? 'leader' : after.role === 'follower' ? 'plain' : 'candidate';
     return { atMs, member, text: `${roleText(after.role)} in term ${after.term}`, tone };

@@ -41,8 +41,7 @@ export function plannedLinks(names: readonly string[]): Set<string> {
 export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   if (rank[a.zone] > rank[b.zone]) return routeOf(b, a, layout).toReversed();
   if (b.zone === 'store') return betweenMembers(a, b, layout);
-  if (a.zone === 'store' && b.zone === 'api')
-    return fromMember(a, { x: leaning(b, a), y: b.y }, layout, leaning(a, b));
+  if (a.zone === 'store' && b.zone === 'api') return toApiserver(a, b, layout);
   const lane = a.zone === 'api' ? laneOf(a, layout) : 0;
   const [first, second] = [toBus(a, lane, layout), toBus(b, lane, layout)];
   // Two cards on one rail need not go as far as the bus.
@@ -116,6 +115,14 @@ function fromMachine(card: Placed, lane: number, { machines, width, busY }: Layo
 /** Returns the x on a card's upper or lower edge where a line starts, slightly towards the other card. */
 function leaning(from: Placed, to: Placed): number {
   return from.railX + Math.max(-0.36, Math.min(0.36, (to.railX - from.railX) / 900)) * from.width;
+}
+
+/** An apiserver in the lower of two rows is reached through the gap above it. */
+function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
+  const top = Math.min(...inZone(layout, 'api').map(({ y }) => y));
+  const startX = leaning(member, api);
+  if (api.y === top) return fromMember(member, { x: leaning(api, member), y: top }, layout, startX);
+  return [...fromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
 }
 
 /** A member in the upper of two rows first goes down through the gap below it. */

@@ -5,7 +5,7 @@ import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
-import { isBad, type NodeCard, type NodeLoad, nodeLoads, shareOf, taintText } from './model/nodes.js';
+import { isBad, type NodeCard, type NodeLoad, nodeLoads, shareOf, taintText, zoneOf } from './model/nodes.js';
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, FeedBanner, PodCells, Spinner, ToneLegend, Trouble } from './parts.js';
@@ -124,6 +124,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
         <CordonButton node={node} />
       </div>
       <p class="muted o-about">
+        {zoneOf(node) === undefined ? null : `zone ${zoneOf(node)}, `}
         {node.about}, <Age since={node.createdMs} />
       </p>
       <Meter

@@ -1,12 +1,14 @@
 import './pod-status.css';
 import type { ContainerStatus, Pod } from '@kubelab/api';
 import type { JsonObject } from '@kubelab/api/json';
+import { claimNamesOf } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, request } from '../api.js';
 import { poll } from './clock.js';
 import { EventsTable, useEvents } from './events-tab.js';
 import { containerStatusesOf, exitText, findingsOf } from './model/pod-findings.js';
 import { podLink } from './places.js';
+import { PodVolumes } from './pod-volumes.js';
 
 const eventsShown = 5;
 const linesShown = 10;
@@ -34,6 +36,7 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
           </li>
         ))}
       </ul>
+      {claimNamesOf(pod).length === 0 ? null : <PodVolumes pod={pod} />}
       {containers.length === 0 ? null : <Containers containers={containers} />}
       {logged === undefined || !hasRun(logged) ? null : (
         <section>

@@ -138,15 +138,15 @@ function Decisions({ pod }: { readonly pod: string }) {
   );
 }
 
-/** Returns the running schedulers or, while these are unknown, the names in every cluster. */
+/** Returns the running schedulers or, while these are unknown, the usual names. */
 function schedulerNames(): string[] {
   const names = components.value.filter(({ component }) => component === 'scheduler').map(({ name }) => name);
-  return names.length === 0 ? ['scheduler-0', 'scheduler-1'] : names;
+  return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : names;
 }
 
 /** Only the scheduler that is the leader can answer. */
 async function askLeader(names: readonly string[], method: string, head: object): Promise<object> {
-  let last = new Error('no scheduler is running');
+  let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of names) {
     try {
       return await call<object>(name, method, head);

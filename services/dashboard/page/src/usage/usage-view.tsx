@@ -25,7 +25,7 @@ export default function UsageView() {
       </header>
       <Filters address={address} />
       {error === undefined ? null : (
-        <Notice tone="bad" title={isRefused ? 'This cannot be shown' : 'history-0 does not answer'}>
+        <Notice tone="bad" title={isRefused ? 'This cannot be shown' : 'The usage cannot be read'}>
           {error.message}
         </Notice>
       )}

@@ -11,6 +11,10 @@ import { quantityValue } from '@kubelab/api';
  * | `exit-code`    | its exit code at that end                                               | 0                                    |
  * | `failures`     | this many first runs end with 1 (or `exit-code`), the others with 0     | none                                 |
  * | `ready-delay`  | from a container's start until it is ready                              | 0                                    |
+ * | `ready`        | `false`: it is not ready                                                | true                                 |
+ * | `oom-killed`   | `true`: a run that ends by itself has code 137 and the reason OOMKilled | false                                |
+ * | `image-pull-fails` | `true`: its image cannot be pulled                                      | false                                |
+ * | `log`          | the text of its log                                                     | a note that it is simulated          |
  * | `stop-delay`   | from SIGTERM until it ends; SIGKILL still follows after the grace       | 0                                    |
  * | `cpu-usage`, `memory-usage` | the usage that it reports, as quantities (`250m`, `64Mi`)  | 0                                    |
  */
@@ -18,6 +22,9 @@ export interface HollowLife {
   /** Infinity: until it is stopped. */
   readonly runMs: number;
   readonly exitCode: number;
+  readonly isOomKilled: boolean;
+  readonly log: string;
+  /** Infinity: never. */
   readonly readyMs: number;
   readonly stopMs: number;
   readonly cpuNanoCores: number;
@@ -27,6 +34,8 @@ export interface HollowLife {
 export type Annotations = Readonly<Record<string, string>>;
 
 export const hollowDomain = 'hollow.kubelab.dev';
+/** hollowPod() lists the images of the containers with `image-pull-fails` here, separated by spaces. */
+export const missingImagesAnnotation = `${hollowDomain}/missing-images`;
 
 const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
@@ -44,6 +53,11 @@ export function hollowSetting(annotations: Annotations, key: string, container?:
   return own ?? annotations[`${hollowDomain}/${key}`];
 }
 
+export function readyMsOf(annotations: Annotations, container: string): number {
+  if (hollowSetting(annotations, 'ready', container) === 'false') return Number.POSITIVE_INFINITY;
+  return parseDuration(hollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
+}
+
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
 export function lifeOf(annotations: Annotations, container: string, attempt: number): HollowLife {
   const setting = (key: string) => hollowSetting(annotations, key, container);
@@ -56,11 +70,14 @@ export function lifeOf(annotations: Annotations, container: string, attempt: num
   const failing = failures !== undefined && attempt < failures;
   const exitCode =
     failures === undefined ? (count('exit-code') ?? 0) : failing ? (count('exit-code') ?? 1) : 0;
+  const isOomKilled = setting('oom-killed') === 'true' && (failures === undefined || failing);
   return {
     // A run that is to fail must have an end.
-    runMs: duration('run-duration') ?? (failing ? 1_000 : Number.POSITIVE_INFINITY),
-    exitCode,
-    readyMs: duration('ready-delay') ?? 0,
+    runMs: duration('run-duration') ?? (failing || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),
+    exitCode: isOomKilled ? 137 : exitCode,
+    isOomKilled,
+    log: setting('log') ?? 'This container is simulated and runs no program.',
+    readyMs: readyMsOf(annotations, container),
     stopMs: duration('stop-delay') ?? 0,
     cpuNanoCores: Math.round(quantityValue(setting('cpu-usage')) * 1e9),
     memoryBytes: Math.round(quantityValue(setting('memory-usage'))),

@@ -1,4 +1,4 @@
-import type { Pod, ContainerStatus as PodContainerStatus } from '@kubelab/api';
+import { deepEqual, type Pod, type ContainerStatus as PodContainerStatus } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import {
   type CommandStreams,
@@ -15,7 +15,7 @@ import {
 import type { ContainerStats } from '../cri-stats.js';
 import type { Image } from '../process/images.js';
 import { addressAt, nextAddress } from '../process/network.js';
-import { type HollowLife, lifeOf } from './life.js';
+import { type Annotations, type HollowLife, lifeOf, missingImagesAnnotation } from './life.js';
 import type { TimingWheel, WheelEntry } from './timing-wheel.js';
 
 export interface HollowRuntimeOptions {
@@ -27,13 +27,13 @@ export interface HollowRuntimeOptions {
 
 interface HollowContainer {
   status: ContainerStatus;
-  readonly life: HollowLife;
+  life: HollowLife;
   startedMs: number;
   end: WheelEntry | undefined;
 }
 
 interface HollowSandbox {
-  readonly sandbox: PodSandbox;
+  sandbox: PodSandbox;
   readonly containers: Map<string, HollowContainer>;
 }
 
@@ -56,8 +56,23 @@ export class HollowRuntime implements ContainerRuntime {
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const known = this.#sandboxes.get(config.uid);
-    if (known !== undefined) return known.sandbox;
-    return this.#addSandbox(config, config.hostNetwork ? this.#options.nodeIp : this.#takeAddress());
+    if (known === undefined)
+      return this.#addSandbox(config, config.hostNetwork ? this.#options.nodeIp : this.#takeAddress());
+    if (!deepEqual(known.sandbox.annotations, config.annotations))
+      this.#reconfigure(known, config.annotations);
+    return known.sandbox;
+  }
+
+  /** Applies changed settings to the running containers. Their times still count from their starts. */
+  #reconfigure(known: HollowSandbox, annotations: Annotations): void {
+    known.sandbox = { ...known.sandbox, annotations };
+    for (const container of known.containers.values()) {
+      const { status, startedMs } = container;
+      if (status.state !== 'CONTAINER_RUNNING') continue;
+      container.life = lifeOf(annotations, status.name, status.attempt);
+      container.end?.cancel();
+      this.#goOn(container, status, this.#options.world.clock.monotonicMs() - startedMs);
+    }
   }
 
   #addSandbox(config: PodSandboxConfig, ip: string): PodSandbox {
@@ -123,21 +138,24 @@ export class HollowRuntime implements ContainerRuntime {
     const { wheel, world } = this.#options;
     container.status = status;
     container.startedMs = world.clock.monotonicMs() - sinceMs;
-    const { runMs, exitCode } = container.life;
+    const { runMs, exitCode, isOomKilled } = container.life;
     if (runMs === Number.POSITIVE_INFINITY) return;
     container.end = wheel.schedule(runMs - sinceMs, () => {
-      if (!this.#end(container, exitCode)) return;
+      if (!this.#end(container, exitCode, isOomKilled ? 'OOMKilled' : undefined)) return;
       const sandbox = this.#sandboxes.get(status.podSandboxId)?.sandbox;
       if (sandbox !== undefined) this.#ended(sandbox);
     });
   }
 
   /** Returns whether the container was running. */
-  #end(container: HollowContainer, exitCode: number): boolean {
+  #end(
+    container: HollowContainer,
+    exitCode: number,
+    reason = exitCode === 0 ? 'Completed' : 'Error',
+  ): boolean {
     container.end?.cancel();
     if (container.status.state !== 'CONTAINER_RUNNING') return false;
     const finishedAtMs = this.#options.world.clock.nowMs();
-    const reason = exitCode === 0 ? 'Completed' : 'Error';
     container.status = { ...container.status, state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs };
     return true;
   }
@@ -228,12 +246,21 @@ export class HollowRuntime implements ContainerRuntime {
     return isInvalid(image) ? undefined : noImage;
   }
 
-  async PullImage(image: string): Promise<Image> {
+  async PullImage(image: string, _auth?: unknown, _handler?: string, podUid = ''): Promise<Image> {
+    const missing = this.#sandboxes.get(podUid)?.sandbox.annotations[missingImagesAnnotation];
+    if (missing?.split(' ').includes(image) === true)
+      throw new RuntimeError(
+        `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`,
+      );
     if (!isInvalid(image)) return noImage;
     const host = image.split('/')[0];
     throw new RuntimeError(
       `failed to pull and unpack image "${image}": failed to resolve reference "${image}": dial tcp: lookup ${host}: no such host`,
     );
+  }
+
+  logOf(containerId: string): string {
+    return this.#find(containerId)?.life.log ?? '';
   }
 
   has(uid: string): boolean {
@@ -283,7 +310,7 @@ export class HollowRuntime implements ContainerRuntime {
   }
 }
 
-export const noProcess = 'the container is hollow: it has no process';
+export const noProcess = 'the container is hollow: it has no process, because its node is simulated';
 
 const noImage: Image = { entrypoint: [], env: {}, workingDir: '' };
 

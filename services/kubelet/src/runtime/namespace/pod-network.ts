@@ -1,4 +1,4 @@
-import { filterTableName, serviceTableName } from '@kubelab/network-policy';
+import { faultNames, filterTableName, serviceTableName } from '@kubelab/network-policy';
 import type { World } from '@kubelab/world';
 import { addressAt } from '../process/network.js';
 import { attachPodIpv6, removeIpv6, setUpIpv6 } from './pod-network-ipv6.js';
@@ -69,17 +69,18 @@ export async function masquerade(world: World, network: PodNetwork): Promise<str
   return output.trim() || undefined;
 }
 
-/** Also removes kube-proxy's rules for NetworkPolicies and Services. Idempotent. */
+/** Also removes kube-proxy's rules for NetworkPolicies, Services and faults. Idempotent. */
 export async function removePodNetwork(world: World, network: PodNetwork): Promise<void> {
   const { name, podCidr, serviceCidr } = network;
   const gateway = gatewayOf(podCidr);
+  const faults = faultNames(podCidr);
   const tables = [filterTableName(podCidr), serviceTableName(gateway)];
   const args = [name, gateway, podCidr, serviceCidr, metricOf(podCidr), clusterCidrOf(network)];
   if (network.ipv6Cidr !== undefined) await removeIpv6(world, { name, podCidr: network.ipv6Cidr, tables });
   await runScriptFile(
     world,
     'network-down.sh',
-    [...args, unmaskedOf(network) ?? podsOfMachine, ...tables],
+    [...args, unmaskedOf(network) ?? podsOfMachine, faults.name, faults.routeTable, ...tables],
     `network ${name}`,
   );
 }

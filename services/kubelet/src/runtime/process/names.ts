@@ -1,3 +1,4 @@
+import { currentOf, type MayChange } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
 import { resolvConfText } from '../resolv-conf.js';
@@ -8,7 +9,7 @@ export interface DnsServers {
   /** Addresses of the Service `kube-dns`, with port 53. */
   readonly service: readonly string[];
   /** `HOST:PORT` of the servers behind it, for machines where kube-proxy may not listen on port 53. */
-  readonly endpoints: readonly string[];
+  readonly endpoints: MayChange<readonly string[]>;
 }
 
 const fileName = 'resolv.conf';
@@ -49,7 +50,7 @@ export class PodNames {
     const { service, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
     if (!servers.some((server) => service.includes(server))) return {};
-    const all = [...servers, ...endpoints];
+    const all = [...servers, ...currentOf(endpoints)];
     return { KUBELAB_DNS: JSON.stringify({ servers: all, searches, options }) };
   }
 

@@ -1,4 +1,4 @@
-import { grpcCode, type RemoteChannel, RemoteError } from './channel.adapter.js';
+import { type GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { calls, fromPairs } from './messages.js';
 
 /** systemd creates a slice when the first unit names it. */
@@ -8,14 +8,14 @@ const folder = '/k8s.io';
 
 /**
  * Returns the `cgroup_parent` for pods. A runtime that lets systemd make its control groups needs a slice.
- * Rejects with RemoteError.
+ * Rejects with GrpcError.
  */
-export async function cgroupParentOf(channel: RemoteChannel, timeoutMs: number): Promise<string> {
+export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): Promise<string> {
   try {
     const { linux } = await channel.call(calls.runtimeConfig, {}, timeoutMs);
     return linux?.cgroupDriver === 'SYSTEMD' ? slice : folder;
   } catch (error) {
-    if (!(error instanceof RemoteError && error.code === grpcCode.unimplemented)) throw error;
+    if (!(error instanceof GrpcError && error.code === grpcCode.unimplemented)) throw error;
   }
   // containerd 1 lacks that call, but its verbose status has its configuration.
   const { info } = await channel.call(calls.status, { verbose: true }, timeoutMs);

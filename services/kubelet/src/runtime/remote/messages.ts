@@ -247,11 +247,6 @@ const call = <Request, RequestIn, Response, ResponseIn>(
   response: MessageOf<Response, ResponseIn>,
 ) => ({ path: `/runtime.v1.${service}/${name}`, request, response });
 type MessageOf<Out, In> = { decode(bytes: Uint8Array): Out; encode(value: In): Buffer };
-export type Call<RequestIn, Response> = {
-  readonly path: string;
-  readonly request: { encode(value: RequestIn): Buffer };
-  readonly response: { decode(bytes: Uint8Array): Response };
-};
 
 /** The calls of the interface that the kubelet needs. */
 export const calls = {

@@ -77,6 +77,22 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
   return undefined;
 }
 
+/** Ends one pod, also beside a running kubelet. Rejects with RuntimeError if the runtime does not answer. */
+export async function endRemotePod(
+  world: World,
+  { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
+): Promise<void> {
+  const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
+  if (node === undefined) return;
+  const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
+  try {
+    for (const sandbox of await runtime.ListPodSandbox())
+      if (sandbox.uid === uid) await runtime.StopPodSandbox(sandbox.id);
+  } finally {
+    runtime.close();
+  }
+}
+
 async function unreachable(runtime: RemoteRuntime): Promise<string | undefined> {
   try {
     await runtime.version();

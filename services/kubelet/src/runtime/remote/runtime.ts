@@ -1,3 +1,4 @@
+import { type Call, GrpcChannel } from '@kubelab/wire/grpc';
 import type { World } from '@kubelab/world';
 import { interruptedFile } from '../container-file.js';
 import {
@@ -20,7 +21,6 @@ import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { cgroupParentOf } from './cgroup-parent.js';
-import { grpcCode, RemoteChannel, RemoteError } from './channel.adapter.js';
 import {
   configAnnotation,
   inputsAnnotation,
@@ -31,10 +31,10 @@ import {
   toResources,
   toSandboxConfig,
 } from './convert.js';
+import { asRuntimeError, LateError, NotFoundError } from './errors.js';
 import { imageUserOf } from './image-user.js';
 import { createLog, logLink, rotateLog } from './logs.js';
 import {
-  type Call,
   type Container,
   calls,
   fromPairs,
@@ -44,7 +44,7 @@ import {
   toPairs,
 } from './messages.js';
 import { refusalOf } from './refusals.js';
-import { toSandboxStats, toStats } from './stats.js';
+import { listPodStats, toSandboxStats, toStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
 import { bindSubPath, subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
@@ -83,7 +83,7 @@ export interface RemoteRuntimeOptions {
 export class RemoteRuntime implements ContainerRuntime {
   readonly #unusedImages = new UnusedImages();
   readonly #options: RemoteRuntimeOptions;
-  readonly #channel: RemoteChannel;
+  readonly #channel: GrpcChannel;
   #cgroupParent = '';
   #pods = new Map<string, KnownPod>();
   /** The runtime's containers by our ids. */
@@ -93,7 +93,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   constructor(options: RemoteRuntimeOptions) {
     this.#options = options;
-    this.#channel = new RemoteChannel(options.socket);
+    this.#channel = new GrpcChannel(options.socket);
   }
 
   /** Returns the runtime's name and version, for example `containerd://1.6.20`. Rejects with RuntimeError. */
@@ -347,8 +347,9 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
-    const { stats } = await this.#call(calls.listPodSandboxStats, { filter: this.#own() });
-    return toSandboxStats(stats, this.#pods);
+    const list = async (uid?: string) =>
+      (await this.#call(calls.listPodSandboxStats, { filter: this.#own(uid) })).stats;
+    return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
   }
 
   /** Ends are found by listing containers, because not every runtime reports them. */
@@ -478,18 +479,9 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 }
 
-function asRuntimeError(error: unknown): never {
-  if (!(error instanceof RemoteError)) throw error;
-  if (error.code === grpcCode.notFound) throw new NotFoundError(error.message);
-  if (error.code === grpcCode.deadlineExceeded) throw new LateError(error.message);
-  throw new RuntimeError(error.message);
-}
-
 /** The conditions of CRI. Others only inform, such as containerd's about deprecated settings. */
 const required = new Set(['RuntimeReady', 'NetworkReady']);
 const createError = { reason: 'CreateContainerError' };
-class NotFoundError extends RuntimeError {}
-class LateError extends RuntimeError {}
 
 function idOf({ labels: pairs, metadata }: Container): string {
   return `${fromPairs(pairs)[labels.uid]}_${metadata?.name}_${metadata?.attempt}`;

@@ -1,4 +1,6 @@
+import { RuntimeError } from '../cri.js';
 import type { ContainerStats, PodSandboxStats } from '../cri-stats.js';
+import { LateError } from './errors.js';
 import type { RemotePodStats, RemoteStats } from './messages.js';
 
 /** The containers or sandboxes of this kubelet, by its own ids. */
@@ -45,4 +47,23 @@ export function toSandboxStats(records: readonly RemotePodStats[], known: Known)
     const sent = { bytes: use.txBytes?.value ?? 0, errors: use.txErrors?.value ?? 0 };
     return [{ podSandboxId, interfaces: [{ name: use.name, received, sent }] }];
   });
+}
+
+/**
+ * containerd fails the whole list if it cannot measure a single pod, for example one that is just ending.
+ * Then each pod is asked for by its uid. Rejects with the list's error if none can be measured.
+ */
+export async function listPodStats(
+  list: (uid?: string) => Promise<readonly RemotePodStats[]>,
+  uids: readonly string[],
+): Promise<readonly RemotePodStats[]> {
+  try {
+    return await list();
+  } catch (error) {
+    if (!(error instanceof RuntimeError) || error instanceof LateError) throw error;
+    const results = await Promise.allSettled(uids.map((uid) => list(uid)));
+    const records = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    if (records.length === 0) throw error;
+    return records;
+  }
 }

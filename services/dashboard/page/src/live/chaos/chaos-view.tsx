@@ -1,6 +1,7 @@
 import { useEffect } from 'preact/hooks';
 import './chaos.css';
 import { Notice } from '../../ui/notice.js';
+import { lacks } from '../live.js';
 import { activeFaults, chaosError, chaosMessage, heal, startChaos } from './chaos.js';
 import { FaultForm } from './fault-form.js';
 import { FaultLists } from './fault-lists.js';
@@ -30,7 +31,7 @@ export default function ChaosView() {
         </button>
       </header>
       {chaosError.value === '' ? null : (
-        <Notice tone="warn" title="chaos-0 does not answer">
+        <Notice tone="warn" title={lacks('chaos') ? 'Faults need chaos-0' : 'chaos-0 does not answer'}>
           {chaosError.value}
         </Notice>
       )}

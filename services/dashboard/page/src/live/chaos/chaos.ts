@@ -1,6 +1,7 @@
-import type { Fault, FaultRecord, VerdictReport } from '@kubelab/chaos';
+import type { FaultRecord, VerdictReport } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { ApiError, call, follow } from '../../api.js';
+import type { FaultInput } from '../../model/fault-fields.js';
 
 /** The faults and the verdict of chaos-0, which are followed while the page is open. */
 const retryMs = 2_000;
@@ -67,7 +68,7 @@ function followVerdict(): void {
 }
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
-export async function inject(fault: Fault, text: string): Promise<string | undefined> {
+export async function inject(fault: FaultInput, text: string): Promise<string | undefined> {
   return said(async () => {
     const { id } = await call<{ id: string }>(engine, 'chaos.inject', {
       fault,

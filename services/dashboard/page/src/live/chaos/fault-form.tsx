@@ -1,5 +1,11 @@
 import { useSignal } from '@preact/signals';
-import { type FaultChoice, type FaultField, faultChoices, faultOf } from '../../model/fault-fields.js';
+import {
+  type FaultChoice,
+  type FaultField,
+  faultChoices,
+  faultOf,
+  withPresentNames,
+} from '../../model/fault-fields.js';
 import { route } from '../../router.js';
 import { components } from '../live.js';
 import { chaosError, inject } from './chaos.js';
@@ -19,8 +25,9 @@ export function FaultForm() {
   const busy = useSignal(false);
   const choice = faultChoices.find((one) => one.kind === kind.value);
   if (choice === undefined) return null;
+  const names = components.value.map(({ name }) => name);
   const key = (name: string) => `${choice.kind}.${name}`;
-  const value = ({ name, initial }: FaultField) => typed.value[key(name)] ?? initial;
+  const value = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, names);
   const set = (name: string, text: string) => {
     typed.value = { ...typed.value, [key(name)]: text };
   };
@@ -32,7 +39,9 @@ export function FaultForm() {
     hint: 's',
     initial: '',
   };
-  const fields = lasts ? [...choice.fields, duration] : choice.fields;
+  const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(value);
+  const shown = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
+  const fields = lasts ? [...shown, duration] : shown;
   const values = () => Object.fromEntries(fields.map((field) => [field.name, value(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
@@ -59,7 +68,7 @@ export function FaultForm() {
           ))}
         </fieldset>
         <p class="muted">{choice.about}</p>
-        <div class="fault-fields">
+        <div class="fault-fields" data-kind={choice.kind}>
           {fields.map((field) => (
             <Field
               key={key(field.name)}
@@ -84,6 +93,9 @@ export function FaultForm() {
 /** Returns the button's text: `Kill leader`, `Break the link`. */
 function submitText({ kind, title }: FaultChoice, values: Readonly<Record<string, string>>): string {
   if (kind === 'podKill') return 'Kill pods';
+  if (kind === 'podPartition') return 'Separate the pods';
+  if (kind === 'podDelay') return 'Delay the data';
+  if (kind === 'api') return 'Disturb the requests';
   if (kind === 'partition') return 'Separate the groups';
   if (kind === 'link') return 'Break the link';
   if (kind === 'disk' || kind === 'clock') return `Break the ${kind} of ${values.target}`;

@@ -1,4 +1,4 @@
-import type { FailoverReport, FaultRecord } from '@kubelab/chaos';
+import { describeHits, type FailoverReport, type FaultRecord } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import { clockText, durationText } from '../../model/format.js';
 import { activeFaults, faults, heal } from './chaos.js';
@@ -25,7 +25,13 @@ export function FaultLists() {
                     {record.id} · since {clockText(record.injectedAtMs)} · by {origins[record.origin]}
                     {record.error === undefined ? '' : ` · ${record.error}`}
                   </div>
+                  {record.warnings?.map((warning) => (
+                    <div key={warning} class="muted">
+                      Warning: {warning}
+                    </div>
+                  ))}
                 </div>
+                <Hits record={record} />
                 <button type="button" class="button button-small" onClick={() => void heal(record.id)}>
                   Heal
                 </button>
@@ -83,6 +89,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
                     · by {origins[record.origin]}
                   </span>
                 </span>
+                <Hits record={record} />
                 {record.report === undefined ? null : <ReportBadge report={record.report} />}
               </button>
               {open.value === record.id ? <Details record={record} /> : null}
@@ -91,6 +98,16 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
         </ul>
       )}
     </section>
+  );
+}
+
+/** The number changes too often for screen readers to announce it. */
+function Hits({ record }: { readonly record: FaultRecord }) {
+  if (record.hits === undefined) return null;
+  return (
+    <span class="badge number" aria-live="off">
+      {describeHits(record)}
+    </span>
   );
 }
 

@@ -57,8 +57,10 @@ function Lines({ report }: { readonly report: VerdictReport }) {
   const { store, watch, controllers, services } = report;
   const wrong = watch.gaps + watch.duplicates + watch.backwards;
   const waiting = controllers.waitingFor.slice(0, 3).join(', ');
-  const { outageMs, lastFailure } = services;
+  const { outageMs, lastFailure, skipped } = services;
   const failure = outageMs === undefined ? lastFailure : `no answer for ${durationText(outageMs)}`;
+  const counts = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
+  const answers = failure === undefined ? counts : `${counts}: ${failure}`;
   return (
     <ul class="verdict-lines">
       <Line
@@ -83,7 +85,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
       <Line
         good={services.requests === 0 ? null : outageMs === undefined}
         title="Services answer"
-        text={`${countText(services.requests)} requests, ${countText(services.failed)} failed${failure === undefined ? '' : `: ${failure}`}`}
+        text={skipped === undefined ? answers : `not checked: ${skipped}`}
       />
     </ul>
   );

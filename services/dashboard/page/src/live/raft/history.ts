@@ -9,7 +9,11 @@ import { components, onRaft } from '../live.js';
 export const raftHistory = new RaftHistory();
 export const raftChanges = signal(0);
 
+/** The time of the latest report. A busy page handles reports late, so its clock would not fit them. */
+let reportedMs = 0;
+
 onRaft(({ atMs, members, gone }) => {
+  reportedMs = atMs;
   for (const member of members) raftHistory.add(atMs, member.name, member);
   for (const name of gone) raftHistory.add(atMs, name, undefined);
   raftChanges.value += 1;
@@ -20,5 +24,7 @@ components.subscribe((states) => {
     ({ component, state }) => component === 'etcd-raft' && state !== 'running' && state !== 'starting',
   );
   for (const { name, sinceMs } of gone) raftHistory.add(sinceMs, name, undefined);
-  if (gone.length > 0) raftChanges.value += 1;
+  const names = states.map(({ name }) => name);
+  const hasShrunk = names.length > 0 && raftHistory.keepOnly(reportedMs, names);
+  if (gone.length > 0 || hasShrunk) raftChanges.value += 1;
 });

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { clockText, durationText } from '../../model/format.js';
-import { type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
+import { quorumText, type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
 import { Notice } from '../../ui/notice.js';
 import { ElectionTimer } from './election-timer.js';
 import { RaftLogs } from './raft-logs.js';
@@ -75,6 +75,7 @@ function Head(props: {
           <span class={`badge ${leader === undefined ? 'badge-bad' : 'badge-accent'}`} aria-live="polite">
             {leader === undefined ? 'no leader' : `${leader} leads`}
           </span>
+          <span class="badge number">{quorumText(moments)}</span>
           <span class="spacer" />
           {momentMs === undefined || chosen === undefined ? null : (
             <>
@@ -115,6 +116,7 @@ function Member(props: { readonly moment: RaftMoment; readonly children: Compone
         <Fact label="Applied" value={status?.appliedIndex} />
       </dl>
       {props.children}
+      {role === 'learner' ? <p class="muted raft-note">It copies the log, but has no vote.</p> : null}
       {status?.followers === undefined || status.followers.length === 0 ? null : (
         <table class="raft-followers">
           <caption class="visually-hidden">Followers as {name} sees them</caption>

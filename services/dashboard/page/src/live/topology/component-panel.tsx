@@ -124,7 +124,7 @@ function Actions({ name }: { readonly name: string }) {
       </div>
       <OwnFaults faults={mine} />
       <p class="muted" role="status" aria-live="polite">
-        {chaosError.value === '' ? chaosMessage.value : `chaos-0 does not answer: ${chaosError.value}`}
+        {chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`}
       </p>
       <p class="muted">
         Other faults: <a href={`#/chaos?kind=disk&target=${name}`}>disk</a>,{' '}

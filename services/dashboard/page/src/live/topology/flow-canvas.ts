@@ -103,6 +103,8 @@ export class FlowCanvas {
     this.#canvas.style.height = `${height}px`;
     this.#context.setTransform(ratio * scale, 0, 0, ratio * scale, 0, 0);
     this.#sparks = [];
+    // Its new size has cleared the canvas, so the next frame must not be skipped.
+    this.#drawnMs = 0;
   }
 
   show(links: readonly DrawnLink[], options: { selected: string; hidden: ReadonlySet<MessageGroup> }): void {

@@ -5,6 +5,7 @@ import { type Happening, incidentOf } from '../../model/happenings.js';
 import { link } from '../../router.js';
 import { chaosError, chaosMessage, inject } from '../chaos/chaos.js';
 import { happenings } from '../happenings.js';
+import { lacks } from '../live.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
 
 const incidentsShown = 2;
@@ -92,6 +93,7 @@ function Stories({ incidents, error }: RecentIncidents) {
 }
 
 function KillButton() {
+  const problem = lacks('chaos') ? 'needs chaos-0' : 'chaos-0 does not answer';
   const busy = useSignal(false);
   const kill = async () => {
     busy.value = true;
@@ -109,7 +111,7 @@ function KillButton() {
         Kill the leader
       </button>
       <p class="muted" role="status" title={chaosMessage.value}>
-        {chaosError.value === '' ? chaosMessage.value : 'chaos-0 does not answer'}
+        {chaosError.value === '' ? chaosMessage.value : problem}
       </p>
     </div>
   );

@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Card } from '../../model/cards.js';
 import { type Machine, machineTitleHeight, otherNodes } from '../../model/layout.js';
+import { type NodeCard, nodeFacts, taintText } from '../../objects/model/nodes.js';
 import { objectLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
 import type { Load } from './placement.js';
@@ -15,8 +16,10 @@ export function MachineBox(props: {
   readonly kubelet: Card['look'];
   /** Docker has a container for the machine, with a name of its own. */
   readonly isContainer: boolean;
+  /** Its kubelet is no component of kubelab, so the box has no cards. */
+  readonly isForeign: boolean;
 }) {
-  const { box, load, kubelet, isContainer } = props;
+  const { box, load, kubelet, isContainer, isForeign } = props;
   const { nodes = [], pods = [] } = load ?? {};
   const isShared = box.name === otherNodes;
   const lostNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
@@ -48,11 +51,31 @@ export function MachineBox(props: {
           </span>
         )}
         <span class="muted">
-          {isContainer && !isShared ? box.name.replace('node-', 'machine-') : null}
+          {isContainer ? box.name.replace('node-', 'machine-') : null}
           {load === undefined || isContainer ? null : `${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`}
         </span>
       </header>
+      {isShared || nodes[0] === undefined ? null : <Facts node={nodes[0]} isForeign={isForeign} />}
       {load === undefined ? null : groups}
     </section>
+  );
+}
+
+/** The node's zone, size and taints. The badge beside its name already shows a cordon. */
+function Facts({ node, isForeign }: { readonly node: NodeCard; readonly isForeign: boolean }) {
+  const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);
+  const facts = [...(isForeign ? ['another kubelet'] : []), nodeFacts(node)].filter(Boolean).join(' · ');
+  return (
+    <p
+      class="machine-facts"
+      title={[facts, node.about, ...taints.map((taint) => `taint ${taint}`)].join('\n')}
+    >
+      {facts}
+      {taints.map((taint) => (
+        <span key={taint} class="machine-taint">
+          {taint.replace('node.kubernetes.io/', '')}
+        </span>
+      ))}
+    </p>
   );
 }

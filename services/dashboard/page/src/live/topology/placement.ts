@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
 import { useNodes, usePods } from '../../objects/cluster-feeds.js';
-import type { NodeCard } from '../../objects/model/nodes.js';
+import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { updateHappenings } from '../happenings.js';
 import { clusterNowMs } from '../live.js';
@@ -17,6 +17,8 @@ export interface Load {
 export interface Placement {
   loadOf(box: string): Load;
   readonly hasOtherNodes: boolean;
+  /** Nodes that have a box of their own although their kubelet is no component. */
+  readonly foreignNodes: readonly string[];
   /** The number of pods in the fullest box. */
   readonly mostPods: number;
   readonly unscheduled: readonly PodCell[];
@@ -43,8 +45,10 @@ export function usePlacement(names: readonly string[]): Placement {
   );
   return useMemo(() => {
     const loads = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
+    const foreignNodes = foreignNodesOf(nodes, names);
+    const boxes = new Set(['', ...names, ...foreignNodes]);
     const loadFor = (node: string) => {
-      const box = node === '' || names.includes(node) ? node : otherNodes;
+      const box = boxes.has(node) ? node : otherNodes;
       const load = loads.get(box) ?? { nodes: [], pods: [] };
       loads.set(box, load);
       return load;
@@ -54,6 +58,7 @@ export function usePlacement(names: readonly string[]): Placement {
     return {
       loadOf: (box) => loads.get(box) ?? nothing,
       hasOtherNodes: loads.has(otherNodes),
+      foreignNodes,
       mostPods: Math.max(0, ...[...loads].map(([box, load]) => (box === '' ? 0 : load.pods.length))),
       unscheduled: loads.get('')?.pods ?? [],
       moves,

@@ -92,10 +92,11 @@ export function Plane(props: PlaneProps) {
     names,
     podsHeight: placement === undefined ? 0 : podsHeightFor(placement.mostPods),
     hasOtherNodes: placement?.hasOtherNodes ?? false,
+    foreignNodes: placement?.foreignNodes ?? [],
   };
   const { layout, scale } = useMemo(
     () => (size.width > 0 ? fittedLayout(contents, size) : { layout: undefined, scale: 1 }),
-    [names, size, contents.podsHeight, contents.hasOtherNodes],
+    [names, size, contents.podsHeight, contents.hasOtherNodes, contents.foreignNodes.join()],
   );
   const { canvas, drawing } = useDrawing(props, layout, scale);
   const linkAt = (event: MouseEvent) => drawing.current?.linkAt(event.offsetX, event.offsetY);
@@ -132,7 +133,8 @@ export function Plane(props: PlaneProps) {
               box={box}
               load={placement?.loadOf(box.name)}
               kubelet={card(box.name).look}
-              isContainer={runsInContainers(names)}
+              isContainer={runsInContainers(names) && names.includes(box.name)}
+              isForeign={contents.foreignNodes.includes(box.name)}
             />
           ))}
         </div>

@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type Amounts, add, nothing, type PodCell } from './pods.js';
+import { type Amounts, add, bytesText, cpuText, nothing, type PodCell } from './pods.js';
 
 /** The data that the view of nodes stores per node. */
 export interface NodeCard {
@@ -27,7 +27,7 @@ export function nodeCard(node: Node, status: string): NodeCard {
   const conditions = node.status?.conditions ?? [];
   const info = node.status?.nodeInfo;
   const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-  const platform = info === undefined ? undefined : `${info.operatingSystem}/${info.architecture}`;
+  const platform = info?.operatingSystem ? `${info.operatingSystem}/${info.architecture}` : undefined;
   return {
     key: metadata.name,
     name: metadata.name,
@@ -46,6 +46,30 @@ export function nodeCard(node: Node, status: string): NodeCard {
       .filter((one) => one !== undefined && one !== '')
       .join(', '),
   };
+}
+
+/** With more than these, they share the box of the hollow nodes. */
+const foreignNodesMax = 8;
+
+/** Returns the real nodes whose kubelet is none of the components, such as one that joined by kubeadm. */
+export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
+  const foreign = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
+  return foreign.length > foreignNodesMax ? [] : foreign.map(({ name }) => name).sort();
+}
+
+export function zoneOf({ labels }: NodeCard): string | undefined {
+  return labels['topology.kubernetes.io/zone'];
+}
+
+/** Returns `zone a · 2 CPU · 4Gi`, without the parts that the node has not reported. */
+export function nodeFacts(node: NodeCard): string {
+  const { cpu, memoryBytes } = node.capacity;
+  const zone = zoneOf(node);
+  return [
+    ...(zone === undefined ? [] : [`zone ${zone}`]),
+    ...(cpu > 0 ? [`${cpuText(cpu)} CPU`] : []),
+    ...(memoryBytes > 0 ? [bytesText(memoryBytes)] : []),
+  ].join(' · ');
 }
 
 function amountsOf(resources: Readonly<Record<string, string>> | undefined): Amounts {

@@ -1,30 +1,14 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
-import { connect as connectSocket } from 'node:net';
-import type { Call } from './messages.js';
+import { connect as connectSocket, type Socket } from 'node:net';
+import { type Call, framed, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import type { Exchange } from './methods.js';
+import { shortSocketPath } from './socket-path.adapter.js';
 
-/** The limit of Kubernetes' own client. */
-const responseBytesMax = 16 * 1024 * 1024;
-/** One byte for the compression flag, and four for the length. */
-const headBytes = 5;
 /** The limit of Node.js. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** The codes of gRPC that the kubelet distinguishes. */
-export const grpcCode = { ok: 0, deadlineExceeded: 4, notFound: 5, unimplemented: 12, unavailable: 14 };
-
-/** The runtime refused a call or could not be reached. */
-export class RemoteError extends Error {
-  override readonly name = 'RemoteError';
-  readonly code: number;
-
-  constructor(code: number, message: string) {
-    super(message);
-    this.code = code;
-  }
-}
-
 /** Calls gRPC methods with one request and one response over a Unix socket. */
-export class RemoteChannel {
+export class GrpcChannel {
   readonly #path: string;
   #session: ClientHttp2Session | undefined;
 
@@ -32,14 +16,23 @@ export class RemoteChannel {
     this.#path = path;
   }
 
-  /** Rejects with RemoteError. */
-  call<Request, Response>(
+  /** Rejects with GrpcError. */
+  async call<Request, Response>(
     { path, request, response }: Call<Request, Response>,
     value: Request,
     timeoutMs: number,
   ): Promise<Response> {
+    return response.decode(await this.#send(path, request.encode(value), timeoutMs));
+  }
+
+  /** For `clientOf`. */
+  exchange(timeoutMs: number): Exchange {
+    return (path, request) => this.#send(path, request, timeoutMs);
+  }
+
+  #send(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const fail = (code: number, message: string) => reject(new RemoteError(code, message));
+      const fail = (code: number, message: string) => reject(new GrpcError(code, message));
       const call = this.#open(fail).request({
         ':method': 'POST',
         ':path': path,
@@ -62,9 +55,9 @@ export class RemoteChannel {
       call.on('trailers', note);
       call.on('data', (part: Buffer) => {
         size += part.length;
-        if (size <= responseBytesMax) parts.push(part);
+        if (size <= messageBytesMax) parts.push(part);
         else {
-          fail(grpcCode.unavailable, `the answer has more than ${responseBytesMax} bytes`);
+          fail(grpcCode.unavailable, `the answer has more than ${messageBytesMax} bytes`);
           call.close();
         }
       });
@@ -72,16 +65,9 @@ export class RemoteChannel {
         const code = Number(status['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
           return fail(code, decodeMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
-        try {
-          resolve(response.decode(Buffer.concat(parts).subarray(headBytes)));
-        } catch (error) {
-          reject(error);
-        }
+        resolve(Buffer.concat(parts).subarray(headBytes));
       });
-      const encoded = request.encode(value);
-      const head = Buffer.alloc(headBytes);
-      head.writeUInt32BE(encoded.byteLength, 1);
-      call.end(Buffer.concat([head, encoded]));
+      call.end(framed(request));
     });
   }
 
@@ -93,7 +79,7 @@ export class RemoteChannel {
   #open(fail: (code: number, message: string) => void): ClientHttp2Session {
     if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
       return this.#session;
-    const session = connect('http://localhost', { createConnection: () => connectSocket(this.#path) });
+    const session = connect('http://localhost', { createConnection: () => socketTo(this.#path) });
     session.on('error', (error) => fail(grpcCode.unavailable, `${this.#path}: ${error.message}`));
     session.on('close', () => {
       if (this.#session === session) this.#session = undefined;
@@ -101,6 +87,15 @@ export class RemoteChannel {
     session.unref();
     this.#session = session;
     return session;
+  }
+}
+
+function socketTo(path: string): Socket {
+  try {
+    const short = shortSocketPath(path);
+    return connectSocket(short.path).once('close', short.release);
+  } catch (error) {
+    throw new GrpcError(grpcCode.unavailable, error instanceof Error ? error.message : String(error));
   }
 }
 

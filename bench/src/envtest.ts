@@ -1,0 +1,80 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createEnvironment, until } from 'kubelab/envtest-driver';
+import { machine } from './machine.js';
+import { median } from './median.js';
+
+interface EnvtestOptions {
+  readonly root: string;
+  readonly rounds: number;
+  readonly json: boolean;
+  /** A folder with the real etcd and kube-apiserver. */
+  readonly assets: string | undefined;
+}
+
+interface Round {
+  readonly readyMs: number;
+  readonly stopMs: number;
+  readonly memoryMiB: number;
+}
+
+/** Starts and stops the programs as envtest does. The rows take turns. The first round is not counted. */
+export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
+  const own = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
+  const rows: { name: string; folder: string; env: object; measured: Round[] }[] = [
+    { name: 'kubelab', folder: own, env: {}, measured: [] },
+    {
+      name: 'kubelab, all controllers',
+      folder: own,
+      env: { KUBELAB_ENVTEST_CONTROLLERS: 'all' },
+      measured: [],
+    },
+  ];
+  if (assets !== undefined)
+    rows.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, measured: [] });
+  try {
+    execFileSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'envtest', '--directory', own]);
+    for (let round = 0; round <= rounds; round += 1)
+      for (const { folder, env, measured } of rows) measured.push(await measure(folder, env));
+  } finally {
+    rmSync(own, { recursive: true, force: true });
+  }
+  const figures = rows.map(({ name, measured }) => {
+    const of = (figure: keyof Round) => Math.round(median(measured.slice(1).map((round) => round[figure])));
+    return { name, readyMs: of('readyMs'), stopMs: of('stopMs'), memoryMiB: of('memoryMiB') };
+  });
+  const place = machine(root);
+  const lines = figures.map(
+    ({ name, readyMs, stopMs, memoryMiB }) =>
+      `${name.padEnd(26)}ready in ${readyMs} ms, stopped in ${stopMs} ms, ${memoryMiB} MiB`,
+  );
+  const report = json
+    ? JSON.stringify({ ...place, figures })
+    : [`${place.machine}, ${place.commit}`, ...lines].join('\n');
+  process.stdout.write(`${report}\n`);
+}
+
+async function measure(folder: string, env: object): Promise<Round> {
+  const { startEtcd, startApiserver, call, stop } = await createEnvironment(folder);
+  try {
+    const startedMs = performance.now();
+    const etcd = await startEtcd();
+    const apiserver = await startApiserver([], env);
+    await until(
+      'the namespace exists',
+      async () => (await call('GET /api/v1/namespaces/default')).code === 200,
+    );
+    const readyMs = performance.now() - startedMs;
+    const residentKiB = (pid: number | undefined) =>
+      Number(execFileSync('ps', ['-o', 'rss=', '-p', String(pid)]));
+    const memoryMiB = (residentKiB(etcd.child.pid) + residentKiB(apiserver.child.pid)) / 1024;
+    const stoppingMs = performance.now();
+    await apiserver.stop();
+    await etcd.stop();
+    return { readyMs, stopMs: performance.now() - stoppingMs, memoryMiB };
+  } finally {
+    await stop();
+  }
+}

@@ -1,0 +1,73 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { machine } from '../machine.js';
+
+/** The part of `kubelab shake -o json` that is used here. */
+interface Report {
+  readonly seconds: number;
+  readonly plans: readonly { readonly outcome: string; readonly seconds: number }[];
+  readonly findings: readonly { readonly plan: string | null; readonly plans: readonly string[] }[];
+}
+
+interface Options {
+  readonly root: string;
+  /** The number of searches for each correct operator. */
+  readonly rounds: number;
+  readonly jobs: string;
+  readonly only: string | undefined;
+  readonly json: boolean;
+}
+
+const commands: Readonly<Record<string, readonly string[]>> = {
+  shop: [process.execPath, 'dist/shop.js'],
+  team: ['python3', 'team.py'],
+};
+
+/** Runs a whole search for each mistake of examples/shake, and several for the correct operators. */
+export function benchShake(options: Options): void {
+  const { root, rounds, jobs, only = '', json } = options;
+  const table = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');
+  const mistakes = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
+    ([, operator = '', variant = '']) => ({ operator, variant }),
+  );
+  const correct = Object.keys(commands).map((operator) => ({ operator, variant: 'correct' }));
+  const searches = [...mistakes, ...Array.from({ length: rounds }, () => correct).flat()];
+  const print = (line: string) => (json ? process.stderr : process.stdout).write(`${line}\n`);
+  print(`${Object.values(machine(root)).join(', commit ')}, --jobs ${jobs}`);
+  const rows = searches
+    .filter(({ operator, variant }) => `${operator} ${variant}`.includes(only))
+    .map((subject) => {
+      const row = measure(options, subject);
+      const outcomes = Object.entries(row.outcomes).map(([outcome, count]) => `${count} ${outcome}`);
+      const times = `${row.secondsPerPlan.toFixed(2)} s a plan, ${Math.round(row.seconds)} s in all`;
+      print(
+        `${`${row.operator} ${row.variant}`.padEnd(22)} ${[`findings: ${row.findings.length}`, ...outcomes, times].join(', ')}`,
+      );
+      return row;
+    });
+  const share = (isCorrect: boolean) => {
+    const chosen = rows.filter(({ variant }) => (variant === 'correct') === isCorrect);
+    return `${chosen.filter(({ findings }) => findings.length > 0).length} of ${chosen.length}`;
+  };
+  print(`mistakes found: ${share(false)}; searches of correct operators with a finding: ${share(true)}`);
+  if (json) process.stdout.write(`${JSON.stringify({ ...machine(root), jobs: Number(jobs), rows })}\n`);
+}
+
+function measure({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
+  const cwd = join(root, 'examples/shake');
+  const shake = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
+  const command = [...(commands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
+  const done = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...command], {
+    cwd,
+    env: { ...process.env, INIT_CWD: cwd },
+    encoding: 'utf8',
+  });
+  if (done.stdout === '') throw new Error(`the search failed: ${done.stderr}`);
+  const { seconds, plans, findings }: Report = JSON.parse(done.stdout);
+  const outcomes: Record<string, number> = {};
+  for (const { outcome } of plans) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+  const ran = plans.filter(({ outcome }) => outcome !== 'notRun');
+  const secondsPerPlan = ran.reduce((sum, plan) => sum + plan.seconds, 0) / Math.max(1, ran.length);
+  return { operator, variant, outcomes, secondsPerPlan, seconds, findings };
+}

@@ -1,0 +1,78 @@
+import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
+import { Client, connectApiserver, isNotFound } from '@kubelab/client';
+import { requireCluster } from '../cluster-pki.js';
+import type { CommandHost } from '../command-host.js';
+import { kindOf } from '../library/apply.js';
+import { ManifestError } from '../library/errors.js';
+import { UsageError } from '../output.js';
+import { requireRunning } from '../running-cluster.js';
+import { addressesOf } from '../topology.js';
+import { type AddonName, addonLabel, addonNamespace } from './contract.js';
+
+const lookEveryMs = 500;
+
+/** Runs `work` with a client of the cluster. The API's errors become UsageError. */
+export async function withApi(
+  host: CommandHost,
+  dataDirectory: string,
+  work: (client: Client, inContainers: boolean) => Promise<void>,
+): Promise<void> {
+  const known = await requireCluster(host.world, dataDirectory);
+  await requireRunning(host.world, known);
+  const { cluster, tls } = known;
+  const addresses = addressesOf(cluster, 'apiserver');
+  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
+  try {
+    await work(new Client(transport), cluster.containers === true);
+  } catch (error) {
+    if (error instanceof ManifestError)
+      throw new UsageError(
+        `${error.message}. The objects before it are applied; run the command again, or disable the add-on`,
+      );
+    if (!(error instanceof ApiError)) throw error;
+    throw new UsageError(`${error.message}${error.code >= 500 ? "; see 'kubelab status'" : ''}`);
+  } finally {
+    await transport.close();
+  }
+}
+
+/** Returns the cluster's objects that have the kinds and names of these, in the same order. */
+export async function existing(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
+  const read = async (object: KubeObject) => {
+    const { namespace, name } = object.metadata;
+    return client.for(await kindOf(client, object)).get(namespace, name);
+  };
+  const found = await Promise.all(objects.map((object) => read(object).catch(ifNotFound)));
+  return found.filter((object) => object !== undefined);
+}
+
+export function ifNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+}
+
+export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {
+  const options = { namespace: addonNamespace, labelSelector: `${addonLabel}=${name}` };
+  return (await client.for<Pod>(podKind).list(options)).items;
+}
+
+/**
+ * Asks until the answer is true, and returns false if the time is over before. It survives the loss of an
+ * apiserver, but rejects if the last question fails.
+ */
+export async function holdsWithin(
+  { world: { clock, timers } }: Pick<CommandHost, 'world'>,
+  timeoutMs: number,
+  holds: () => Promise<boolean>,
+): Promise<boolean> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  for (;;) {
+    const isLast = clock.monotonicMs() >= deadlineMs;
+    try {
+      if (await holds()) return true;
+    } catch (error) {
+      if (isLast || !(error instanceof ApiError) || error.code < 500) throw error;
+    }
+    if (isLast) return false;
+    await timers.sleep(lookEveryMs);
+  }
+}

@@ -1,0 +1,63 @@
+import { type ConfigMap, type KubeObject, parseManifests } from '@kubelab/api';
+import { type Disk, parseUserFile } from '@kubelab/world';
+import { type AddonName, addonLabel, addonNamespace } from './contract.js';
+
+interface Addon {
+  readonly description: string;
+  /** The builds with which its manifest was run, in place of the official images. Absent: it never ran. */
+  readonly ranWith?: string;
+  /** ConfigMaps by name, each with its files below deploy/. */
+  readonly configMaps?: Readonly<Record<string, readonly string[]>>;
+  readonly usesGatewayApi?: boolean;
+  /** Printed below its URL. */
+  readonly firstStep: string;
+}
+
+export const catalogue: Readonly<Record<AddonName, Addon>> = {
+  prometheus: {
+    description: 'metrics of apiservers, kubelets and annotated pods',
+    ranWith: "conda-forge's Prometheus 2.34.0",
+    firstStep:
+      'Its page /targets lists what it scrapes. Pods join with the annotations prometheus.io/scrape and prometheus.io/port.',
+  },
+  grafana: {
+    description: 'dashboards for the add-on prometheus',
+    configMaps: {
+      'grafana-provisioning': [
+        'monitoring/grafana/provisioning/dashboards/kubelab.yml',
+        'monitoring/grafana/provisioning/datasources/prometheus.yml',
+      ],
+      // The other dashboards show components that pods cannot scrape.
+      'grafana-boards': [
+        'monitoring/grafana/boards/kubelab-apiserver.json',
+        'monitoring/grafana/boards/kubelab-nodes.json',
+      ],
+    },
+    firstStep: 'Its dashboards are empty unless the add-on prometheus is enabled, too.',
+  },
+  logs: {
+    description: "pods' logs: syslog-ng on each node, and VictoriaLogs",
+    ranWith: "Debian's syslog-ng 3.38.1, and VictoriaLogs 1.26.0 built from its source",
+    firstStep: 'Its page /select/vmui takes queries such as: namespace:default error',
+  },
+  traefik: {
+    description: 'the Gateway API, with a Gateway for all namespaces',
+    ranWith: "conda-forge's Traefik 3.7.1",
+    usesGatewayApi: true,
+    firstStep: 'It serves HTTPRoutes with parentRefs: [{ name: traefik, namespace: kube-system }]',
+  },
+};
+
+/** Returns an add-on's objects in the order in which they are applied. `root` is the package's folder. */
+export async function objectsOf(disk: Disk, root: string, name: AddonName): Promise<KubeObject[]> {
+  const read = async <T>(path: string, parse: (text: string) => T) =>
+    parseUserFile(`deploy/${path}`, await disk.readFile(`${root}/deploy/${path}`), parse);
+  const configMaps: ConfigMap[] = [];
+  for (const [configMap, paths] of Object.entries(catalogue[name].configMaps ?? {})) {
+    const data: Record<string, string> = {};
+    for (const path of paths) data[path.slice(path.lastIndexOf('/') + 1)] = await read(path, String);
+    const metadata = { name: configMap, namespace: addonNamespace, labels: { [addonLabel]: name } };
+    configMaps.push({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+  }
+  return [...configMaps, ...(await read(`addons/${name}.yaml`, parseManifests))];
+}

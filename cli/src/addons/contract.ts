@@ -1,0 +1,20 @@
+export const addonNames = ['prometheus', 'grafana', 'logs', 'traefik'] as const;
+export type AddonName = (typeof addonNames)[number];
+
+/** Its value is an add-on's name. The commands never change or delete an object without it. */
+export const addonLabel = 'kubelab.dev/addon';
+export const addonNamespace = 'kube-system';
+
+export interface EnableOptions {
+  /** The path of a file with the Gateway API's definitions, or `-` for standard input. */
+  readonly definitions?: string;
+  readonly wait: boolean;
+  /** In milliseconds. */
+  readonly timeout: number;
+}
+
+export interface DisableOptions {
+  readonly deleteRoutes: boolean;
+  /** In milliseconds. */
+  readonly timeout: number;
+}

@@ -1,0 +1,89 @@
+import type { DaemonSet, Deployment, KubeObject, Node, Pod } from '@kubelab/api';
+import { type AddonName, addonLabel } from './contract.js';
+
+type Workload = Deployment | DaemonSet;
+
+export const isWorkload = (object: KubeObject): object is Workload =>
+  object.kind === 'Deployment' || object.kind === 'DaemonSet';
+
+export const belongsTo = (name: AddonName, { metadata }: KubeObject): boolean =>
+  metadata.labels?.[addonLabel] === name;
+
+/** Formats an object as `Deployment kube-system/traefik`. */
+export const titleOf = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
+  `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
+
+export interface AddonState {
+  readonly state: 'disabled' | 'not ready' | 'ready';
+  /** Empty unless the state is `not ready`. */
+  readonly reasons: readonly string[];
+}
+
+/** Compares the objects of an add-on's manifest with its objects and pods in the cluster. */
+export function stateOf(cluster: {
+  readonly wanted: readonly KubeObject[];
+  readonly present: readonly KubeObject[];
+  readonly pods: readonly Pod[];
+}): AddonState {
+  const { wanted, present, pods } = cluster;
+  if (present.length === 0) return { state: 'disabled', reasons: [] };
+  const titles = new Set(present.map(titleOf));
+  const missing = wanted.map(titleOf).filter((title) => !titles.has(title));
+  const reasons = [
+    ...missing.map((title) => `${title} is missing`),
+    ...present.filter(isWorkload).flatMap((workload) => whyNotReady(workload, pods)),
+  ];
+  return { state: reasons.length === 0 ? 'ready' : 'not ready', reasons };
+}
+
+function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
+  const { metadata, spec, status } = workload;
+  const title = titleOf(workload);
+  if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1))
+    return [`${title} waits for the controller-manager`];
+  const { desired, updated, ready } = countsOf(workload);
+  if (desired > 0 && updated >= desired && ready >= desired) return [];
+  const problems = pods
+    .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
+    .flatMap((pod) => problemOf(pod) ?? []);
+  const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
+  // The pods of a DaemonSet often have the same problem, on any number of nodes.
+  const problem = refusal ?? problems[0];
+  const summary = `${title} has ${Math.min(ready, updated)} of ${desired} pods ready`;
+  return [problem === undefined ? summary : `${summary}: ${problem}`];
+}
+
+const isDaemonSet = (workload: Workload): workload is DaemonSet => workload.kind === 'DaemonSet';
+
+function countsOf(workload: Workload) {
+  if (isDaemonSet(workload)) {
+    const { desiredNumberScheduled = 0, updatedNumberScheduled = 0, numberReady = 0 } = workload.status ?? {};
+    return { desired: desiredNumberScheduled, updated: updatedNumberScheduled, ready: numberReady };
+  }
+  const { replicas = 0, updatedReplicas = 0, readyReplicas = 0 } = workload.status ?? {};
+  // During a rollout, the ready pods may be those of the previous version.
+  const ready = Math.max(0, readyReplicas - (replicas - updatedReplicas));
+  return { desired: workload.spec?.replicas ?? 1, updated: updatedReplicas, ready };
+}
+
+function problemOf({ metadata: { namespace, name }, spec, status }: Pod): string | undefined {
+  if (!spec?.nodeName) {
+    const message = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message;
+    return `${name} ${message === undefined ? 'waits for a scheduler' : `has no node: ${message}`}`;
+  }
+  const { reason, message } = status?.containerStatuses?.[0]?.state?.waiting ?? {};
+  if (reason === undefined) return undefined;
+  if (reason === 'CrashLoopBackOff') return `${name} keeps crashing ('kubectl logs -n ${namespace} ${name}')`;
+  return `${name} is in ${reason}${message ? `: ${message}` : ''}`;
+}
+
+/** Returns why the nodes cannot run images, with the remedy, or undefined if they can. */
+export function whyNoImages(nodes: readonly Node[], inContainers: boolean): string | undefined {
+  const runtimes = nodes.map(({ status }) => status?.nodeInfo?.containerRuntimeVersion.split(':')[0]);
+  if (runtimes.some((runtime) => runtime !== 'process' && runtime !== 'hollow')) return undefined;
+  if (!runtimes.includes('process')) return "add-ons need a node that runs pods: 'kubelab add node'";
+  const remedy = inContainers
+    ? "set KUBELAB_RUNTIME=namespace, and run 'docker compose up' again"
+    : "start one with 'kubelab --name NAME up --runtime namespace'; 'kubelab doctor' says what that needs";
+  return `add-ons are container images, but this cluster runs pods as processes. They need a cluster with containers: ${remedy}`;
+}

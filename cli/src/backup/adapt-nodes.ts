@@ -1,0 +1,98 @@
+import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
+import { instanceNamed } from '@kubelab/topology';
+import { UsageError } from '../output.js';
+import { givenLabelsPatch } from '../reshape/given-labels.js';
+import { archivePathOf, counted, nodeRequirements } from './claims.js';
+import { editObjects, type Keys } from './stored-objects.js';
+import type { Target } from './target.js';
+
+/** Returns the number of one of kubelab's nodes. Hollow nodes and those that joined have none. */
+function numberOf(name: string): number | undefined {
+  const instance = instanceNamed(name);
+  return instance?.description.kind === 'kubelet' ? instance.index : undefined;
+}
+
+/** Fits Nodes, their pods and their volumes to the target's nodes. `isElsewhere`: it is another cluster. */
+export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): string[] {
+  const isMissing = (name: string) => numberOf(name) !== undefined && !target.nodes.includes(name);
+  const missing = new Set<string>();
+  const changed = new Set<string>();
+  editObjects<Node>(keys, 'core/nodes/', (node) => {
+    const { name } = node.metadata;
+    const number = numberOf(name);
+    if (number === undefined) return undefined;
+    if (isMissing(name)) {
+      missing.add(name);
+      keys.delete(`/registry/coordination.k8s.io/leases/kube-node-lease/${name}`);
+      return 'delete';
+    }
+    // The shape is not in a backup, and a kubelet only labels a Node that it creates.
+    const own = target.own?.[name];
+    if (own?.labels !== undefined || own?.taints !== undefined)
+      Object.assign(node, mergePatch(node, givenLabelsPatch(node, own) ?? {}));
+    const podCIDRs = target.network.podCidr(number).split(',');
+    if (!isElsewhere && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
+    changed.add(name);
+    node.spec = { ...node.spec, podCIDR: podCIDRs[0] ?? '', podCIDRs };
+    // The kubelet reports at once if its Node is not Ready.
+    node.status = { ...node.status, addresses: [], conditions: [] };
+    return undefined;
+  });
+  editObjects<Pod>(keys, 'core/pods/', (pod) => {
+    const node = pod.spec?.nodeName ?? '';
+    if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return undefined;
+    if (isMissing(node) && isTiedToNode(pod)) return 'delete';
+    if (isMissing(node)) delete pod.spec?.nodeName;
+    if (isMissing(node) || changed.has(node)) startAgain(pod);
+    return undefined;
+  });
+  const moves = adaptVolumes(keys, target, isMissing);
+  return [...[...missing].map((name) => `no ${name}, so its pods are scheduled again`), ...moves];
+}
+
+function isTiedToNode({ metadata }: Pod): boolean {
+  const { deletionTimestamp, annotations, ownerReferences = [] } = metadata;
+  return (
+    deletionTimestamp !== undefined ||
+    annotations?.['kubernetes.io/config.mirror'] !== undefined ||
+    ownerReferences.some(({ kind }) => kind === 'DaemonSet')
+  );
+}
+
+/** Its old addresses may belong to a cluster that still runs, so no Service may use them. */
+function startAgain(pod: Pod): void {
+  const { qosClass, conditions = [] } = pod.status ?? {};
+  const kept =
+    pod.spec?.nodeName === undefined ? [] : conditions.filter(({ type }) => type === 'PodScheduled');
+  pod.status = { phase: 'Pending', conditions: kept, ...(qosClass === undefined ? {} : { qosClass }) };
+}
+
+/** The volumes of one missing node go to one other node, because a pod may use several of them. */
+function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => boolean): string[] {
+  const moves = new Map<string, number>();
+  // On a tainted node, the volume's pod would stay Pending.
+  const untainted = target.nodes.filter((name) => target.own?.[name]?.taints === undefined);
+  const candidates = untainted.length > 0 ? untainted : target.nodes;
+  const successor = (name: string) => {
+    const next = candidates[((numberOf(name) ?? 1) - 1) % candidates.length];
+    if (next === undefined)
+      throw new UsageError(
+        `the backup has a volume on ${name}, but this cluster has no node; 'kubelab add node' adds one`,
+      );
+    const move = `of ${name} on ${next}`;
+    moves.set(move, (moves.get(move) ?? 0) + 1);
+    return next;
+  };
+  editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
+    const { spec, metadata } = volume;
+    if (archivePathOf(volume) === undefined || spec?.hostPath === undefined) return undefined;
+    // Otherwise this cluster would use, and in the end delete, the data of the other one.
+    spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
+    for (const requirement of nodeRequirements(volume))
+      requirement.values = (requirement.values ?? []).map((name) =>
+        isMissing(name) ? successor(name) : name,
+      );
+    return undefined;
+  });
+  return [...moves].map(([move, count]) => `${counted(count, 'volume')} ${move}`);
+}

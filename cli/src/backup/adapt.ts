@@ -1,0 +1,64 @@
+import type { ConfigMap, Secret } from '@kubelab/api';
+import { DamagedDocumentError, decodeDocument, NewerFormatError } from '@kubelab/world';
+import { UsageError } from '../output.js';
+import { adaptServices } from './adapt-addresses.js';
+import { adaptNodes } from './adapt-nodes.js';
+import { deleteKeys, editObjects, type Keys, objectsIn } from './stored-objects.js';
+import type { Target } from './target.js';
+
+/** The newest format of the apiserver's keys that this file understands. */
+const keysFormat = 1;
+const rootCaName = 'kube-root-ca.crt';
+const leaderLeases = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'];
+
+/** Throws UsageError unless the keys are those of a cluster that this version can run. */
+export function requireOwnKeys(keys: Keys, path: string): void {
+  const [record] = keys.list('/kubelab/format');
+  try {
+    if (record !== undefined) decodeDocument(`the store in ${path}`, record.value, keysFormat);
+  } catch (error) {
+    if (error instanceof NewerFormatError) throw new UsageError(error.message);
+    // Apiservers start with a damaged record, too.
+    if (!(error instanceof DamagedDocumentError)) throw error;
+  }
+  if (objectsIn(keys, 'core/namespaces/').length === 0)
+    throw new UsageError(
+      `${path} is a snapshot of etcd, but not of a kubelab cluster: it has no Namespaces below /registry/core/. Kubernetes stores its objects in another way`,
+    );
+}
+
+/**
+ * Changes what ties the objects of a backup to the processes and the cluster from which it was taken. Returns
+ * the differences that the user should know. Throws UsageError if the objects cannot work in the target.
+ */
+export function adapt(keys: Keys, target: Target): string[] {
+  deleteKeys(keys, '/kubelab/apiservers/');
+  // Their holders are restarted, and would wait for a Lease to expire that nobody renews.
+  for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
+  const isElsewhere = adaptAuthority(keys, target);
+  return [
+    ...(isElsewhere
+      ? ['another CA, so certificates and tokens of the saved cluster are not valid here']
+      : []),
+    ...adaptServices(keys, target),
+    ...adaptNodes(keys, target, isElsewhere),
+  ];
+}
+
+/** Returns whether the backup is from a cluster with another CA, and so with another key for tokens. */
+function adaptAuthority(keys: Keys, { caPem }: Target): boolean {
+  let isElsewhere = false;
+  editObjects<ConfigMap>(keys, 'core/configmaps/', (map) => {
+    if (map.metadata.name !== rootCaName || map.data?.['ca.crt'] === caPem) return undefined;
+    isElsewhere = true;
+    map.data = { 'ca.crt': caPem };
+    return undefined;
+  });
+  if (!isElsewhere) return false;
+  editObjects<Secret>(keys, 'core/secrets/', ({ type, data }) => {
+    // The controller fills it in again.
+    if (type === 'kubernetes.io/service-account-token') delete data?.token;
+    return undefined;
+  });
+  return true;
+}

@@ -1,0 +1,176 @@
+/** The file of a backup. docs/backup.md describes its format. */
+import { createHash } from 'node:crypto';
+import type { SnapshotSource } from '@kubelab/etcd-raft/backup';
+import { blockBytes, EntryOrder, isVolumePath, padding, tarHeader } from '@kubelab/kubelet/backup';
+import { readTar, shown, TarError } from '@kubelab/registry';
+import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
+import { UsageError } from '../output.js';
+import type { OpenFile } from './files.adapter.js';
+
+const format = 1;
+const names = { manifest: 'backup.json', snapshot: 'snapshot.db', checksum: 'sha256' } as const;
+const manifestBytesMax = 64 * 1024;
+/** Twice the store's default quota, because a snapshot's pages are not full. */
+const snapshotBytesMax = 4 * 2 ** 30;
+const volumesMax = 100_000;
+const pieceBytes = 256 * 1024;
+/** The entry with the checksum, and the two empty blocks that end a tar archive. */
+const trailerBytes = 4 * blockBytes;
+/** A bbolt database has this number after the head of its first page. */
+const boltMagic = { at: 16, value: 0xed0cdaed };
+
+export interface Manifest {
+  /** The version of kubelab that made the backup. */
+  readonly version: string;
+  /** RFC 3339. */
+  readonly created: string;
+  readonly withVolumes: boolean;
+}
+
+export interface Content {
+  readonly manifest: Manifest;
+  readonly snapshot: { readonly bytes: number; readonly chunks: AsyncIterable<Uint8Array> };
+  /** The entries of all volumes. */
+  readonly volumes: AsyncIterable<Uint8Array>;
+}
+
+export interface Archive {
+  /** Undefined for a file of `etcdctl snapshot save`. */
+  readonly manifest: Manifest | undefined;
+  readonly snapshot: SnapshotSource;
+  /** Returns the entries of each volume, by its path. */
+  readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
+}
+
+function headerOf(path: string, sizeBytes: number, mtimeSeconds: number): Buffer {
+  return tarHeader({ path, type: 'file', mode: 0o600, uid: 0, gid: 0, mtimeSeconds, sizeBytes });
+}
+
+function trailerOf(digest: string): Buffer {
+  const text = Buffer.from(`${digest}\n`);
+  return Buffer.concat([headerOf(names.checksum, text.length, 0), text], trailerBytes);
+}
+
+export async function* writeArchive(content: Content): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256');
+  for await (const chunk of entriesOf(content)) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  yield trailerOf(hash.digest('hex'));
+}
+
+async function* entriesOf({ manifest, snapshot, volumes }: Content): AsyncGenerator<Uint8Array> {
+  const text = Buffer.from(encodeDocument(format, manifest, 2));
+  const seconds = Date.parse(manifest.created) / 1_000;
+  yield Buffer.concat([headerOf(names.manifest, text.length, seconds), text, padding(text.length)]);
+  yield headerOf(names.snapshot, snapshot.bytes, seconds);
+  yield* snapshot.chunks;
+  yield padding(snapshot.bytes);
+  yield* volumes;
+}
+
+/** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
+export async function readArchive(file: OpenFile): Promise<Archive> {
+  const { path, bytes } = file;
+  if (bytes === 0) throw new UsageError(`${path} is empty`);
+  const head = Buffer.from(await file.read(0, blockBytes));
+  try {
+    if (head.length >= boltMagic.at + 4 && head.readUInt32LE(boltMagic.at) === boltMagic.value)
+      return { manifest: undefined, snapshot: snapshotAt(file, { from: 0, to: bytes }), volumes: new Map() };
+    if (!head.toString('latin1').startsWith(`${names.manifest}\0`))
+      throw new UsageError(`${path} is not a backup of kubelab, and not a snapshot of etcdctl`);
+    const manifest = await readManifest(file);
+    await checkSum(file);
+    return { manifest, ...(await readContent(file)) };
+  } catch (error) {
+    if (error instanceof NewerFormatError) throw new UsageError(error.message);
+    if (!(error instanceof TarError || error instanceof DamagedDocumentError)) throw error;
+    throw new UsageError(`${path} is damaged: ${error.message}`);
+  }
+}
+
+interface Span {
+  readonly from: number;
+  to: number;
+}
+
+export async function* chunksOf(file: OpenFile, { from, to }: Span): AsyncGenerator<Uint8Array> {
+  for (let at = from; at < to; ) {
+    const chunk = await file.read(at, Math.min(pieceBytes, to - at));
+    if (chunk.byteLength === 0) throw new UsageError(`${file.path} became shorter while it was read`);
+    at += chunk.byteLength;
+    yield chunk;
+  }
+}
+
+/** Comes before the checksum, which a newer format may compute in another way. */
+async function readManifest(file: OpenFile): Promise<Manifest> {
+  const parts: Buffer[] = [];
+  let sizeBytes: number | undefined;
+  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes }))) {
+    if (Buffer.isBuffer(part)) parts.push(part);
+    else if (sizeBytes !== undefined) break;
+    else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${names.manifest} is too large`);
+    else sizeBytes = part.sizeBytes;
+  }
+  const { version, created, withVolumes } = decodeDocument(
+    file.path,
+    Buffer.concat(parts, sizeBytes),
+    format,
+  );
+  if (typeof version !== 'string' || typeof created !== 'string' || Number.isNaN(Date.parse(created)))
+    throw new TarError(`${names.manifest} lacks the version or the time`);
+  return { version, created: new Date(created).toISOString(), withVolumes: withVolumes === true };
+}
+
+async function checkSum(file: OpenFile): Promise<void> {
+  const to = Math.max(0, file.bytes - trailerBytes);
+  const trailer = Buffer.from(await file.read(to, trailerBytes));
+  if (!trailer.toString('latin1').startsWith(`${names.checksum}\0`))
+    throw new TarError('it does not end with its checksum, so it may be cut off');
+  const hash = createHash('sha256');
+  for await (const chunk of chunksOf(file, { from: 0, to })) hash.update(chunk);
+  if (!trailer.equals(trailerOf(hash.digest('hex')))) throw new TarError('its checksum is wrong');
+}
+
+async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
+  const spans = new Map<string, Span>();
+  let snapshot: Span | undefined;
+  let current: { readonly volume: string; readonly span: Span; readonly order: EntryOrder } | undefined;
+  let position = 0;
+  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes - trailerBytes }))) {
+    const from = position;
+    position += Buffer.isBuffer(part) ? part.length : part.header.length;
+    if (Buffer.isBuffer(part) || from === 0) continue;
+    if (snapshot === undefined) {
+      if (part.path !== names.snapshot) break;
+      snapshot = { from: position, to: position + part.sizeBytes };
+      continue;
+    }
+    const volume = part.path.split('/', 2).join('/');
+    if (current?.volume !== volume) {
+      if (!isVolumePath(volume) || spans.has(volume))
+        throw new TarError(`${shown(part.path)} is out of place`);
+      if (spans.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
+      current = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
+      spans.set(volume, current.span);
+    }
+    current.order.take(part);
+    current.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
+  }
+  if (snapshot === undefined) throw new TarError(`its second entry is not ${names.snapshot}`);
+  if (position !== file.bytes - trailerBytes) throw new TarError('it has more than its entries');
+  const volumes = new Map([...spans].map(([volume, span]) => [volume, () => chunksOf(file, span)]));
+  return { snapshot: snapshotAt(file, snapshot), volumes };
+}
+
+function snapshotAt(file: OpenFile, { from, to }: Span): SnapshotSource {
+  if (to - from > snapshotBytesMax)
+    throw new UsageError(`the snapshot in ${file.path} is larger than ${snapshotBytesMax / 2 ** 30} GiB`);
+  return {
+    path: file.path,
+    size: async () => to - from,
+    read: (position, length) => file.read(from + position, Math.min(length, to - from - position)),
+  };
+}

@@ -1,0 +1,186 @@
+import type { PersistentVolume } from '@kubelab/api';
+import { backupMethods, checkingHash } from '@kubelab/etcd-raft/backup';
+import { volumeMethods } from '@kubelab/kubelet/backup';
+import { connectStore, prefixEnd, StoreError } from '@kubelab/store';
+import { type KnownCluster, requireCluster } from '../cluster-pki.js';
+import type { CommandHost } from '../command-host.js';
+import { UsageError } from '../output.js';
+import { namesIn } from '../reshape/shape.js';
+import { requireRunning } from '../running-cluster.js';
+import { components } from '../topology.js';
+import { writeArchive } from './archive.js';
+import { CallFailed, Calls } from './calls.js';
+import { archivePathOf, counted, nodeOf, objectIn, volumesPrefix } from './claims.js';
+import { writeWhole } from './files.adapter.js';
+
+/** Long enough for an election. */
+const leaderMs = 8_000;
+const retryMs = 200;
+const volumesPerPage = 500;
+
+export interface BackupOptions {
+  readonly volumes: boolean;
+  readonly member?: string;
+}
+
+interface Source {
+  readonly host: CommandHost;
+  readonly known: KnownCluster;
+  readonly calls: Calls;
+}
+
+/** Returns the path of the file that the user has named. */
+export function backupPath(host: CommandHost, file: string): string {
+  if (file === '-' || file === '') throw new UsageError('a backup cannot go through a pipe; name a file', 2);
+  return host.resolvePath(file);
+}
+
+/** `kubelab backup` */
+export async function backup(
+  host: CommandHost,
+  dataDirectory: string,
+  file: string,
+  options: BackupOptions,
+): Promise<void> {
+  const { world, terminal } = host;
+  const path = backupPath(host, file);
+  const known = await requireCluster(world, dataDirectory);
+  await requireRunning(world, known);
+  const calls = new Calls(host.wireContext('kubelab'), known);
+  const source = { host, known, calls };
+  // The open call then fails, and the unfinished file is removed.
+  let isInterrupted = false;
+  host.onInterrupt(() => {
+    isInterrupted = true;
+    return calls.close();
+  });
+  try {
+    const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
+    const saved = new Set<string>();
+    const all = await listVolumes(source, { member, revision });
+    const volumes = volumeEntries(source, options.volumes ? all : [], saved);
+    const created = new Date(world.clock.nowMs()).toISOString();
+    const manifest = { version: host.version, created, withVolumes: options.volumes };
+    const bytes = await writeWhole(path, writeArchive({ manifest, snapshot, volumes }));
+    const data = options.volumes ? ` and ${counted(saved.size, 'volume')}` : '';
+    terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
+    if (!options.volumes && all.length > 0)
+      terminal.progress(`the data of ${counted(all.length, 'volume')} is not in it; --volumes includes that`);
+  } catch (error) {
+    throw isInterrupted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
+  } finally {
+    await calls.close();
+  }
+}
+
+/** Begins to read a snapshot from the leader, or from the member that the user has named. */
+async function openSnapshot(source: Source, named: string | undefined) {
+  const members = namesIn(source.known.cluster, 'etcd-raft');
+  if (named !== undefined && !members.includes(named))
+    throw new UsageError(`no member is called '${named}'; there are: ${members.join(', ')}`, 2);
+  const { clock, timers } = source.host.world;
+  const untilMs = clock.monotonicMs() + leaderMs;
+  for (;;) {
+    const isLast = named !== undefined || clock.monotonicMs() > untilMs;
+    const statuses = await Promise.all(
+      members.map(async (name) => ({
+        name,
+        role: Object(await source.calls.ask(name, 'store.status', 1_500)).role,
+      })),
+    );
+    const member = named ?? statuses.find(({ role }) => role === 'leader')?.name;
+    if (member === undefined && isLast) throw noQuorum(statuses.find(({ role }) => role !== undefined)?.name);
+    try {
+      if (member !== undefined) return await snapshotOf(source.calls, member, named !== undefined);
+    } catch (error) {
+      // The member may just have lost its leadership.
+      if (isLast || !(error instanceof CallFailed)) throw error;
+    }
+    await timers.sleep(retryMs);
+  }
+}
+
+function noQuorum(survivor: string | undefined): UsageError {
+  return new UsageError(
+    survivor === undefined
+      ? "no member of the store answers; see 'kubelab status'"
+      : `the store has no leader; see 'kubelab status'. With --member ${survivor}, the backup has the state of that member, which may lack the last writes`,
+  );
+}
+
+async function snapshotOf(calls: Calls, member: string, serializable: boolean) {
+  const messages = calls.download(member, backupMethods.snapshot, { serializable });
+  const head = Object((await messages.next()).value?.head);
+  const [revision, bytes] = [Number(head.revision), Number(head.bytes)];
+  async function* chunks() {
+    let received = 0;
+    for await (const { payload } of messages) {
+      received += payload.byteLength;
+      yield payload;
+    }
+    if (received !== bytes) throw new CallFailed(`${member} sent ${received} of ${bytes} bytes; try again`);
+  }
+  const damaged = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
+  return { member, revision, bytes, chunks: checkingHash(chunks(), damaged) };
+}
+
+/** Returns the volumes of claims as the snapshot has them. */
+async function listVolumes(
+  { host, known }: Source,
+  { member, revision }: { readonly member: string; readonly revision: number },
+): Promise<PersistentVolume[]> {
+  const addresses = components(known.cluster).flatMap(({ name, listen }) =>
+    name === member ? [listen] : [],
+  );
+  const store = connectStore(host.wireContext('kubelab'), { addresses, tls: known.tls });
+  const first = Buffer.from(volumesPrefix);
+  const range = { rangeEnd: prefixEnd(first), revision, serializable: true, limit: volumesPerPage };
+  const volumes: PersistentVolume[] = [];
+  try {
+    for (let key = first; ; ) {
+      const { kvs, more } = await store.range({ key, ...range });
+      volumes.push(...kvs.flatMap(({ value }) => objectIn<PersistentVolume>(value) ?? []));
+      const last = kvs.at(-1);
+      if (!more || last === undefined) return volumes.filter(({ spec }) => spec?.claimRef !== undefined);
+      key = Buffer.concat([last.key, Buffer.of(0)]);
+    }
+  } catch (error) {
+    throw error instanceof StoreError ? new CallFailed(`${member}: ${error.message}; try again`) : error;
+  } finally {
+    await store.close();
+  }
+}
+
+async function* volumeEntries(source: Source, volumes: readonly PersistentVolume[], saved: Set<string>) {
+  const { terminal } = source.host;
+  const nodes = volumes.length === 0 ? [] : await answeringNodes(source);
+  for (const volume of volumes) {
+    const path = archivePathOf(volume);
+    const claim = `${volume.spec?.claimRef?.namespace}/${volume.spec?.claimRef?.name}`;
+    // Nodes that are processes share their folder.
+    const node = (source.known.cluster.containers === true ? nodeOf(volume) : undefined) ?? nodes[0];
+    const isOnOwnNode = node === undefined || namesIn(source.known.cluster, 'kubelet').includes(node);
+    if (path === undefined || !isOnOwnNode) {
+      terminal.progress(
+        `warning: the data of the claim ${claim} is not saved, because it is outside of the cluster's folders`,
+      );
+      continue;
+    }
+    if (node === undefined || !nodes.includes(node))
+      throw new UsageError(
+        `the data of the claim ${claim} cannot be read, because ${node ?? 'every node'} is down. Start it, or leave out --volumes`,
+      );
+    // Two PersistentVolumes may name one disk.
+    if (saved.has(path)) continue;
+    for await (const { payload } of source.calls.download(node, volumeMethods.read, { volume: path })) {
+      saved.add(path);
+      yield payload;
+    }
+  }
+}
+
+async function answeringNodes({ known, calls }: Source): Promise<string[]> {
+  const nodes = namesIn(known.cluster, 'kubelet');
+  const answers = await Promise.all(nodes.map((node) => calls.ask(node, 'debug.ready')));
+  return nodes.filter((_, at) => answers[at] !== undefined);
+}

@@ -1,0 +1,114 @@
+import { dialWire, type Message, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
+import type { KnownCluster } from '../cluster-pki.js';
+import { UsageError } from '../output.js';
+import { components, supervisorAddress } from '../topology.js';
+
+const connectMs = 10_000;
+/** A member needs about a minute to load and write the largest store. */
+const callMs = 600_000;
+
+/** A component has refused a call, or cannot be reached. */
+export class CallFailed extends UsageError {}
+
+/** Calls components by their names. Each call rejects with CallFailed. */
+export class Calls {
+  readonly #context: WireContext;
+  readonly #known: KnownCluster;
+  readonly #clients = new Map<string, WireClient>();
+
+  constructor(context: WireContext, known: KnownCluster) {
+    this.#context = context;
+    this.#known = known;
+  }
+
+  /** Returns the answer's head, or undefined if there is none in time. */
+  async ask(name: string, method: string, deadlineMs = 3_000): Promise<unknown> {
+    try {
+      return (await this.#client(name).request(method, { head: {}, payload: noBytes }, { deadlineMs })).head;
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return undefined;
+    }
+  }
+
+  async request(name: string, method: string, head: object): Promise<void> {
+    try {
+      const client = await this.#connected(name);
+      await client.request(method, { head, payload: noBytes }, { deadlineMs: callMs });
+    } catch (error) {
+      throw failure(name, error);
+    }
+  }
+
+  async *download(name: string, method: string, head: object): AsyncGenerator<Message> {
+    try {
+      yield* await this.#open(name, method, head);
+    } catch (error) {
+      throw failure(name, error);
+    }
+  }
+
+  /** Returns the head of the last answer. */
+  async upload(
+    name: string,
+    method: string,
+    head: object,
+    chunks: AsyncIterable<Uint8Array>,
+  ): Promise<unknown> {
+    try {
+      const stream = await this.#open(name, method, head);
+      for await (const payload of chunks) {
+        await stream.writable();
+        if (!stream.send({ head: null, payload })) break;
+      }
+      stream.end();
+      let answer: unknown;
+      for await (const message of stream) answer = message.head;
+      return answer;
+    } catch (error) {
+      throw failure(name, error);
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#clients.values()].map((client) => client.close()));
+  }
+
+  async #open(name: string, method: string, head: object) {
+    const options = { deadlineMs: Number.POSITIVE_INFINITY };
+    return (await this.#connected(name)).openStream(method, { head, payload: noBytes }, options);
+  }
+
+  /** A call that may take long must not wait that long for a component which is gone. */
+  async #connected(name: string): Promise<WireClient> {
+    const client = this.#client(name);
+    const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
+    if (!client.connected)
+      await client.request(probe, { head: {}, payload: noBytes }, { deadlineMs: connectMs });
+    return client;
+  }
+
+  #client(name: string): WireClient {
+    const { cluster, tls } = this.#known;
+    const known = this.#clients.get(name);
+    if (known !== undefined) return known;
+    const address =
+      components(cluster).find((spec) => spec.name === name)?.listen ?? supervisorAddress(cluster);
+    const client = dialWire(this.#context, { addresses: [address], tls, to: name });
+    this.#clients.set(name, client);
+    return client;
+  }
+}
+
+function failure(name: string, error: unknown): unknown {
+  if (!(error instanceof WireError)) return error;
+  const advice =
+    error.code === 'unimplemented' ? `. It runs an older kubelab, or is from an older compose file` : '';
+  return new CallFailed(`${name}: ${error.message}${advice}`);
+}
+
+/** Like Promise.all, but nothing is still at work when it rejects. */
+export async function onEach<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
+  for (const result of await Promise.allSettled(items.map(work)))
+    if (result.status === 'rejected') throw result.reason;
+}

@@ -1,0 +1,22 @@
+import type { CommandHost } from '../command-host.js';
+import { openFile } from './files.adapter.js';
+import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js';
+import { carryOut } from './steps.js';
+import { stoppedSite } from './stopped-site.js';
+
+/** Restores a backup that waits in the folder of a new cluster, and then deletes that copy. */
+export async function restoreAtStart(host: CommandHost, path: string, options: PlanOptions): Promise<void> {
+  const { world, terminal } = host;
+  const file = await openFile(path);
+  try {
+    const backup = await loadBackup(world, file);
+    const plan = planRestore(backup, options);
+    for (const note of plan.notes) terminal.progress(`note: ${note}`);
+    await carryOut(world, stoppedSite(host, options.cluster), plan, terminal.progress);
+    terminal.progress(`restored ${backupName(backup)}`);
+  } finally {
+    await file.close();
+  }
+  await world.disk.remove(path);
+  await world.disk.syncDirectory(options.cluster.dataDirectory);
+}

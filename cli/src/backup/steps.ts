@@ -1,0 +1,123 @@
+import type { RestorableMember, SavedKeys } from '@kubelab/etcd-raft/backup';
+import type { VolumeFolders } from '@kubelab/kubelet/backup';
+import type { Address, World } from '@kubelab/world';
+import { UsageError } from '../output.js';
+import { onEach } from './calls.js';
+import { counted } from './claims.js';
+
+/** The parts of a restore that differ between a stopped cluster, running processes and containers. */
+export interface Site {
+  /**
+   * Makes the members reachable, and with `needsNodes` the kubelets. Returns all members that may have data.
+   */
+  prepare(needsNodes: boolean): Promise<readonly string[]>;
+  member(name: string): RestorableMember;
+  /** Returns the volumes of a node; of any node for undefined. */
+  volumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
+  /** Returns the highest revision that a member reports, or 0. */
+  revision(): Promise<number>;
+  /**
+   * Ends the old store, whose members are fenced, and all that remembers its state. With `endsPods`, no pod
+   * runs afterwards.
+   */
+  halt(options: { readonly endsPods: boolean }): Promise<void>;
+  /** Starts the members of the new store, and resolves when the cluster uses it. */
+  resume(revision: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface PlannedVolume {
+  readonly path: string;
+  readonly node: string | undefined;
+  entries(): AsyncIterable<Uint8Array>;
+}
+
+export interface Plan {
+  readonly keys: Pick<SavedKeys, 'revision' | 'snapshot'>;
+  readonly volumes: readonly PlannedVolume[];
+  /** Disks whose data is not restored. Unlike a local volume, a disk cannot be used without its folder. */
+  readonly otherDisks: readonly string[];
+  readonly members: Readonly<Record<string, Address>>;
+}
+
+const epochMs = Date.UTC(2026, 0, 1);
+/** More than a store can make. */
+const revisionsPerSecond = 100_000;
+/** For the writes between the question for the revision and the end of the old store. */
+const revisionMargin = 1_000_000;
+
+/**
+ * Returns a revision that the cluster has never had. A fixed bump would repeat revisions when one backup is
+ * restored twice, and members that have lost their disks cannot tell. So the clock sets a lower bound.
+ */
+export function nextRevision(highestKnown: number, nowMs: number): number {
+  return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
+}
+
+/** Carries out a restore, in the order that services/etcd-raft/src/backup/contract.ts requires. */
+export async function carryOut(
+  { clock, random }: Pick<World, 'clock' | 'random'>,
+  site: Site,
+  plan: Plan,
+  progress: (line: string) => void,
+): Promise<void> {
+  const id = random.uuid();
+  const { keys, volumes } = plan;
+  const members = await site.prepare(volumes.length > 0);
+  await stage({ id, site, plan, progress });
+  const highest = Math.max(keys.revision, await site.revision());
+  try {
+    progress('stop the old store');
+    await onEach(members, (name) => site.member(name).fence(id));
+    await site.halt({ endsPods: volumes.length > 0 });
+    if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
+    for (const { path, node } of volumes) await site.volumes(node).install(path);
+    const store = { members: plan.members, revision: nextRevision(highest, clock.nowMs()) };
+    progress(
+      `make a new store of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
+    );
+    await onEach(members, (name) => site.member(name).install(id, store));
+    for (const disk of plan.otherDisks)
+      await site
+        .volumes(undefined)
+        .provide(disk)
+        .catch((error: unknown) => {
+          if (!(error instanceof UsageError)) throw error;
+          progress(`warning: ${disk} may be missing (${error.message})`);
+        });
+    await site.resume(store.revision);
+  } catch (error) {
+    throw withAdvice(error, 'The restore has not finished; repeat it');
+  }
+}
+
+async function stage(parts: {
+  id: string;
+  site: Site;
+  plan: Plan;
+  progress(line: string): void;
+}): Promise<void> {
+  const { id, site, plan, progress } = parts;
+  const members = Object.keys(plan.members).map((name) => site.member(name));
+  try {
+    progress(`copy the backup to the members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
+    await onEach(members, (member) => member.stage(id, plan.keys.snapshot()));
+    let notOwned = 0;
+    for (const { path, node, entries } of plan.volumes)
+      notOwned += await site.volumes(node).stage(path, entries());
+    if (notOwned > 0)
+      progress(
+        `warning: this cluster cannot give files to the users who had them, so the node's user gets ${counted(notOwned, 'file')}`,
+      );
+  } catch (error) {
+    // The next restore removes what cannot be removed now.
+    await Promise.allSettled(members.map((member) => member.unstage(id)));
+    await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
+    throw withAdvice(error, 'Nothing was restored');
+  }
+}
+
+function withAdvice(error: unknown, advice: string): unknown {
+  const isBug = !(error instanceof Error) || error instanceof TypeError;
+  return isBug ? error : new UsageError(`${error.message}. ${advice}`);
+}

@@ -1,0 +1,35 @@
+import type { KubeObject } from '@kubelab/api';
+import { objectIn } from './claims.js';
+
+/** The keys of a backup. services/apiserver/README.md describes them. */
+export interface Keys {
+  list(prefix: string): readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
+  put(key: string, value: string): void;
+  delete(key: string): void;
+}
+
+const decoder = new TextDecoder();
+
+/** Returns the objects below a prefix such as `core/pods/`. */
+export function objectsIn<T extends KubeObject>(keys: Keys, prefix: string): T[] {
+  return keys.list(`/registry/${prefix}`).flatMap(({ value }) => objectIn<T>(value) ?? []);
+}
+
+/** Calls `edit` for each object below a prefix. It changes the object in place, or returns `delete`. */
+export function editObjects<T extends KubeObject>(
+  keys: Keys,
+  prefix: string,
+  edit: (object: T) => 'delete' | undefined,
+): void {
+  for (const { key, value } of keys.list(`/registry/${prefix}`)) {
+    const object = objectIn<T>(value);
+    if (object === undefined) continue;
+    const before = JSON.stringify(object);
+    if (edit(object) === 'delete') keys.delete(decoder.decode(key));
+    else if (JSON.stringify(object) !== before) keys.put(decoder.decode(key), JSON.stringify(object));
+  }
+}
+
+export function deleteKeys(keys: Keys, prefix: string): void {
+  for (const { key } of keys.list(prefix)) keys.delete(decoder.decode(key));
+}

@@ -1,0 +1,41 @@
+import { type Deployment, instancesOf, type Network } from '@kubelab/topology';
+import type { Address } from '@kubelab/world';
+import { containerAddress, containerRanges } from '../containers/deployment.js';
+import { processDeployment } from '../process-deployment.js';
+import { namesIn } from '../reshape/shape.js';
+import { type ClusterOptions, components, shapeOf } from '../topology.js';
+
+/** The properties of a cluster that the restored objects must agree with. */
+export interface Target {
+  /** Each has one CIDR for each IP family, with commas between them. */
+  readonly network: Pick<Network, 'serviceCidr' | 'loadBalancerCidr' | 'podCidr'>;
+  readonly nodes: readonly string[];
+  readonly own: ClusterOptions['own'];
+  readonly caPem: string;
+  readonly volumeDirectory: Deployment['settings']['volumeDirectory'];
+}
+
+export function targetOf(cluster: ClusterOptions, caPem: string): Target {
+  const nodes = namesIn(cluster, 'kubelet');
+  const { own } = cluster;
+  if (cluster.containers === true)
+    return { network: containerRanges, nodes, own, caPem, volumeDirectory: '/data/volumes' };
+  const { network, settings } = processDeployment(cluster);
+  return { network, nodes, own, caPem, volumeDirectory: settings.volumeDirectory };
+}
+
+/** Returns the members of the restored store, at the addresses that they use among themselves. */
+export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
+  const all =
+    cluster.containers === true
+      ? instancesOf(shapeOf(cluster)).map((instance) => ({
+          name: instance.name,
+          kind: instance.description.kind,
+          listen: containerAddress(instance, 'wire'),
+        }))
+      : components(cluster);
+  const staying = all.filter(
+    ({ name, kind }) => kind === 'etcd-raft' && cluster.own?.[name]?.phase !== 'leaving',
+  );
+  return Object.fromEntries(staying.map(({ name, listen }) => [name, listen]));
+}

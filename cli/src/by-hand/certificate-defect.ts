@@ -1,0 +1,42 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import type { CertificateRequest } from '@kubelab/pki/files';
+import { identityOf } from '@kubelab/world';
+
+/** The texts of the files in the folder `pki`, by their names. */
+export type PkiFiles = ReadonlyMap<string, string>;
+
+/** Returns the first reason why others would refuse a certificate, or why its owner could not start. */
+export function certificateDefect(
+  files: PkiFiles,
+  wanted: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },
+  nowMs: number,
+): string | undefined {
+  const { name, commonName, sharedKeys = [] } = wanted;
+  const missing = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
+  if (missing !== undefined) return `pki/${missing} is missing`;
+  const authority = parsed(() => new X509Certificate(files.get('ca.crt') ?? ''));
+  if (authority === undefined) return 'pki/ca.crt is not a certificate';
+  const certificate = parsed(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));
+  if (certificate === undefined) return `pki/${name}.crt is not a certificate`;
+  if (!certificate.verify(authority.publicKey)) return `pki/${name}.crt is not signed by the cluster's CA`;
+  const expiry = new Date(certificate.validTo);
+  if (expiry.getTime() < nowMs) return `pki/${name}.crt expired at ${expiry.toISOString()}`;
+  const identity = identityOf(certificate.toString());
+  if (identity.commonName !== commonName)
+    return `pki/${name}.crt names the user ${identity.commonName} instead of ${commonName}`;
+  const group = wanted.organizations.find((needed) => !identity.organizations.includes(needed));
+  if (group !== undefined) return `pki/${name}.crt lacks the group ${group}`;
+  if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
+  const key = parsed(() => createPrivateKey(files.get(`${name}.key`) ?? ''));
+  if (key === undefined || !certificate.checkPrivateKey(key))
+    return `pki/${name}.key is not the key of pki/${name}.crt`;
+  return undefined;
+}
+
+function parsed<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined; // OpenSSL's reason does not help: the file has to be replaced.
+  }
+}

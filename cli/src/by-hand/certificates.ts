@@ -1,0 +1,63 @@
+import { ensurePki } from '@kubelab/pki';
+import { DiskError } from '@kubelab/world';
+import { clusterPaths, writeCluster } from '../cluster-file.js';
+import { certificatesOf } from '../cluster-pki.js';
+import type { CommandHost } from '../command-host.js';
+import { portForNewCluster } from '../commands/clusters.js';
+import { hasNodeAddresses } from '../machine/system.js';
+import { columns, UsageError } from '../output.js';
+import { isPortInUse } from '../supervisor/port.adapter.js';
+import { requireUsableOptions } from '../supervisor/preflight.js';
+import { type ClusterOptions, subnetClaimAddress, subnetOf } from '../topology.js';
+import { changeCluster, clusterByHand } from './folder.js';
+import { takenPort } from './observe.js';
+import { completeCluster, emptyCluster, possibleInstances, shortPath } from './plan.js';
+
+/** Creates the cluster's folder and its certificates. Later it replaces those that are missing or wrong. */
+export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
+  const known = await clusterByHand(host, directory);
+  if (known !== undefined && port !== undefined && port !== known.port)
+    throw new UsageError(
+      `this cluster has the port ${known.port}, and its addresses follow from it; 'kubelab down --wipe' lets you begin again`,
+    );
+  const cluster =
+    known ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
+  const { pki } = clusterPaths(directory);
+  const requests = certificatesOf(completeCluster(cluster));
+  await ensurePki(host.world, pki, requests).catch((error: Error) => {
+    throw error instanceof DiskError ? error : new UsageError(error.message);
+  });
+  await changeCluster(host, directory, (unchanged) => unchanged);
+  const rows = requests.map(({ name, commonName, organizations }) => [
+    `${name}.crt`,
+    commonName,
+    organizations.join(', ') || '-',
+  ]);
+  for (const line of columns([['CERTIFICATE', 'USER (CN)', 'GROUPS (O)'], ...rows]))
+    host.terminal.print(line);
+  host.terminal.print(`They are signed by ca.crt, and are in ${shortPath(host.root, pki)} with their keys.`);
+}
+
+async function create(host: CommandHost, cluster: ClusterOptions): Promise<ClusterOptions> {
+  const { world } = host;
+  const { dataDirectory, port } = cluster;
+  if (host.platform !== 'linux' || !(await hasNodeAddresses()))
+    throw new UsageError('a cluster by hand needs Linux; "Only Docker" in docs/by-hand.md works everywhere');
+  // `down --wipe` deletes the whole folder. A refused attempt has left `logs`.
+  const present = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
+  if (present.some((name) => name !== 'logs'))
+    throw new UsageError(`${dataDirectory} has other files; choose a new folder with --name or --data`);
+  await requireUsableOptions(world, completeCluster(cluster));
+  const remedy = `choose other ports, for example with --port ${port + 1000}`;
+  for (const instance of possibleInstances(cluster)) {
+    const taken = await takenPort(cluster, instance);
+    if (taken !== undefined)
+      throw new UsageError(`port ${taken}, which ${instance.name} needs, is in use; ${remedy}`);
+  }
+  if (await isPortInUse(subnetClaimAddress(subnetOf(port))))
+    throw new UsageError(
+      `another cluster has the addresses of pods that follow from port ${port}; ${remedy}`,
+    );
+  await writeCluster(world, cluster);
+  return cluster;
+}

@@ -1,0 +1,95 @@
+import { relative } from 'node:path';
+import { componentKinds, type Deployment, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
+import { UsageError } from '../output.js';
+import { processDeployment } from '../process-deployment.js';
+import { numbersIn, withNumbers } from '../reshape/shape.js';
+import { type ClusterOptions, defaultMembers, defaultNodes, shapeOf } from '../topology.js';
+
+/** The node that runs the control plane as static pods. */
+export const firstNode = 'node-1';
+export const firstMember = 'etcd-raft-0';
+export const controlPlaneKinds: readonly string[] = [
+  'etcd-raft',
+  'apiserver',
+  'controller-manager',
+  'scheduler',
+];
+
+export function emptyCluster(port: number, dataDirectory: string): ClusterOptions {
+  const numbers = Object.fromEntries(componentKinds.map((kind) => [kind, []]));
+  const counts = { nodes: 0, members: 0, hollowNodes: 0 };
+  return { port, dataDirectory, runtime: 'process', byHand: true, numbers, ...counts };
+}
+
+/** Returns the cluster with all components of `kubelab up`, except chaos-0, which needs a supervisor. */
+export function completeCluster(cluster: ClusterOptions): ClusterOptions {
+  return { ...cluster, nodes: defaultNodes, members: defaultMembers, numbers: { chaos: [] }, own: undefined };
+}
+
+export const possibleInstances = (cluster: ClusterOptions): Instance[] =>
+  instancesOf(shapeOf(completeCluster(cluster)));
+
+export const addedInstances = (cluster: ClusterOptions): Instance[] => instancesOf(shapeOf(cluster));
+
+export const isAdded = (cluster: ClusterOptions, name: string): boolean =>
+  addedInstances(cluster).some((instance) => instance.name === name);
+
+/** Throws UsageError if a cluster by hand cannot have a component of that name. */
+export function requireInstance(cluster: ClusterOptions, name: string): Instance {
+  const all = possibleInstances(cluster);
+  const found = all.find((instance) => instance.name === name);
+  if (found !== undefined) return found;
+  const names = all.map((instance) => instance.name).join(', ');
+  throw new UsageError(`no component is called '${name}'; there are: ${names}`, 2);
+}
+
+export function withInstance(
+  cluster: ClusterOptions,
+  { description: { kind }, index }: Instance,
+): ClusterOptions {
+  return withNumbers(cluster, kind, [...new Set([...numbersIn(cluster, kind), index])]);
+}
+
+export function deploymentOf(cluster: ClusterOptions): Deployment {
+  const usual = processDeployment(cluster);
+  return { ...usual, peersIn: 'flagsAndFile', settings: { ...usual.settings, supervisor: undefined } };
+}
+
+export type Flag = readonly [name: string, value: string | true];
+
+export interface Surroundings {
+  /** The working directory of components. Paths below it are written relative to it, which is shorter. */
+  readonly root: string;
+  /** Replaces 127.0.0.1 for the web page, so that a container can publish it. */
+  readonly pageHost?: string | undefined;
+}
+
+export function shortPath(root: string, path: string): string {
+  return path.startsWith(`${root}/`) ? relative(root, path) : path;
+}
+
+/** Returns the flags for a process that is started in `root`. */
+export function flagsByHand(cluster: ClusterOptions, instance: Instance, around: Surroundings): Flag[] {
+  const usual = deploymentOf(cluster);
+  const deployment: Deployment = {
+    ...usual,
+    pki: shortPath(around.root, usual.pki),
+    dataDirectory: (owner) => shortPath(around.root, usual.dataDirectory(owner)),
+    listen: (owner, port) => {
+      const address = usual.listen(owner, port);
+      const isPage = owner.description.kind === 'dashboard' && port === 'plain';
+      return isPage && around.pageHost ? address.replace('127.0.0.1', around.pageHost) : address;
+    },
+  };
+  return flagsOf(deployment, instance);
+}
+
+/** `--flag=value` also keeps an empty value in one word. */
+export const flagWord = ([name, value]: Flag): string =>
+  value === true ? `--${name}` : `--${name}=${value}`;
+
+export const manifestFolder = ({ dataDirectory }: ClusterOptions): string =>
+  `${dataDirectory}/${firstNode}/manifests`;
+
+export const manifestPath = (cluster: ClusterOptions, name: string): string =>
+  `${manifestFolder(cluster)}/${name}.yaml`;

@@ -1,0 +1,118 @@
+import { descriptionOf, kindsBefore } from '@kubelab/topology';
+import type { ComponentFacts, Facts } from './contract.js';
+import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
+import { progressOf, startCommand } from './steps.js';
+
+const runs = ({ pid }: ComponentFacts) => pid !== undefined;
+const logCommand = ({ name, isStatic }: ComponentFacts) =>
+  isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
+
+export function factsOf({ components }: Facts, name: string): ComponentFacts {
+  const found = components.find((component) => component.name === name);
+  if (found === undefined) throw new Error(`there are no facts about ${name}`);
+  return found;
+}
+
+/** Returns all that is wrong, causes before their consequences. Each sentence ends with the remedy. */
+export function problemsOf(facts: Facts): string[] {
+  if (facts.operatorDefect !== undefined) return [certificateProblem(facts.operatorDefect)];
+  const { next, skipped } = progressOf(facts);
+  const isDue = ({ name }: ComponentFacts) => next?.command.split(' ').includes(name) === true;
+  const added = facts.components.filter(({ isAdded }) => isAdded);
+  const problems = [
+    ...facts.components.map(
+      ({ certificateDefect }) => certificateDefect && certificateProblem(certificateDefect),
+    ),
+    ...[...added, ...facts.components.filter(isDue)].map(portProblem),
+    quorumProblem(facts),
+    ...added.map((component) => processProblem(facts, component)),
+    ...skipped.map(
+      ({ number, title, without, command }) =>
+        `step ${number} (${title}) was skipped, so ${without}: '${command}'`,
+    ),
+  ];
+  return [...new Set(problems.filter((problem) => problem !== undefined))];
+}
+
+/** Returns the reason why a component would not become ready if it were started now. */
+export function obstacleOf(facts: Facts, component: ComponentFacts): string | undefined {
+  const { name, kind, isAdded } = component;
+  const defect = facts.operatorDefect ?? component.certificateDefect;
+  if (defect !== undefined) return certificateProblem(defect);
+  if (component.takenPort !== undefined) return portProblem(component);
+  if (kind === 'etcd-raft')
+    return isAdded || name === firstMember
+      ? undefined
+      : `the store does not know ${name} yet and would ignore it: 'kubelab by-hand add-learner ${name}'`;
+  // That kubelet needs no API to start the control plane.
+  if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
+  return missingKind(facts, name, kindsBefore(descriptionOf(kind)));
+}
+
+/** Returns the reason why these components would not become ready as static pods. */
+export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
+  const other = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
+  if (other !== undefined)
+    return `${other.name} is not of the control plane (${controlPlaneKinds.join(', ')})`;
+  const unknown = chosen.find(({ isAdded }) => !isAdded);
+  if (unknown !== undefined)
+    return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
+  if (!facts.components.some((component) => component.name === firstNode && runs(component)))
+    return `static pods need a kubelet, and ${firstNode} does not run: '${startCommand(firstNode)}'`;
+  // They will run when the kubelet has read their manifests.
+  const components = facts.components.map((known) => (chosen.includes(known) ? { ...known, pid: 0 } : known));
+  const obstacles = chosen.map((component) => obstacleOf({ ...facts, components }, component));
+  return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
+}
+
+/** Returns the reason why `user` cannot work with these kinds, or with the store behind them. */
+export function missingKind(facts: Facts, user: string, kinds: readonly string[]): string | undefined {
+  for (const kind of kinds) {
+    const all = facts.components.filter((component) => component.kind === kind);
+    const [first] = all;
+    if (first !== undefined && !all.some(runs))
+      return `${user} needs ${kind === 'etcd-raft' ? 'the store' : `an ${kind}`}, which does not run: '${revival(first)}'`;
+  }
+  return kinds.length === 0 ? undefined : quorumProblem(facts);
+}
+
+export function quorumProblem({ components }: Facts): string | undefined {
+  const voters = components.filter(
+    ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
+  );
+  const needed = Math.floor(voters.length / 2) + 1;
+  const running = voters.filter(runs).length;
+  const down = voters.find((voter) => !runs(voter));
+  if (down === undefined || running >= needed) return undefined;
+  return `the store has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${revival(down)}'`;
+}
+
+const revival = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
+
+function certificateProblem(defect: string): string {
+  return `${defect}: 'kubelab by-hand certificates' replaces missing and wrong files`;
+}
+
+function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
+  if (takenPort === undefined) return undefined;
+  return `port ${takenPort}, which ${name} needs, is in use: end the program that listens there ('ss -ltnp' names it), or begin again with another --port`;
+}
+
+function processProblem(facts: Facts, component: ComponentFacts): string | undefined {
+  const { name, pid, answer, isStatic, isLearner, lastError } = component;
+  if (pid === undefined && isStatic)
+    return facts.components.some((other) => other.name === firstNode && runs(other))
+      ? `${name} does not run. ${firstNode} restarts it, later after each failure; its last lines: '${logCommand(component)}'`
+      : `the kubelet of the static pods does not run: '${startCommand(firstNode)}'`;
+  // The start of a new learner is the next step.
+  if (pid === undefined && isLearner && lastError === undefined) return undefined;
+  if (pid === undefined)
+    return `${name} does not run${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;
+  if (answer === undefined)
+    return `${name} runs but does not answer. It may be paused, or have certificates of another CA: 'kubelab by-hand kill ${name}', then start it`;
+  if (answer.ready || quorumProblem(facts) !== undefined) return undefined;
+  return (
+    missingKind(facts, name, kindsBefore(descriptionOf(component.kind))) ??
+    `${name} is not ready; if that lasts, its log says why: '${logCommand(component)}'`
+  );
+}

@@ -1,0 +1,52 @@
+import { readdir, readFile, readlink, realpath } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
+import { instanceNamed, programOf } from '@kubelab/topology';
+
+export interface ComponentProcess {
+  readonly name: string;
+  readonly pid: number;
+  /** A kubelet has started it. */
+  readonly isInPod: boolean;
+}
+
+/** The process has ended meanwhile, or belongs to another user. */
+const invisible = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
+
+function orNothing(error: NodeJS.ErrnoException): undefined {
+  if (invisible.includes(error.code ?? '')) return undefined;
+  throw error;
+}
+
+/**
+ * Finds the processes that run a component's program with that component's certificate in this data
+ * directory. This includes paused ones, and those that the user has started in a terminal.
+ */
+export async function componentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
+  const directory = await realpath(dataDirectory).catch(orNothing);
+  const pids = ((await readdir('/proc').catch(orNothing)) ?? []).filter((name) => /^\d+$/.test(name));
+  const found: ComponentProcess[] = [];
+  // One after the other, because a machine may have more processes than this one may open files.
+  for (const pid of pids) {
+    const component = await componentOf(Number(pid), directory).catch(orNothing);
+    if (component !== undefined) found.push(component);
+  }
+  return found;
+}
+
+async function componentOf(
+  pid: number,
+  directory: string | undefined,
+): Promise<ComponentProcess | undefined> {
+  const [, ...args] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
+  const words = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
+  const certificate = words.includes('--cert-file') ? words[words.indexOf('--cert-file') + 1] : undefined;
+  const instance = instanceNamed(basename(certificate ?? '', '.crt'));
+  if (certificate === undefined || instance === undefined) return undefined;
+  // The shim of a pod has the same words, but behind its own script.
+  const program = words.find((word) => !word.startsWith('-'));
+  if (program?.endsWith(programOf(instance.description.kind)) !== true) return undefined;
+  const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificate));
+  if ((await realpath(dirname(pki))) !== directory) return undefined;
+  const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
+  return { name: instance.name, pid, isInPod: variables.some((text) => text.startsWith('KUBELAB_MOUNTS=')) };
+}

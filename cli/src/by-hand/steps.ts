@@ -1,0 +1,105 @@
+import type { Facts } from './contract.js';
+import { controlPlaneKinds } from './plan.js';
+
+/** A section of docs/by-hand.md, which has the same number and title. */
+export interface Step {
+  readonly title: string;
+  /** Returns the command that is due, or undefined if the step is done. */
+  readonly due: (facts: Facts) => string | undefined;
+  /** The consequence of skipping it. Absent: later steps do not need it. */
+  readonly without?: string;
+}
+
+export const startCommand = (...names: readonly string[]): string =>
+  `kubelab by-hand start ${names.join(' ')}`;
+
+const starts =
+  (...names: readonly string[]): Step['due'] =>
+  ({ components }) => {
+    const missing = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
+    return missing.length === 0 ? undefined : startCommand(...missing.map(({ name }) => name));
+  };
+
+function bindingDue({ objects }: Facts): string | undefined {
+  if (objects?.hasBoundPod) return undefined;
+  return objects?.hasNode
+    ? 'kubelab by-hand binding | kubectl create -f -'
+    : 'kubelab kubectl apply -f examples/by-hand/node.yaml';
+}
+
+function membersDue({ components }: Facts): string | undefined {
+  const members = components.filter(({ kind }) => kind === 'etcd-raft');
+  const learner = members.find(({ isLearner }) => isLearner);
+  if (learner !== undefined)
+    return learner.pid === undefined ? startCommand(learner.name) : `kubelab by-hand promote ${learner.name}`;
+  const missing = members.find(({ isAdded }) => !isAdded);
+  return missing && `kubelab by-hand add-learner ${missing.name}`;
+}
+
+function staticPodsDue({ components }: Facts): string | undefined {
+  const controlPlane = components.filter(({ kind, isAdded }) => isAdded && controlPlaneKinds.includes(kind));
+  const isDone = controlPlane.length > 0 && controlPlane.every(({ isStatic }) => isStatic);
+  return isDone ? undefined : 'kubelab by-hand static --all';
+}
+
+export const steps: readonly Step[] = [
+  // Without them there are no facts.
+  { title: 'Certificates', due: () => undefined },
+  { title: 'The store', due: starts('etcd-raft-0'), without: 'no object can be stored' },
+  { title: 'An apiserver', due: starts('apiserver-0'), without: 'there is no API' },
+  { title: 'The web page', due: starts('dashboard-0') },
+  {
+    title: 'A Deployment',
+    due: ({ objects }) =>
+      objects?.hasDeployment ? undefined : 'kubelab kubectl apply -f examples/by-hand/echo.yaml',
+  },
+  {
+    title: 'The controller-manager',
+    due: starts('controller-manager-0'),
+    without: 'Deployments get no pods',
+  },
+  { title: 'A Binding', due: bindingDue },
+  { title: 'The scheduler', due: starts('scheduler-0'), without: 'pods get no node' },
+  { title: 'A kubelet', due: starts('node-1'), without: 'no pod runs' },
+  {
+    title: 'kube-proxy',
+    due: starts('kube-proxy-1'),
+    without: 'the addresses of Services refuse connections',
+  },
+  { title: 'DNS', due: starts('dns-0'), without: 'pods do not find Services by name' },
+  { title: 'Three members', due: membersDue, without: 'the store fails with a single member' },
+  {
+    title: 'Two apiservers',
+    due: starts('apiserver-1', 'endpoint-0'),
+    without: 'kubectl fails with apiserver-0',
+  },
+  {
+    title: 'Standbys',
+    due: starts('controller-manager-1', 'scheduler-1'),
+    without: 'nobody takes over from the controller-manager or the scheduler',
+  },
+  { title: 'Static pods', due: staticPodsDue },
+  { title: 'Clean up', due: () => 'kubelab down --wipe' },
+];
+
+export interface OpenStep extends Step {
+  readonly number: number;
+  readonly command: string;
+}
+
+/** Returns the step after the last one that is done, and the needed ones before it that are not. */
+export function progressOf(facts: Facts): {
+  readonly next: OpenStep | undefined;
+  readonly skipped: OpenStep[];
+} {
+  const commands = steps.map(({ due }) => due(facts));
+  const lastDone = commands.lastIndexOf(undefined) + 1;
+  const open = steps.flatMap((step, at) => {
+    const command = commands[at];
+    return command === undefined ? [] : [{ ...step, number: at + 1, command }];
+  });
+  return {
+    next: open.find(({ number }) => number > lastDone),
+    skipped: open.filter(({ number, without }) => number < lastDone && without !== undefined),
+  };
+}

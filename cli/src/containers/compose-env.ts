@@ -1,0 +1,58 @@
+/** The place of the shape files in the checkout, and the variable by which Compose finds them. */
+
+export const shapeFolder = '.compose';
+/** With a higher first digit, ports would exceed 65535. */
+export const portPrefixes = ['', '1', '2', '3', '4', '5'];
+export const shapeFileOf = (prefix: string): string => `${shapeFolder}/shape${prefix}.yml`;
+
+const shapeFileExpression = shapeFileOf(`\${KUBELAB_PORT_PREFIX:-}`);
+const isShapeFile = (path: string) => /(^|[/\\])\.compose[/\\]shape[^/\\]*\.yml$/.test(path);
+
+/** Without COMPOSE_FILE, Compose takes the first of each list that exists. */
+const defaultFiles = [
+  ['compose.yaml', 'compose.yml', 'docker-compose.yml'],
+  [
+    'compose.override.yml',
+    'compose.override.yaml',
+    'docker-compose.override.yml',
+    'docker-compose.override.yaml',
+  ],
+];
+
+/** Puts the shape file after the first file of a COMPOSE_FILE, so that the user's overrides apply to it. */
+export function withShapeFile(files: string, separator: string, path: string): string {
+  const others = files.replace(shapeFileExpression, shapeFileOf('')).split(separator);
+  return others
+    .filter((file) => !isShapeFile(file))
+    .toSpliced(1, 0, path)
+    .join(separator);
+}
+
+/** Returns the value that the text of a file .env gives to a variable, and the number of that line. */
+export function settingIn(text: string, name: string): { value: string; line: number } | undefined {
+  const form = new RegExp(
+    `^\\s*(?:export\\s+)?${name}\\s*=\\s*(?:"([^"]*)"|'([^']*)'|(.*?)(?:\\s+#.*)?\\s*$)`,
+  );
+  const lines = text.split(/\r?\n/);
+  const line = lines.findLastIndex((candidate) => form.test(candidate));
+  const [, double, single, plain] = form.exec(lines[line] ?? '') ?? [];
+  return line === -1 ? undefined : { value: double ?? single ?? plain ?? '', line };
+}
+
+/**
+ * Returns the text to append to .env, which is empty if Compose reads the shape file already. The last line
+ * for a variable counts, so the user's lines stay as they are. `present` has the checkout's files.
+ */
+export function envAddition(text: string, separator: string, present: readonly string[]): string {
+  const setting = settingIn(text, 'COMPOSE_FILE');
+  const found = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
+  const extended = (files: string) => withShapeFile(files, separator, shapeFileExpression);
+  // An override file may be newer than the line.
+  const isDefault = setting === undefined || ['', extended(found[0] ?? '')].includes(setting.value);
+  const value = extended(isDefault ? found.join(separator) : setting.value);
+  // A line only sees the variables above it.
+  const prefixLine = settingIn(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
+  if (setting?.value === value && setting.line > prefixLine) return '';
+  const comment = '# Makes Compose follow `./kubelab add` and `remove` (docs/compose.md).';
+  return `${text === '' || text.endsWith('\n') ? '' : '\n'}${comment}\nCOMPOSE_FILE=${value}\n`;
+}

@@ -1,0 +1,59 @@
+import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
+import { machineName, supervisorContainer } from './deployment.js';
+import type { DockerNote } from './docker-note.js';
+import type { Instances } from './file-shape.js';
+
+/** Adds to a note what Docker has to do, so that the services `before` become the services `now`. */
+export function withDifference(
+  note: DockerNote,
+  { before, now }: { readonly before: readonly string[]; readonly now: readonly string[] },
+): DockerNote {
+  return {
+    start: now.filter((name) => note.start.includes(name) || !before.includes(name)),
+    remove: [...new Set([...note.remove, ...before])].filter((name) => !now.includes(name)),
+  };
+}
+
+/** Returns the services that have to run before the instances that join can become ready. */
+export function joiningServices({ own = {} }: Instances): string[] {
+  return Object.entries(own).flatMap(([name, { phase }]) => {
+    const instance = instanceNamed(name);
+    if (instance === undefined || phase === undefined || phase === 'leaving') return [];
+    const machine = machineOf(instance);
+    if (machine === undefined) return [name];
+    return [machineName(machine), ...(instance.description.perNode ? namesOnNode(machine) : [name])];
+  });
+}
+
+/** Reports whether a service is about to go, by itself or with its node. */
+export function isLeaving({ own = {} }: Instances, service: string): boolean {
+  const instance = instanceNamed(service);
+  const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
+  return [service, ...(node === undefined ? [] : namesOnNode(node))].some(
+    (name) => own[name]?.phase === 'leaving',
+  );
+}
+
+/**
+ * Returns the wrapper's steps for a note: arguments for `docker`. `project` begins the names of the volumes.
+ * If it is not known they stay, and are emptied when an instance gets the same name.
+ */
+export function dockerCommands({ start, remove }: DockerNote, project: string | undefined): string[] {
+  const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);
+  const volumes = project === undefined ? [] : withData.map((name) => `${project}_${name}`);
+  // Compose creates the supervisor anew if it needs the key volume of a new name.
+  const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];
+  const commands = [
+    ['compose rm --stop --force', remove],
+    ['volume rm --force', volumes],
+    ['compose up --detach --no-deps', starting],
+  ] as const;
+  return commands.flatMap(([command, names]) =>
+    names.length === 0 ? [] : [`${command} ${names.join(' ')}`],
+  );
+}
+
+/** Returns the name of Compose's project from the text of /proc/self/mountinfo in one of its tools. */
+export function projectIn(mountInfo: string): string | undefined {
+  return /\/volumes\/([\w-]+)_state\/_data \/state /.exec(mountInfo)?.[1];
+}

@@ -1,0 +1,91 @@
+import type { Shape } from '@kubelab/topology';
+import { componentServices } from './compose-components.js';
+import { anchors, volumeNames, volumesText } from './compose-file.js';
+import { identityVolume } from './compose-tools.js';
+import {
+  asFounders,
+  changedShapeVariable,
+  type FileShape,
+  type Instances,
+  shapeOfFile,
+  shapeText,
+} from './file-shape.js';
+import { type Service, servicesText } from './yaml-text.js';
+
+const head = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
+# docs/compose.md explains it. Your own changes belong in docker-compose.override.yml.
+`;
+
+/** The file of a cluster that has the shape of its compose file. */
+export const emptyShapeFile = `${head}services: {}\n`;
+
+/** The services of components and machines that a shape file names. */
+export interface ShapeServices {
+  readonly active: readonly string[];
+  /** Compose still knows them, so that it can remove their containers and volumes. */
+  readonly removed: readonly string[];
+}
+
+export const serviceNames = (shape: Shape): string[] => componentServices(shape).map(({ name }) => name);
+
+/** Returns the services that Compose knows from a compose file and the text of its shape file. */
+export function servicesIn(file: FileShape, text: string): ShapeServices {
+  const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
+  const names = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
+  const active = listed('active');
+  return {
+    active: active === undefined ? serviceNames(shapeOfFile(file)) : names(active),
+    removed: names(listed('removed')),
+  };
+}
+
+/**
+ * Returns the text that turns the services of a compose file into those of a cluster. `before` are the
+ * services of the text that it replaces. docs/decisions/0005-shapes-in-compose.md has the reasons.
+ */
+export function shapeFile(file: FileShape, cluster: Instances, before: ShapeServices): string {
+  const founders = asFounders(cluster);
+  const shape = shapeOfFile({ ...founders, nodePorts: file.nodePorts });
+  const given = new Map(componentServices(shapeOfFile(file)).map((service) => [service.name, service]));
+  const wanted = componentServices(shape);
+  const active = wanted.map(({ name }) => name);
+  const ever = [...new Set([...given.keys(), ...before.active, ...before.removed, ...active])].sort();
+  const removed = ever.filter((name) => !active.includes(name));
+  // Volumes of removed instances stay mounted, so that only a new name changes the supervisor.
+  const volumes = ever.filter((name) => !given.has(name) && !name.startsWith('machine-')).map(identityVolume);
+  const services = [
+    { name: 'set-up', fields: { environment: { [changedShapeVariable]: shapeText(founders) }, volumes } },
+    { name: 'supervisor', fields: { volumes } },
+    ...wanted.flatMap((service) => differenceOf(service, given.get(service.name))),
+    ...removed.map((name) => removedService(name, given.has(name))),
+  ];
+  return `${head}
+x-active: [${active.join(', ')}]
+x-removed: [${removed.join(', ')}]
+
+${anchors}
+services:
+${servicesText(services)}${volumesText(['state', ...volumeNames(services)])}`;
+}
+
+/** An instance that is added again can have another size or program. Nothing else depends on the shape. */
+function differenceOf(wanted: Service, given: Service | undefined): Service[] {
+  if (given === undefined) return [wanted];
+  const { command, volumes } = wanted.fields;
+  return String(command) === String(given.fields.command)
+    ? []
+    : [{ name: wanted.name, fields: { command, volumes } }];
+}
+
+function removedService(name: string, isGiven: boolean): Service {
+  return {
+    name,
+    fields: {
+      image: `\${KUBELAB_IMAGE:-kubelab/kubelab}`,
+      profiles: ['removed'],
+      restart: 'no',
+      entrypoint: ['sh', '-c', `echo ${name} was removed from the cluster`],
+      network_mode: isGiven ? undefined : 'none',
+    },
+  };
+}

@@ -1,0 +1,40 @@
+import { UsageError } from '../output.js';
+import type { ApiserverFlag, Warn } from './contract.js';
+import type { GoFlags } from './go-flags.js';
+
+const names = (text: string): string[] => text.split(/\s+/);
+
+// The plugins that `kube-apiserver --help` of Kubernetes 1.34 lists.
+const onByDefault = names(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
+  Priority DefaultTolerationSeconds DefaultStorageClass StorageObjectInUseProtection RuntimeClass
+  PersistentVolumeClaimResize CertificateApproval CertificateSigning CertificateSubjectRestriction
+  DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
+  ValidatingAdmissionWebhook ResourceQuota`);
+const offByDefault = names('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
+const missingInKubelab = names(`AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs
+  EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology
+  NamespaceAutoProvision NamespaceExists PodNodeSelector PodTolerationRestriction PodTopologyLabels`);
+
+/** Returns for each admission plugin whether it runs. Throws UsageError where kube-apiserver would exit. */
+export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<string, boolean> {
+  const only = flags.list('admission-control');
+  const enabled = flags.list('enable-admission-plugins');
+  const disabled = flags.list('disable-admission-plugins');
+  if (only.length > 0 && enabled.length + disabled.length > 0)
+    throw new UsageError(
+      '--admission-control excludes --enable-admission-plugins and --disable-admission-plugins',
+      2,
+    );
+  const available = [...onByDefault, ...offByDefault];
+  for (const name of [...only, ...enabled, ...disabled]) {
+    if (!available.includes(name) && !missingInKubelab.includes(name))
+      throw new UsageError(`there is no admission plugin '${name}'`, 2);
+    if (enabled.includes(name) && disabled.includes(name))
+      throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
+  }
+  const wanted = only.length > 0 ? only : [...onByDefault, ...enabled];
+  for (const name of wanted)
+    if (missingInKubelab.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
+  const plugins = new Map(available.map((name) => [name, wanted.includes(name) && !disabled.includes(name)]));
+  return plugins.set('DenyPrivileged', !flags.boolean('allow-privileged', false));
+}

@@ -1,0 +1,159 @@
+import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import {
+  type ApiserverConfig,
+  type AuthorizationMode,
+  authorizationModes,
+  readCompactionInterval,
+  readFrontProxyFlags,
+  readTokenFlags,
+} from '@kubelab/apiserver';
+import { parseFlags } from '@kubelab/component';
+import { serviceAccountKeys } from '@kubelab/pki/tokens';
+import { parsePortRange } from '@kubelab/topology';
+import { readPemFile, type TlsMaterial, type World } from '@kubelab/world';
+import type { LogLevel } from '../library/options.js';
+import { UsageError } from '../output.js';
+import { readPlugins } from './admission-flags.js';
+import type { ApiserverFlag, Warn } from './contract.js';
+import type { GoFlags } from './go-flags.js';
+
+type Flags = GoFlags<ApiserverFlag>;
+type Tokens = NonNullable<ApiserverConfig['tokens']>;
+
+const loopback = '127.0.0.1';
+const tolerationSecondsDefault = 300;
+
+export interface ApiserverSettings {
+  readonly config: Partial<ApiserverConfig> &
+    Pick<ApiserverConfig, 'secureListen' | 'advertise' | 'serviceCidr' | 'defaultTolerationSeconds'> & {
+      readonly tokens: Tokens;
+    };
+  readonly certificate: Pick<TlsMaterial, 'certPem' | 'keyPem'>;
+  /** Empty without `--client-ca-file`. */
+  readonly clientCaPem: string;
+  readonly allowsAnonymous: boolean;
+  readonly logLevel: LogLevel;
+}
+
+/** Reads kube-apiserver's flags and the files that they name, except for those about etcd. */
+export async function readApiserverFlags(world: World, flags: Flags, warn: Warn): Promise<ApiserverSettings> {
+  const port = flags.wholeNumber('secure-port', 6443);
+  if (port < 1 || port > 65_535) throw flags.invalid('secure-port', 'from 1 to 65535');
+  const range = parsePortRange(flags.text('service-node-port-range', '30000-32767'));
+  if (range === undefined) throw flags.invalid('service-node-port-range', 'a range like 30000-32767');
+  const advertised = flags.text('advertise-address', loopback);
+  if (!/^\d+(\.\d+){3}$/.test(advertised) || advertised.split('.').some((part) => Number(part) > 255))
+    throw flags.invalid('advertise-address', 'an IPv4 address');
+  const verbosity = flags.wholeNumber('v', 0);
+  const clientCaFile = flags.text('client-ca-file');
+  return {
+    config: {
+      secureListen: { host: flags.text('bind-address', loopback), port },
+      advertise: { host: advertised === '0.0.0.0' ? loopback : advertised, port },
+      serviceCidr: readServiceCidr(flags),
+      nodePorts: { preferred: [], reserved: [], range },
+      compactionIntervalMs: readCompactionInterval(flags.text('etcd-compaction-interval', '5m0s')),
+      authorizationModes: readModes(flags),
+      defaultTolerationSeconds: flags.wholeNumber(
+        'default-not-ready-toleration-seconds',
+        tolerationSecondsDefault,
+      ),
+      admission: {
+        plugins: readPlugins(flags, warn),
+        unreachableTolerationSeconds: flags.wholeNumber(
+          'default-unreachable-toleration-seconds',
+          tolerationSecondsDefault,
+        ),
+      },
+      tokens: await readTokens(world, flags, warn),
+      frontProxy: await readFrontProxy(world, flags, warn),
+    },
+    certificate: await readCertificate(world, flags),
+    clientCaPem: clientCaFile === '' ? '' : await readPem(world, clientCaFile, 'certificate'),
+    allowsAnonymous: flags.boolean('anonymous-auth', true),
+    logLevel: verbosity >= 4 ? 'debug' : verbosity >= 1 ? 'info' : 'warn',
+  };
+}
+
+function readServiceCidr(flags: Flags): string {
+  const name = 'service-cluster-ip-range';
+  const given = `--${name}=${flags.text(name, '10.0.0.0/24')}`;
+  return parseFlags({ [name]: { kind: 'cidrs', description: '' } }, [given])[name];
+}
+
+/** Other modes are refused, because a suite that tests its rights would get wrong answers. */
+function readModes(flags: Flags): AuthorizationMode[] {
+  const modes = flags.list('authorization-mode').map((name) => {
+    const mode = authorizationModes.find((known) => known === name);
+    if (mode !== undefined) return mode;
+    throw flags.invalid('authorization-mode', `a list of ${authorizationModes.join(', ')}`, name);
+  });
+  return modes.length > 0 ? modes : ['AlwaysAllow'];
+}
+
+const pemParsers = {
+  certificate: (pem: string) => new X509Certificate(pem),
+  key: createPublicKey,
+  'private key': createPrivateKey,
+};
+
+async function readPem({ disk }: World, path: string, content: keyof typeof pemParsers): Promise<string> {
+  const pem = await readPemFile(disk, path);
+  try {
+    pemParsers[content](pem);
+  } catch (error) {
+    throw new UsageError(`${path} holds no ${content} (${error})`, 2);
+  }
+  return pem;
+}
+
+async function readCertificate(world: World, flags: Flags): Promise<ApiserverSettings['certificate']> {
+  const certFile = flags.text('tls-cert-file') || join(flags.required('cert-dir'), 'apiserver.crt');
+  const keyFile = flags.text('tls-private-key-file') || join(flags.required('cert-dir'), 'apiserver.key');
+  const certPem = await readPem(world, certFile, 'certificate');
+  const keyPem = await readPem(world, keyFile, 'private key');
+  if (!new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
+    throw new UsageError(`${keyFile} is not the key of ${certFile}`, 2);
+  return { certPem, keyPem };
+}
+
+/** Unlike kubelab's own flags, these allow several key files, and an issuer that is no URL. */
+async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
+  const tokenFile = flags.text('token-auth-file');
+  const defaults = await readTokenFlags(world, {
+    tokenFile,
+    signingKeyFile: '',
+    keyFile: '',
+    issuer: '',
+    audiences: [],
+  });
+  const [issuer = defaults.issuer, ...otherIssuers] = flags.all('service-account-issuer');
+  if (otherIssuers.length > 0) warn('only the first --service-account-issuer has an effect in kubelab');
+  const audiences = flags.list('api-audiences');
+  const signingKey = await readPem(world, flags.required('service-account-signing-key-file'), 'private key');
+  const publicKeys = await Promise.all(
+    flags.all('service-account-key-file').map((path) => readPem(world, path, 'key')),
+  );
+  return {
+    keys: serviceAccountKeys(signingKey, publicKeys.join('\n')),
+    issuer,
+    audiences: audiences.length > 0 ? audiences : [issuer],
+    staticTokens: defaults.staticTokens,
+  };
+}
+
+async function readFrontProxy(world: World, flags: Flags, warn: Warn): Promise<TlsMaterial | undefined> {
+  const files = {
+    caFile: flags.text('requestheader-client-ca-file'),
+    certFile: flags.text('proxy-client-cert-file'),
+    keyFile: flags.text('proxy-client-key-file'),
+  };
+  const paths = Object.values(files);
+  if (!paths.includes('')) return readFrontProxyFlags(world, files);
+  if (paths.some((path) => path !== ''))
+    warn(
+      '--requestheader-client-ca-file, --proxy-client-cert-file and --proxy-client-key-file only have an effect together',
+    );
+  return undefined;
+}

@@ -1,0 +1,12 @@
+import { createRealWorld } from '@kubelab/world';
+import { startKubeApiserver } from './apiserver.js';
+import { runServer } from './run-server.adapter.js';
+
+void runServer('kube-apiserver', (warn) =>
+  startKubeApiserver(createRealWorld({ host: 'envtest' }), {
+    args: process.argv.slice(2),
+    env: process.env,
+    warn,
+    writeLog: (line) => void process.stderr.write(line),
+  }),
+);

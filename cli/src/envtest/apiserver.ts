@@ -1,0 +1,72 @@
+import { serveHttps } from '@kubelab/apiserver';
+import type { World } from '@kubelab/world';
+import { type ApiserverSettings, readApiserverFlags } from './apiserver-flags.js';
+import { apiserverFlags, type Environment, type Server, type Warn } from './contract.js';
+import { GoFlags } from './go-flags.js';
+import { type ApiserverParts, startLoneApiserver } from './lone-apiserver.js';
+import { openSuiteStore } from './store.adapter.js';
+import { type Components, readVariables } from './variables.js';
+
+/** envtest has its own time limit, which users can raise. */
+const readyTimeoutMs = 600_000;
+
+interface Invocation {
+  readonly args: readonly string[];
+  readonly env: Environment;
+  readonly warn: Warn;
+  readonly writeLog: (line: string) => void;
+}
+
+/** Starts an apiserver with the command line of kube-apiserver, and the components that variables ask for. */
+export async function startKubeApiserver(
+  world: World,
+  { args, env, warn, writeLog }: Invocation,
+): Promise<Server> {
+  const flags = new GoFlags(apiserverFlags, args, warn);
+  const components = await readVariables(env);
+  const settings = await readApiserverFlags(world, flags, warn);
+  const parts: ApiserverParts = {
+    settings,
+    writeLog,
+    serveSecure: (options) => servingAfter(starting, settings)(options),
+    openStore: (ownWorld, config) => openSuiteStore(ownWorld, config, flags),
+  };
+  const starting: Promise<Server> = Object.values(components).some(Boolean)
+    ? startWithComponents(components, parts)
+    : startLoneApiserver(world, parts);
+  return starting;
+}
+
+async function startWithComponents(components: Components, parts: ApiserverParts): Promise<Server> {
+  const { startAdaptedCluster } = await import('../library/host.adapter.js');
+  const { config, logLevel, certificate, clientCaPem } = parts.settings;
+  return startAdaptedCluster(
+    { ...components, logLevel, readyTimeoutMs, port: config.secureListen.port },
+    {
+      tokenKeys: config.tokens.keys,
+      openStore: parts.openStore,
+      configure: (usual) => ({
+        ...usual,
+        ...config,
+        // The cluster's own CA signs approved certificate requests.
+        secureTls: { ...usual.tls, ...certificate, caPem: `${clientCaPem}\n${usual.tls.caPem}` },
+        extraObjects:
+          components.controllers || components.scheduler || components.simulatedNodes ? 'roles' : 'none',
+        serveSecure: parts.serveSecure,
+      }),
+    },
+  );
+}
+
+/** A suite begins at the first answer of `/healthz`, so requests wait until all components are ready. */
+function servingAfter(starting: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
+  return (options) =>
+    serveHttps({
+      ...options,
+      authenticate: async (credentials) => {
+        await starting;
+        const user = await options.authenticate(credentials);
+        return user?.name === 'system:anonymous' && !settings.allowsAnonymous ? undefined : user;
+      },
+    });
+}

@@ -1,0 +1,38 @@
+import type { AddCommands } from '../command-host.js';
+import { examples } from '../help.js';
+
+const variables = `
+Variables, which count when the suite runs:
+  KUBELAB_ENVTEST_CONTROLLERS  none (default), all, or names: garbage-collector,namespace
+  KUBELAB_ENVTEST_NODES        number of simulated nodes; makes all the default above
+  KUBELAB_ENVTEST_FAULTS       true: tests can inject faults by creating Fault objects`;
+
+export const addEnvtest: AddCommands = (program, host, _data, withCode) => {
+  program
+    .command('envtest')
+    .description("print a folder with etcd, kube-apiserver and kubectl for controller-runtime's envtest")
+    .option('--directory <dir>', 'write the programs there (default: in ~/.cache/kubelab/envtest)')
+    .addHelpText('after', variables)
+    .addHelpText(
+      'after',
+      examples(
+        'export KUBEBUILDER_ASSETS="$(kubelab envtest)"',
+        'KUBELAB_ENVTEST_CONTROLLERS=all go test -count=1 ./...',
+      ),
+    )
+    .action(async ({ directory }: { directory?: string }) => {
+      const { writeAssets } = await import('./assets.js');
+      host.terminal.print(await writeAssets(host, directory));
+    });
+  program
+    .command('envtest-kubectl', { hidden: true })
+    .description('run the built-in kubectl with the kubeconfig of a suite')
+    .argument('[args...]')
+    .helpOption(false)
+    .passThroughOptions()
+    .allowUnknownOption()
+    .action(async (args: string[]) => {
+      const { suiteKubectl } = await import('./kubectl.js');
+      await withCode(suiteKubectl(host, args));
+    });
+};

@@ -1,0 +1,27 @@
+import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { resolve } from 'node:path';
+import { dataDirectoryHeader, etcdFlags } from './contract.js';
+import { GoFlags } from './go-flags.js';
+import { runServer } from './run-server.adapter.js';
+
+void runServer('etcd', async (warn) => {
+  const flags = new GoFlags(etcdFlags, process.argv.slice(2), warn);
+  const [, host, port] =
+    /^http:\/\/\[?([^\],/]+)\]?:(\d+)\/?$/.exec(flags.required('listen-client-urls')) ?? [];
+  if (host === undefined) throw flags.invalid('listen-client-urls', 'one URL like http://127.0.0.1:2379');
+  const directory = resolve(flags.required('data-dir'));
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const headers = {
+    'content-type': 'application/json',
+    [dataDirectoryHeader]: encodeURIComponent(directory),
+  };
+  const server = createServer((request, response) => {
+    if (request.url?.split('?')[0] === '/health') response.writeHead(200, headers).end('{"health":"true"}');
+    else
+      response.writeHead(404).end("kubelab's etcd only serves /health; set TEST_ASSET_ETCD to a real one\n");
+  });
+  await once(server.listen({ host, port: Number(port) }), 'listening');
+  return { stop: async () => void server.close() };
+});

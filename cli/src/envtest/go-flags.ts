@@ -1,0 +1,64 @@
+import { UsageError } from '../output.js';
+import type { Flag, Warn } from './contract.js';
+
+/**
+ * A command line as Kubernetes' programs read it: `--name=value` or `--name value`, `_` in place of `-`, and
+ * repeated flags. Unknown flags only cause a warning. Invalid values throw UsageError.
+ */
+export class GoFlags<Name extends string> {
+  readonly #values = new Map<string, string[]>();
+
+  constructor(known: Readonly<Record<Name, Flag>>, args: readonly string[], warn: Warn) {
+    const flags = new Map<string, Flag>(Object.entries(known));
+    const rest = [...args];
+    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+      // envtest's templates for flags may yield nothing.
+      if (word === '') continue;
+      const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+      if (spelled === undefined) throw new UsageError(`'${word}' is not a flag`, 2);
+      const name = spelled.replaceAll('_', '-');
+      const flag = flags.get(name);
+      const next = () => (rest[0]?.startsWith('-') === false ? rest.shift() : undefined);
+      const value = attached ?? (flag?.isBoolean === true ? 'true' : next());
+      if (flag === undefined) warn(`--${name} has no effect in kubelab`);
+      else if (value === undefined) throw new UsageError(`--${name} needs a value`, 2);
+      else this.#values.set(name, [...(this.#values.get(name) ?? []), value]);
+    }
+  }
+
+  /** The values of a repeated flag, without empty ones. */
+  all(name: Name): string[] {
+    return (this.#values.get(name) ?? []).filter((value) => value !== '');
+  }
+
+  /** Joins the comma-separated values of a repeated flag. */
+  list(name: Name): string[] {
+    return this.all(name).flatMap((value) => value.split(','));
+  }
+
+  /** The last value counts. */
+  text(name: Name, fallback = ''): string {
+    return this.#values.get(name)?.at(-1) || fallback;
+  }
+
+  required(name: Name): string {
+    if (this.text(name) === '') throw new UsageError(`--${name} is required`, 2);
+    return this.text(name);
+  }
+
+  boolean(name: Name, fallback: boolean): boolean {
+    const text = this.text(name, String(fallback));
+    if (!/^([01tf]|true|false)$/i.test(text)) throw this.invalid(name, 'true or false');
+    return /^[1t]/i.test(text);
+  }
+
+  wholeNumber(name: Name, fallback: number): number {
+    const text = this.text(name, String(fallback));
+    if (!/^\d{1,15}$/.test(text)) throw this.invalid(name, 'a whole number');
+    return Number(text);
+  }
+
+  invalid(name: Name, expected: string, value = this.text(name)): UsageError {
+    return new UsageError(`--${name} must be ${expected}, not '${value}'`, 2);
+  }
+}

@@ -1,0 +1,50 @@
+import { type ApiserverConfig, serveApiserver } from '@kubelab/apiserver';
+import type { Store } from '@kubelab/store';
+import { createTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createInProcessNetwork, identityOf, type World } from '@kubelab/world';
+import type { ApiserverSettings } from './apiserver-flags.js';
+import type { Server } from './contract.js';
+
+const name = 'apiserver-0';
+const readyPollMs = 2;
+
+export interface ApiserverParts {
+  readonly settings: ApiserverSettings;
+  readonly serveSecure: NonNullable<ApiserverConfig['serveSecure']>;
+  readonly openStore: (world: World, config: ApiserverConfig) => Promise<Store>;
+  readonly writeLog: (line: string) => void;
+}
+
+/**
+ * Starts an apiserver without the embedded cluster around it. It is ready sooner, because it issues no
+ * certificates and does not load the code of other components.
+ */
+export async function startLoneApiserver(real: World, parts: ApiserverParts): Promise<Server> {
+  const { settings, serveSecure, openStore, writeLog } = parts;
+  const { certificate, clientCaPem, logLevel } = settings;
+  const world = { ...real, network: createInProcessNetwork(real.timers) };
+  // Without any CA, Node.js would trust the public ones.
+  const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
+  const config: ApiserverConfig = {
+    ...settings.config,
+    name,
+    tls,
+    secureTls: { ...tls, caPem: clientCaPem || tls.caPem },
+    serveSecure,
+    extraObjects: 'none',
+    listen: { host: name, port: 0 },
+    links: createLinks(),
+    debug: {},
+    telemetry: createTelemetry({
+      component: 'apiserver',
+      instance: name,
+      world,
+      level: logLevel,
+      destination: { write: writeLog },
+    }),
+  };
+  const apiserver = await serveApiserver(world, config, await openStore(world, config));
+  while (!apiserver.ready()) await world.timers.sleep(readyPollMs);
+  return apiserver;
+}

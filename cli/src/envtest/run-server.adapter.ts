@@ -1,0 +1,36 @@
+import { terminalLine, UsageError } from '../output.js';
+import type { Server, Warn } from './contract.js';
+
+const parentPollMs = 500;
+/** Ends a server that never becomes ready, for example without its store. */
+const stopTimeoutMs = 30_000;
+
+/**
+ * Runs a server until a signal arrives or the parent process ends: a suite that panics or times out does not
+ * stop its servers.
+ */
+export async function runServer(name: string, start: (warn: Warn) => Promise<Server>): Promise<void> {
+  const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
+  const parent = process.ppid;
+  const ended = new Promise<unknown>((resolve) => {
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, resolve);
+    // The reader of the output has gone.
+    process.stderr.on('error', resolve);
+    setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);
+  });
+  void ended.then(() =>
+    setTimeout(() => {
+      print(`did not stop within ${stopTimeoutMs} ms`);
+      process.exit(1);
+    }, stopTimeoutMs),
+  );
+  try {
+    const server = await start((message) => print(`warning: ${message}`));
+    await ended;
+    await server.stop();
+    process.exit(0);
+  } catch (error) {
+    print(error instanceof Error ? error.message : String(error));
+    process.exit(error instanceof UsageError ? error.exitCode : 1);
+  }
+}

@@ -1,0 +1,75 @@
+import { get } from 'node:http';
+import { isAbsolute, join } from 'node:path';
+import { type ApiserverConfig, openStore, readStoreFlags } from '@kubelab/apiserver';
+import { openSoloStore } from '@kubelab/etcd-raft/solo';
+import type { Store } from '@kubelab/store';
+import { DiskError, type World } from '@kubelab/world';
+import { UsageError } from '../output.js';
+import { type ApiserverFlag, dataDirectoryHeader } from './contract.js';
+import type { GoFlags } from './go-flags.js';
+
+const etcdTimeoutMs = 10_000;
+
+/** Opens a store in memory if `--etcd-servers` names kubelab's `etcd`, and else connects to the real one. */
+export async function openSuiteStore(
+  world: World,
+  config: ApiserverConfig,
+  flags: GoFlags<ApiserverFlag>,
+): Promise<Store> {
+  const servers = flags.list('etcd-servers');
+  const etcd = await readStoreFlags(
+    world,
+    {
+      store: 'etcd',
+      servers,
+      caFile: flags.text('etcd-cafile'),
+      certFile: flags.text('etcd-certfile'),
+      keyFile: flags.text('etcd-keyfile'),
+    },
+    config.tls,
+  );
+  const [url = ''] = servers;
+  const directory = 'plain' in etcd && servers.length === 1 ? await askForDataDirectory(url) : undefined;
+  if (directory !== undefined) return openKeptStore(world, config, directory);
+  return openStore({ world, telemetry: config.telemetry, links: config.links }, etcd);
+}
+
+function askForDataDirectory(url: string): Promise<string | undefined> {
+  return new Promise<string>((resolve, reject) => {
+    const options = { agent: false, signal: AbortSignal.timeout(etcdTimeoutMs) };
+    get(new URL('/health', url), options, (response) => {
+      resolve(String(response.resume().headers[dataDirectoryHeader] ?? ''));
+    }).on('error', (error) => reject(new UsageError(`etcd does not answer at ${url}: ${error.message}`)));
+  })
+    .then(decodeURIComponent)
+    .then((path) => (isAbsolute(path) ? path : undefined));
+}
+
+/** The store begins with the snapshot in the folder, and leaves one there when it closes. */
+async function openKeptStore(
+  world: World,
+  { telemetry }: ApiserverConfig,
+  directory: string,
+): Promise<Store> {
+  const { disk } = world;
+  const lock = await disk.lock(directory, { holder: 'kube-apiserver', waitMs: 0 }).catch((error: unknown) => {
+    if (!(error instanceof DiskError && error.code === 'inUse')) throw error;
+    throw new UsageError(
+      "kubelab's etcd serves one apiserver at a time; for several, set TEST_ASSET_ETCD to a real etcd",
+    );
+  });
+  const path = join(directory, 'kubelab.snapshot');
+  const store = openSoloStore(world, telemetry);
+  if (await disk.exists(path))
+    await store.restore(await disk.readFile(path)).catch((error: unknown) => {
+      throw new UsageError(`${path} cannot be read; delete it to begin without objects (${error})`);
+    });
+  const close = store.close.bind(store);
+  store.close = async () => {
+    // envtest deletes the folder when it stops etcd, which a suite may do first.
+    if (await disk.exists(directory)) await disk.writeFileAtomic(path, store.snapshot());
+    await close();
+    await lock.release();
+  };
+  return store;
+}

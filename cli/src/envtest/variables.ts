@@ -1,0 +1,43 @@
+import { type StartOptions, simulatedNodesMax } from '../library/options.js';
+import { UsageError } from '../output.js';
+import type { Environment } from './contract.js';
+
+/** The components that run beside the apiserver. Each is false or 0 unless a variable asks for it. */
+export type Components = Pick<StartOptions, 'controllers' | 'scheduler' | 'simulatedNodes' | 'faultObjects'>;
+
+/** Reads the variables KUBELAB_ENVTEST_*. Throws UsageError. */
+export async function readVariables(env: Environment): Promise<Components> {
+  const simulatedNodes = readNodes(env.KUBELAB_ENVTEST_NODES || '0');
+  // Without controllers and a scheduler, no pod would reach a node.
+  const chosen = await readControllers(
+    env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
+  );
+  return { ...chosen, simulatedNodes, faultObjects: readFaults(env.KUBELAB_ENVTEST_FAULTS || 'false') };
+}
+
+function readFaults(text: string): boolean {
+  if (['true', '1', 'false', '0'].includes(text)) return text === 'true' || text === '1';
+  throw new UsageError(`KUBELAB_ENVTEST_FAULTS must be true or false, not '${text}'`, 2);
+}
+
+function readNodes(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= simulatedNodesMax) return Number(text);
+  throw new UsageError(`KUBELAB_ENVTEST_NODES must be from 0 to ${simulatedNodesMax}, not '${text}'`, 2);
+}
+
+async function readControllers(text: string): Promise<Pick<Components, 'controllers' | 'scheduler'>> {
+  if (text === 'all' || text === 'none') return { controllers: text === 'all', scheduler: text === 'all' };
+  const { controllers } = await import('@kubelab/controller-manager');
+  const known = ['scheduler', ...controllers.map(({ name }) => name)].sort();
+  const names = text.split(',').map((name) => name.trim());
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `KUBELAB_ENVTEST_CONTROLLERS has '${unknown}'; it takes all, none, or a list of: ${known.join(', ')}`,
+      2,
+    );
+  return {
+    controllers: names.filter((name) => name !== 'scheduler'),
+    scheduler: names.includes('scheduler'),
+  };
+}

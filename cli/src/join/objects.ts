@@ -1,0 +1,144 @@
+import { joinConfig, type KubeObject, type PolicyRule, timestamp } from '@kubelab/api';
+import { groups } from '@kubelab/topology';
+import { stringify } from 'yaml';
+import type { JoinSite } from './site.js';
+
+/*
+ * The objects that `kubeadm init` leaves for `kubeadm join`, under the same names
+ * (https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/).
+ */
+
+const rbac = 'rbac.authorization.k8s.io';
+const joiners = 'system:bootstrappers:kubeadm:default-node-token';
+const certificateRoles = 'system:certificates.k8s.io:certificatesigningrequests';
+
+export interface BootstrapToken {
+  readonly id: string;
+  readonly secret: string;
+  readonly expiresMs: number;
+}
+
+export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' } as const;
+
+export function tokenSecret({ id, secret, expiresMs }: BootstrapToken): KubeObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: 'kube-system', name: `bootstrap-token-${id}` },
+    type: 'bootstrap.kubernetes.io/token',
+    stringData: {
+      description: 'made by kubelab join-command',
+      'token-id': id,
+      'token-secret': secret,
+      expiration: timestamp(expiresMs),
+      'usage-bootstrap-authentication': 'true',
+      'usage-bootstrap-signing': 'true',
+      'auth-extra-groups': joiners,
+    },
+  };
+}
+
+/** These follow from the cluster's addresses, so each `join-command` writes them anew. */
+export function derivedObjects(site: JoinSite, caPem: string): KubeObject[] {
+  const cluster = {
+    server: `https://${site.endpoint}`,
+    'certificate-authority-data': Buffer.from(caPem).toString('base64'),
+  };
+  const kubeconfig = { apiVersion: 'v1', kind: 'Config', clusters: [{ name: '', cluster }] };
+  const configuration = {
+    apiVersion: 'kubeadm.k8s.io/v1beta4',
+    kind: 'ClusterConfiguration',
+    clusterName: 'kubelab',
+    kubernetesVersion: 'v1.33.0',
+    controlPlaneEndpoint: site.endpoint,
+    networking: { dnsDomain: 'cluster.local', podSubnet: site.podRange, serviceSubnet: site.serviceCidr },
+  };
+  return [
+    configMap(clusterInfo, { kubeconfig: stringify(kubeconfig, { lineWidth: 0 }) }),
+    configMap(inSystem('kubeadm-config'), { ClusterConfiguration: stringify(configuration) }),
+    ...rights(),
+  ];
+}
+
+/** Users may edit these, so they are only created. */
+export function editableObjects(site: JoinSite): KubeObject[] {
+  const kubelet = {
+    apiVersion: 'kubelet.config.k8s.io/v1beta1',
+    kind: 'KubeletConfiguration',
+    authentication: {
+      anonymous: { enabled: false },
+      webhook: { enabled: true },
+      x509: { clientCAFile: '/etc/kubernetes/pki/ca.crt' },
+    },
+    authorization: { mode: 'Webhook' },
+    cgroupDriver: 'systemd',
+    clusterDNS: [site.dnsService],
+    clusterDomain: 'cluster.local',
+    rotateCertificates: true,
+    staticPodPath: '/etc/kubernetes/manifests',
+  };
+  return [
+    configMap(inSystem('kubelet-config'), { kubelet: stringify(kubelet) }),
+    configMap(joinConfig, { podRange: site.joinedRange }),
+  ];
+}
+
+function rights(): KubeObject[] {
+  const nodesAndJoiners = [group(groups.nodes), group(joiners)];
+  const getsNodes = { apiGroups: [''], resources: ['nodes'], verbs: ['get'] };
+  return [
+    ...reading(clusterInfo, 'kubeadm:bootstrap-signer-clusterinfo', [subject('User', 'system:anonymous')]),
+    ...reading(inSystem('kubeadm-config'), 'kubeadm:nodes-kubeadm-config', nodesAndJoiners),
+    ...reading(inSystem('kubelet-config'), 'kubeadm:kubelet-config', nodesAndJoiners),
+    {
+      apiVersion: `${rbac}/v1`,
+      kind: 'ClusterRole',
+      metadata: { name: 'kubeadm:get-nodes' },
+      rules: [getsNodes],
+    },
+    ...[
+      ['kubeadm:get-nodes', 'kubeadm:get-nodes', joiners],
+      ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners],
+      ['kubeadm:node-autoapprove-bootstrap', `${certificateRoles}:nodeclient`, joiners],
+      ['kubeadm:node-autoapprove-certificate-rotation', `${certificateRoles}:selfnodeclient`, groups.nodes],
+      // A kubelet asks the API whether its caller may read logs or run commands.
+      ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
+      // So kube-proxy can run with the kubeconfig of its kubelet.
+      ['kubelab:node-proxier', 'system:node-proxier', groups.nodes],
+    ].map(([name = '', role = '', members = '']) => ({
+      apiVersion: `${rbac}/v1`,
+      kind: 'ClusterRoleBinding',
+      metadata: { name },
+      roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: role },
+      subjects: [group(members)],
+    })),
+  ];
+}
+
+interface Place {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
+function reading(map: Place, name: string, subjects: readonly object[]): KubeObject[] {
+  const head = { apiVersion: `${rbac}/v1`, metadata: { namespace: map.namespace, name } };
+  const rule: PolicyRule = {
+    apiGroups: [''],
+    resources: ['configmaps'],
+    resourceNames: [map.name],
+    verbs: ['get'],
+  };
+  return [
+    { ...head, kind: 'Role', rules: [rule] },
+    { ...head, kind: 'RoleBinding', roleRef: { apiGroup: rbac, kind: 'Role', name }, subjects },
+  ];
+}
+
+function configMap(metadata: Place, data: Readonly<Record<string, string>>): KubeObject {
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
+}
+
+const inSystem = (name: string): Place => ({ namespace: 'kube-system', name });
+const subject = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
+const group = (name: string) => subject('Group', name);

@@ -1,0 +1,58 @@
+import { containsCidr, hasForeignKubelet, type Node, parseCidr } from '@kubelab/api';
+import { networkOf } from '../addresses.js';
+import type { ClusterOptions } from '../cluster-options.js';
+import { containerRanges } from '../containers/deployment.js';
+
+/** The cluster as a node on another machine sees it. */
+export interface JoinSite {
+  /** HOST:PORT of the API. */
+  readonly endpoint: string;
+  /** The pods of all nodes: a /16. */
+  readonly podRange: string;
+  /** Its upper half, from which joined nodes get their pod CIDRs. kubelab's nodes have low numbers. */
+  readonly joinedRange: string;
+  readonly serviceCidr: string;
+  readonly dnsService: string;
+  /** The machine that has the pods of all of kubelab's nodes, if there is one. */
+  readonly gateway?: string | undefined;
+}
+
+const upperHalf = (range: string) => `${range.split('.', 2).join('.')}.128.0/17`;
+
+export function processSite(cluster: ClusterOptions, address: string): JoinSite {
+  const { serviceCidr, dnsService } = networkOf(cluster);
+  // The process runtime has loopback addresses, which pods of other machines cannot have.
+  const { podRange } = networkOf({ port: cluster.port, runtime: 'namespace' });
+  const gateway = cluster.runtime === 'namespace' ? address : undefined;
+  const endpoint = `${address}:${cluster.port}`;
+  return { endpoint, podRange, joinedRange: upperHalf(podRange), serviceCidr, dnsService, gateway };
+}
+
+/** `endpoint` is the address of endpoint-0 in the containers' network. */
+export function containerSite(endpoint: string): JoinSite {
+  const { clusterCidr: podRange, serviceCidr, dnsService } = containerRanges;
+  return { endpoint, podRange, joinedRange: upperHalf(podRange), serviceCidr, dnsService };
+}
+
+/** Returns the commands with which a new node reaches the pods of `nodes`, and its pods other networks. */
+export function networkCommands({ podRange, gateway }: JoinSite, nodes: readonly Node[]): string[] {
+  const routes = nodes.flatMap((node) => {
+    const cidr = node.spec?.podCIDR ?? '';
+    const via = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
+    // Nodes report these values themselves, and root runs the commands.
+    const isValid = isPartOf(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
+    return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
+  });
+  return [
+    'sysctl -w net.ipv4.ip_forward=1',
+    ...[...(gateway === undefined ? [] : [`${podRange} via ${gateway}`]), ...routes].map(
+      (route) => `ip route replace ${route}`,
+    ),
+    `iptables -t nat -A POSTROUTING -s ${podRange} ! -d ${podRange} -j MASQUERADE`,
+  ];
+}
+
+function isPartOf(range: string, cidr: string): boolean {
+  const [outer, inner] = [range, cidr].map(parseCidr);
+  return outer !== undefined && inner !== undefined && containsCidr(outer, inner);
+}

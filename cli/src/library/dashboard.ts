@@ -1,0 +1,36 @@
+import { type RunningDashboard, startDashboard } from '@kubelab/dashboard';
+import { groups } from '@kubelab/pki';
+import type { Address } from '@kubelab/world';
+import { admin } from './kubeconfigs.js';
+import type { NodeOptions } from './nodes.js';
+
+const name = 'dashboard-0';
+const host = '127.0.0.1';
+
+export interface PageOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentOf'> {
+  readonly siteDirectory: string;
+  /** The apiserver's URL. */
+  readonly server: string;
+  readonly components: Readonly<Record<string, Address>>;
+}
+
+/** Starts the web page on free ports. `link()` returns a link that signs the administrator in. */
+export async function startPage(options: PageOptions): Promise<RunningDashboard & { link(): string }> {
+  const tls = await options.credentials.issue({ commonName: name, organizations: [groups.operators] }, [
+    host,
+  ]);
+  const dashboard = await startDashboard(options.world, {
+    ...options.componentOf('dashboard', name, tls),
+    site: options.siteDirectory,
+    secureListen: { host, port: 0 },
+    plainListen: `${host}:0`,
+    apiservers: [{ host, port: Number(new URL(options.server).port || 443) }],
+    components: options.components,
+    isTestCluster: true,
+  });
+  const link = () => {
+    const token = dashboard.mintToken({ commonName: admin.user, organizations: admin.groups });
+    return `http://${host}:${dashboard.plainPort}/login?token=${token}#/workloads`;
+  };
+  return { ...dashboard, link };
+}

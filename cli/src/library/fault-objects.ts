@@ -1,0 +1,51 @@
+import type { TrafficFault } from '@kubelab/chaos';
+import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@kubelab/chaos-engine/embedded';
+import type { Telemetry } from '@kubelab/telemetry';
+import { WireError } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
+import type { ApplyTools } from './apply.js';
+import { ClusterOptionError } from './errors.js';
+import type { FaultInjector } from './faults.js';
+
+export interface FaultObjects {
+  /** Resolves when the kind is served, and each of its objects is injected, refused or scheduled. */
+  untilHandled(): Promise<void>;
+  /** Ends the active faults. Their objects get the phase Healed. */
+  heal(): Promise<unknown>;
+  stop(): Promise<unknown>;
+}
+
+/** Runs chaos-0's controller of Fault objects, on top of the cluster's inject(). */
+export function startFaultObjects(
+  world: World,
+  telemetry: Telemetry,
+  { client, until }: ApplyTools,
+  injector: FaultInjector,
+): FaultObjects {
+  let isStopped = false;
+  const engine = new EmbeddedEngine(world, async (fault: TrafficFault) => {
+    if (isStopped) throw new WireError('unavailable', 'the cluster is stopping');
+    try {
+      return await injector.inject(fault);
+    } catch (error) {
+      if (!(error instanceof ClusterOptionError)) throw error;
+      throw new WireError('invalidArgument', error.message, { cause: error });
+    }
+  });
+  const controller = new FaultController({ world, telemetry, client, engine });
+  controller.start();
+  const areHandled = async () =>
+    controller.synced &&
+    (await client.for<FaultObject>(faultKind).list()).items.every(
+      ({ status }) => status?.phase !== undefined,
+    );
+  return {
+    untilHandled: () => until('Fault objects are handled', areHandled),
+    heal: () => engine.heal(),
+    stop: () => {
+      isStopped = true;
+      controller.stop();
+      return engine.heal();
+    },
+  };
+}

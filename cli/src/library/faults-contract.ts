@@ -1,0 +1,102 @@
+/*
+ * The library's types may name no other package, so these repeat the faults of packages/chaos.
+ * docs/client-faults.md describes their effects.
+ */
+
+/** Selects requests. A request matches if it matches all fields that are present. */
+export interface RequestSelection {
+  readonly user?: string;
+  /** A group of the user. */
+  readonly group?: string;
+  /** `NAMESPACE/NAME` */
+  readonly serviceAccount?: string;
+  /** The beginning of the header User-Agent. */
+  readonly userAgent?: string;
+  /** Default: all verbs on which Kubernetes can have the effect. */
+  readonly verbs?: readonly (
+    | 'get'
+    | 'list'
+    | 'watch'
+    | 'create'
+    | 'update'
+    | 'patch'
+    | 'delete'
+    | 'deletecollection'
+  )[];
+  /** `pods`, `deployments.apps`, `widgets/status`. The subresource `*` matches any, and none. */
+  readonly resource?: string;
+  readonly namespace?: string;
+  /** In a creation, the name or generateName of the body. A final `*` matches any rest. */
+  readonly name?: string;
+  /** The first matches that pass unharmed. */
+  readonly skip?: number;
+  /** The number of matches that are hit after those. Default: all. */
+  readonly count?: number;
+}
+
+export type RequestEffect =
+  /** The request is not applied. 409 is only for writes. */
+  | { readonly effect: 'fail'; readonly code: 409 | 500 }
+  | { readonly effect: 'fail'; readonly code: 429; readonly retryAfterSeconds?: number }
+  /** The request is applied, and its connection or stream breaks before the answer. */
+  | { readonly effect: 'loseAnswer' }
+  /** The request waits before it is applied. */
+  | { readonly effect: 'delay'; readonly delayMs: number }
+  /** The watch reports no changes, and ends with 410 after `delayMs` or when the fault is healed. */
+  | { readonly effect: 'holdWatch'; readonly delayMs?: number }
+  /** The watch reports each change later, in order. */
+  | { readonly effect: 'lagWatch'; readonly delayMs: number }
+  /** Lists that allow it show the objects of this resourceVersion. Default: those at the injection. */
+  | { readonly effect: 'staleList'; readonly revision?: number };
+
+/** Pods of a namespace: those with these labels, the pod with this name, or without both all of them. */
+export interface PodSelection {
+  /** Default: `default`. */
+  readonly namespace?: string;
+  readonly selector?: string;
+  readonly name?: string;
+}
+
+interface BetweenPods {
+  readonly from: PodSelection;
+  readonly to: PodSelection;
+  readonly oneWay?: boolean;
+}
+
+/** With `durationMs`, a fault heals by itself. */
+export type Fault = { readonly durationMs?: number } & (
+  | ({ readonly kind: 'api' } & RequestSelection & RequestEffect)
+  | ({ readonly kind: 'podPartition' } & BetweenPods)
+  | ({ readonly kind: 'podDelay'; readonly delayMs: number } & BetweenPods)
+);
+
+export interface InjectedFault {
+  /** `injected-1`, `injected-2`, ..., as in the cluster's log. */
+  readonly id: string;
+  /** The number of requests, watches or connections that the fault has hit. It stays after healing. */
+  readonly hits: number;
+  /** Sentences about what the fault cannot affect at the moment, and why. */
+  readonly warnings: readonly string[];
+  /** Ends the fault: delayed requests and events continue, and held watches end with 410. Idempotent. */
+  heal(): Promise<void>;
+  /** Supports `await using fault = await cluster.inject(...)`. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+export interface ClusterFaults {
+  /**
+   * Injects a fault, and resolves when it is in effect. At most 100 can be active.
+   *
+   *  @example The operator's second update of a status gets a conflict
+   *  ```ts
+   *  const fault = await cluster.inject({
+   *    kind: 'api', effect: 'fail', code: 409, user: 'operator', resource: 'widgets/status', skip: 1, count: 1,
+   *  });
+   *  ```
+   *
+   *  @throws {ClusterOptionError} if the fault is invalid, or can affect nothing in this cluster
+   */
+  inject(fault: Fault): Promise<InjectedFault>;
+  /** Heals all faults. */
+  heal(): Promise<void>;
+}

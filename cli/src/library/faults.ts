@@ -1,0 +1,106 @@
+import type { ApiFaultControl } from '@kubelab/apiserver';
+import {
+  type ApiFault,
+  desiredFaultsMax,
+  type FaultActivity,
+  FaultError,
+  type PodNetworkFault,
+  parseFault,
+} from '@kubelab/chaos';
+import type { World } from '@kubelab/world';
+import type { Cluster } from './contract.js';
+import { ClusterOptionError } from './errors.js';
+import type { ClusterFaults, Fault, InjectedFault } from './faults-contract.js';
+import { internalsOf } from './internals.js';
+
+/** A fault in one component. */
+interface Part extends FaultActivity {
+  heal(): Promise<void> | void;
+}
+
+/** The components of a cluster that apply faults. */
+export interface FaultTargets {
+  readonly api: ApiFaultControl;
+  /** One for each node that runs pods. */
+  readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<Part> }[];
+}
+
+/** Gives kubelab's own commands the apiserver's faults and observers. It is not part of the library. */
+export function apiFaultsOf(cluster: Cluster): ApiFaultControl {
+  return internalsOf(cluster).apiFaults;
+}
+
+/** Implements inject() and heal() of a cluster in this process. */
+export class FaultInjector implements ClusterFaults {
+  readonly #world: World;
+  readonly #active = new Map<string, Promise<InjectedFault>>();
+  readonly #targets: FaultTargets;
+  #injections = 0;
+
+  constructor(world: World, targets: FaultTargets) {
+    this.#world = world;
+    this.#targets = targets;
+  }
+
+  async inject(given: Fault | ApiFault): Promise<InjectedFault> {
+    if (this.#active.size >= desiredFaultsMax)
+      throw new ClusterOptionError(`a cluster can have at most ${desiredFaultsMax} faults; heal some first`);
+    this.#injections += 1;
+    const id = `injected-${this.#injections}`;
+    try {
+      const injected = this.#add(id, checkFault(given));
+      this.#active.set(id, injected);
+      return await injected;
+    } catch (error) {
+      this.#active.delete(id);
+      throw error instanceof FaultError ? new ClusterOptionError(error.message) : error;
+    }
+  }
+
+  async heal(): Promise<void> {
+    // inject() reports the injections that fail.
+    for (const result of await Promise.allSettled(this.#active.values()))
+      if (result.status === 'fulfilled') await result.value.heal();
+  }
+
+  async #add(id: string, fault: ApiFault | PodNetworkFault): Promise<InjectedFault> {
+    const { api, proxies } = this.#targets;
+    if (fault.kind !== 'api' && proxies.length === 0)
+      throw new FaultError(
+        'fault.kind',
+        `${fault.kind} needs the option nodes: only their pods have connections`,
+      );
+    const parts: readonly Part[] =
+      fault.kind === 'api'
+        ? [api.add(id, fault)]
+        : await Promise.all(proxies.map((proxy) => proxy.add(id, fault)));
+    const heal = async () => {
+      timer?.cancel();
+      this.#active.delete(id);
+      await Promise.all(parts.map((part) => part.heal()));
+    };
+    const { durationMs } = fault;
+    const timer =
+      durationMs === undefined ? undefined : this.#world.timers.setTimeout(() => void heal(), durationMs);
+    return {
+      id,
+      get hits() {
+        return parts.reduce((sum, { hits }) => sum + hits, 0);
+      },
+      get warnings() {
+        return [...new Set(parts.flatMap(({ warnings }) => warnings))];
+      },
+      heal,
+      [Symbol.asyncDispose]: heal,
+    };
+  }
+}
+
+function checkFault(given: unknown): ApiFault | PodNetworkFault {
+  const fault = parseFault(given);
+  if (fault.kind === 'api' || fault.kind === 'podPartition' || fault.kind === 'podDelay') return fault;
+  throw new FaultError(
+    'fault.kind',
+    `must be api, podPartition or podDelay; ${fault.kind} needs a cluster of 'kubelab up'`,
+  );
+}

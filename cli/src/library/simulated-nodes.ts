@@ -1,0 +1,85 @@
+import { configMapKind } from '@kubelab/api';
+import {
+  parsePodRules,
+  podRulesConfigMap,
+  type RunningHollowKubelet,
+  startHollowKubelet,
+} from '@kubelab/kubelet/hollow';
+import { groups } from '@kubelab/pki';
+import { type Disk, DiskError, readUserFile, UserFileError } from '@kubelab/world';
+import type { ApplyTools } from './apply.js';
+import { ClusterOptionError } from './errors.js';
+import type { NodeOptions } from './nodes.js';
+import type { CheckedOptions } from './options.js';
+import type { PodRule } from './pod-rule.js';
+
+const name = 'hollow-kubelet-0';
+const nodeIp = '127.0.0.1';
+/** Half of the limit of a ConfigMap. */
+const rulesBytesMax = 512 * 1024;
+
+/** Starts the hollow kubelet, which simulates all nodes. It uses no socket, process or file. */
+export function startSimulatedNodes(
+  { world, credentials, componentOf, apiserver, writeLog }: NodeOptions & { writeLog(line: string): void },
+  options: CheckedOptions,
+): Promise<RunningHollowKubelet> {
+  return startHollowKubelet(world, {
+    ...componentOf(
+      'hollow-kubelet',
+      name,
+      credentials.named(`kubelab:${name}`, [groups.hollowNodes]),
+      nodeIp,
+    ),
+    apiservers: [apiserver],
+    nodes: options.simulatedNodes,
+    nodeIp,
+    capacity: { cpu: '32', memory: '256Gi', 'ephemeral-storage': '1Ti', pods: '110' },
+    tainted: options.nodes > 0,
+    startDelayMs: 0,
+    containerRestartBackoffMs: 1_000,
+    withEvents: true,
+    // Otherwise a test that has written the ConfigMap itself would time out without a hint.
+    onInvalidRules: (message) => {
+      if (options.logLevel === 'silent') writeLog(`kubelab: ${message.replaceAll(/\p{Cc}/gu, ' ')}\n`);
+    },
+  });
+}
+
+/** Writes the rules to their ConfigMap, as a client in any language can, and waits for the kubelet. */
+export async function writePodRules(
+  { client, until }: ApplyTools,
+  kubelet: RunningHollowKubelet,
+  text: string,
+): Promise<void> {
+  const configMap = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: podRulesConfigMap,
+    data: { rules: text },
+  };
+  const { metadata } = await client
+    .for(configMapKind)
+    .patch(podRulesConfigMap, 'apply', configMap, { fieldManager: 'kubelab', force: true });
+  const revision = Number(metadata.resourceVersion);
+  await until('the simulated nodes have the pod rules', async () => kubelet.rulesRevision() >= revision);
+}
+
+/** Returns the checked text of the rules, or of their file. Throws ClusterOptionError. */
+export async function podRulesText(disk: Disk, rules: string | readonly PodRule[]): Promise<string> {
+  const file = typeof rules === 'string' ? rules : undefined;
+  if (file === undefined && !Array.isArray(rules))
+    throw new ClusterOptionError('podRules must be a list of rules, or the path of a file');
+  try {
+    const text = file === undefined ? JSON.stringify(rules) : await readUserFile(disk, file);
+    if (Buffer.byteLength(text) > rulesBytesMax)
+      throw new UserFileError({}, `the rules are larger than ${rulesBytesMax / 1024} KiB`);
+    parsePodRules(text);
+    return text;
+  } catch (error) {
+    if (error instanceof DiskError)
+      throw new ClusterOptionError(`podRules names '${file}', which cannot be read: ${error.message}`);
+    if (!(error instanceof UserFileError)) throw error;
+    const place = file === undefined ? {} : { file, line: error.line };
+    throw new ClusterOptionError(`podRules: ${new UserFileError(place, error.reason).message}`);
+  }
+}

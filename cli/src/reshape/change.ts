@@ -1,0 +1,191 @@
+import { instanceNamed } from '@kubelab/topology';
+import { type KnownCluster, requireCluster } from '../cluster-pki.js';
+import type { CommandHost } from '../command-host.js';
+import { withOwnCommands } from '../data-directory.js';
+import { UsageError } from '../output.js';
+import { requireRunning } from '../running-cluster.js';
+import { connectSupervisor, NoSupervisor, type SupervisorClient } from '../supervisor/control.js';
+import { isPortInUse } from '../supervisor/port.adapter.js';
+import { components } from '../topology.js';
+import type { Change } from './contract.js';
+import type { DockerSteps } from './docker-steps.js';
+import { scalingOf } from './kinds.js';
+import { checkProgram } from './program.js';
+import { begin } from './shape.js';
+
+const pollMs = 100;
+/** A step's reason for waiting is printed when it has lasted this long. */
+const patienceMs = 3_000;
+/** A new component that has ended this often cannot start. */
+const exitsMax = 3;
+
+const results = { add: 'added', remove: 'removed', replace: 'replaced' } as const;
+
+/** The remaining work of a command. In docker compose, `kubelab finish` resumes it after Docker's steps. */
+interface Job {
+  /** `finish` stands for all changes that are under way. */
+  readonly action: Change['action'] | 'finish';
+  readonly names: readonly string[];
+  /** `leave`: the command does not wait. */
+  readonly stage: 'follow' | 'leave' | 'followed';
+}
+
+interface Session {
+  readonly host: CommandHost;
+  readonly dataDirectory: string;
+  readonly known: KnownCluster;
+  readonly client: SupervisorClient;
+  readonly docker: DockerSteps | undefined;
+}
+
+interface Following extends Session {
+  readonly action: Job['action'];
+}
+
+/**
+ * Asks the supervisor for a change, and prints its steps until it is done. `words` are the command's own
+ * arguments. Returns the exit code.
+ */
+export function changeCluster(
+  host: CommandHost,
+  dataDirectory: string,
+  change: Change,
+  { wait, words }: { readonly wait: boolean; readonly words: readonly string[] },
+): Promise<number> {
+  return inSession(host, dataDirectory, words, async (session) => {
+    const { known, client, docker } = session;
+    if (change.action === 'add') await checkAddition(known, change);
+    const request = () => client.reshape(change);
+    const names = await (docker?.noting(request) ?? request());
+    const job: Job = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
+    if (!(await docker?.accepted(jobText(job)))) await complete(session, job);
+  });
+}
+
+/** Completes the changes whose commands have ended early. Returns the exit code. */
+export function finishChanges(host: CommandHost, dataDirectory: string): Promise<number> {
+  return inSession(host, dataDirectory, ['finish'], async (session) => {
+    const { known, docker } = session;
+    const resumed = jobIn(host.env.KUBELAB_RESUME);
+    if (docker !== undefined && resumed !== undefined) {
+      await docker.resumed();
+      return complete(session, resumed);
+    }
+    const names = Object.entries(known.cluster.own ?? {}).flatMap(([name, { phase }]) =>
+      phase ? [name] : [],
+    );
+    const job: Job = { action: 'finish', names, stage: 'follow' };
+    if (!(await docker?.interrupted(jobText(job)))) await complete(session, job);
+  });
+}
+
+async function inSession(
+  host: CommandHost,
+  dataDirectory: string,
+  words: readonly string[],
+  work: (session: Session) => Promise<void>,
+): Promise<number> {
+  const known = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = known;
+  if (cluster.fromMachine === true) {
+    const { throughWrapper } = await import('../containers/through-wrapper.js');
+    // Another cluster may have the ports, by which Docker is asked for the project.
+    await requireRunning(host.world, known);
+    return throughWrapper(host, cluster, words);
+  }
+  const docker = cluster.containers
+    ? await (await import('./docker-steps.js')).dockerStepsFor(host, known)
+    : undefined;
+  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  await work({ host, dataDirectory, known, client, docker }).finally(() => client.close());
+  return 0;
+}
+
+async function complete(session: Session, job: Job): Promise<void> {
+  const { action, names, stage } = job;
+  if (stage === 'follow') for (const name of names) await follow({ ...session, action }, name);
+  if (await session.docker?.finished(jobText({ ...job, stage: stage === 'leave' ? stage : 'followed' })))
+    return;
+  const { print } = session.host.terminal;
+  if (action === 'finish') print('all changes are complete');
+  else print(`${names.join(', ')} ${stage === 'leave' ? 'will be ' : ''}${results[action]}`);
+}
+
+const jobText = ({ action, stage, names }: Job) => [action, stage, ...names].join('.');
+
+function jobIn(text = ''): Job | undefined {
+  const [first, second, ...names] = text.split('.');
+  const action = (['add', 'remove', 'replace', 'finish'] as const).find((known) => known === first);
+  const stage = (['follow', 'leave', 'followed'] as const).find((known) => known === second);
+  return action && stage && { action, stage, names };
+}
+
+async function checkAddition(known: KnownCluster, change: Change & { action: 'add' }) {
+  const { cluster } = known;
+  if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
+  if (cluster.containers === true) return;
+  const present = components(cluster).map(({ name }) => name);
+  const added = components(begin(cluster, change).cluster).filter(({ name }) => !present.includes(name));
+  for (const { name, ports } of added)
+    for (const port of ports)
+      if (await isPortInUse({ host: '127.0.0.1', port }))
+        throw new UsageError(
+          `port ${port} on 127.0.0.1, which ${name} needs, is in use; end the program that has it`,
+        );
+}
+
+async function follow(following: Following, name: string): Promise<void> {
+  const { host, dataDirectory, client, action, docker } = following;
+  const { clock, timers } = host.world;
+  let [shown, sinceMs] = [0, clock.monotonicMs()];
+  let shownReason: string | undefined;
+  const progress = () => client.changeProgress(name);
+  for (;;) {
+    const { steps, waitsFor, done } = await (docker?.patiently(progress) ?? progress()).catch(
+      (error: unknown) => {
+        if (!(error instanceof NoSupervisor)) throw error;
+        throw new UsageError(
+          docker === undefined
+            ? 'the supervisor has ended. It continues this change when the cluster starts again'
+            : "the supervisor has ended; 'kubelab finish' starts it, and completes this change",
+        );
+      },
+    );
+    for (const step of steps.slice(shown)) host.terminal.progress(step);
+    if (steps.length !== shown) [shown, sinceMs] = [steps.length, clock.monotonicMs()];
+    if (done) return;
+    if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= patienceMs) {
+      if (waitsFor !== shownReason)
+        host.terminal.progress(
+          withOwnCommands(
+            host,
+            dataDirectory,
+            `  waiting: ${waitsFor}${docker === undefined ? '' : logsAdvice(waitsFor)}`,
+          ),
+        );
+      [shownReason, sinceMs] = [waitsFor, clock.monotonicMs()];
+      const isRemovable = scalingOf(instanceNamed(name)?.description.kind ?? '') !== undefined;
+      if (action === 'add' && isRemovable) await takeBackIfBroken(following, name);
+    }
+    await timers.sleep(pollMs);
+  }
+}
+
+/** The supervisor of containers cannot read why a component has ended. */
+function logsAdvice(waitsFor: string): string {
+  const name = /^(\S+) is not ready$/.exec(waitsFor)?.[1];
+  return name === undefined ? '' : `; if that lasts, read 'docker compose logs ${name}'`;
+}
+
+/** A component that cannot start would keep the cluster from being ready, also at its next start. */
+async function takeBackIfBroken(following: Following, name: string): Promise<void> {
+  // A busy supervisor may answer too late. This is asked again, and `follow` notices if it has ended.
+  const { components = [] } = (await following.client.status().catch(() => undefined)) ?? {};
+  const status = components.find((component) => component.name === name);
+  if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;
+  const change = { action: 'remove', name, force: true } as const;
+  await following.client.reshape(change);
+  await follow({ ...following, action: change.action }, name);
+  const rest = following.docker === undefined ? '' : "\n'./kubelab finish' removes its container";
+  throw new UsageError(`${name} cannot start, so it was removed again: ${status.lastError}${rest}`);
+}

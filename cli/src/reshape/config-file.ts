@@ -1,0 +1,142 @@
+import { dirname, resolve } from 'node:path';
+import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
+import type { OwnSettings } from '@kubelab/topology';
+import { type Disk, parseUserFile, UserFileError } from '@kubelab/world';
+import { optionalKinds, type Scaling, scalableKinds } from './kinds.js';
+import { nodeSettingsOf } from './node-settings.js';
+
+/** The fields that stand for the options of `kubelab up` with the same names. */
+const optionFields = [
+  'port',
+  'runtime',
+  'hollowNodes',
+  'ipFamilies',
+  'proxyMode',
+  'dnsUpstream',
+  'schedulerConfig',
+  'containerRuntimeEndpoint',
+  'historyMib',
+  'historyHours',
+  'electOnDisconnect',
+];
+const header = { apiVersion: 'kubelab.dev/v1', kind: 'Cluster' };
+
+/** The file of `up --config` (docs/reshape.md). */
+export interface ClusterConfig {
+  /** The settings of each instance, for the kinds that the file names. */
+  readonly instances: Readonly<Record<string, readonly OwnSettings[]>>;
+  readonly without: readonly string[];
+  readonly options: readonly { readonly name: string; readonly text: string; readonly line: number }[];
+}
+
+/** Paths in the file are relative to its folder. Rejects with DiskError or UserFileError. */
+export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<ClusterConfig> {
+  return parseUserFile(path, await disk.readFile(path), (text) => parseClusterConfig(text, dirname(path)));
+}
+
+export function parseClusterConfig(text: string, folder: string): ClusterConfig {
+  const [root, second] = yamlNodes(text);
+  if (root === undefined) throw new UserFileError({}, "the file is empty; write for example 'nodes: 3'");
+  if (second !== undefined) throw mistake(second, 'the file describes one cluster, in one document');
+  for (const [name, wanted] of Object.entries(header)) {
+    const given = root.is === 'map' ? root.fields.get(name)?.node : undefined;
+    if (given !== undefined && textOf(given, name) !== wanted)
+      throw mistake(given, `${name} must be ${wanted}; this file is for another program`);
+  }
+  const known = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
+  const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...known]);
+  const instances: Record<string, OwnSettings[]> = {};
+  for (const scaling of scalableKinds) {
+    const node = fields.get(scaling.field)?.node;
+    if (node !== undefined) instances[scaling.kind] = instancesOf(node, scaling, folder);
+  }
+  const without = itemsOf(fields.get('without')?.node, 'without').map((item) => {
+    const kind = textOf(item, 'a kind');
+    if (!optionalKinds.some((optional) => optional === kind))
+      throw mistake(item, `a cluster can be without ${optionalKinds.join(', ')}; not without '${kind}'`);
+    if ((instances[kind]?.length ?? 0) > 0)
+      throw mistake(item, `the file also asks for instances of ${kind}`);
+    return kind;
+  });
+  const options = [...fields]
+    .filter(([name]) => optionFields.includes(name))
+    .map(([name, { node, line }]) => {
+      const value = textOf(node, name);
+      return { name, line, text: name === 'schedulerConfig' ? resolve(folder, value) : value };
+    });
+  return { instances, without, options };
+}
+
+function instancesOf(node: YamlNode, { field, min, max, takes }: Scaling, folder: string): OwnSettings[] {
+  const isList = node.is === 'list' && takes !== undefined;
+  const count = isList ? node.items.length : node.is === 'scalar' ? node.value : undefined;
+  if (typeof count !== 'number' || !Number.isInteger(count) || count < min || count > max) {
+    const orList = takes === undefined ? '' : ', or a list of that length';
+    throw mistake(node, `${field} must be a number from ${min} to ${max}${orList}`);
+  }
+  if (!isList) return Array.from({ length: count }, () => ({}));
+  return node.items.map((item) => (takes === 'node' ? nodeOf(item) : programOf(item, folder)));
+}
+
+function nodeOf(node: YamlNode): OwnSettings {
+  const fields = fieldsOf(node, 'a node', ['cpu', 'memory', 'zone', 'labels', 'taints']);
+  const text = (name: string) => {
+    const field = fields.get(name);
+    return field && textOf(field.node, name);
+  };
+  const zone = fields.get('zone');
+  const labels = [...fieldsOf(fields.get('labels')?.node, 'labels')];
+  const wishes = {
+    cpu: text('cpu'),
+    memory: text('memory'),
+    zone: zone && exactTextOf(zone.node, 'zone'),
+    labels: Object.fromEntries(labels.map(([key, field]) => [key, labelValueOf(field.node, key)])),
+    taints: itemsOf(fields.get('taints')?.node, 'taints').map((item) => textOf(item, 'a taint')),
+  };
+  return nodeSettingsOf(wishes, (name, reason) => mistake(fields.get(name) ?? node, `${name}: ${reason}`));
+}
+
+function labelValueOf(node: YamlNode, key: string): string {
+  return isEmpty(node) ? '' : exactTextOf(node, `the value of the label ${key}`);
+}
+
+/** The number 1.10 would silently become the text 1.1, and 010 the text 8. */
+function exactTextOf(node: YamlNode, what: string): string {
+  if (node.is === 'scalar' && typeof node.value === 'number')
+    throw mistake(node, `${what} must be in quotes`);
+  return textOf(node, what);
+}
+
+function programOf(node: YamlNode, folder: string): OwnSettings {
+  const fields = fieldsOf(node, 'an instance', ['program', 'args']);
+  const program = fields.get('program');
+  const args = itemsOf(fields.get('args')?.node, 'args').map((item) => exactTextOf(item, 'an argument'));
+  if (program !== undefined)
+    return { program: { path: resolve(folder, textOf(program.node, 'program')), args } };
+  if (args.length > 0) throw mistake(node, 'args needs a program');
+  return {};
+}
+
+const mistake = ({ line }: { readonly line: number }, reason: string) => new UserFileError({ line }, reason);
+
+const isEmpty = (node: YamlNode): boolean => node.is === 'scalar' && node.value === null;
+
+function fieldsOf(node: YamlNode | undefined, what: string, known?: readonly string[]): YamlMap['fields'] {
+  if (node === undefined || isEmpty(node)) return new Map();
+  if (node.is !== 'map') throw mistake(node, `${what} must be a map of fields`);
+  for (const [name, field] of node.fields)
+    if (known !== undefined && !known.includes(name))
+      throw mistake(field, `${what} has no field '${name}'; there are: ${known.join(', ')}`);
+  return node.fields;
+}
+
+function itemsOf(node: YamlNode | undefined, what: string): readonly YamlNode[] {
+  if (node === undefined || isEmpty(node)) return [];
+  if (node.is !== 'list') throw mistake(node, `${what} must be a list`);
+  return node.items;
+}
+
+function textOf(node: YamlNode, what: string): string {
+  if (node.is !== 'scalar' || node.value === null) throw mistake(node, `${what} must be a single value`);
+  return node.word ?? String(node.value);
+}

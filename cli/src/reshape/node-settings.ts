@@ -1,0 +1,49 @@
+import { labelValueDetails, qualifiedNameDetails, quantityValue } from '@kubelab/api';
+import { parseTaint } from '@kubelab/kubelet';
+import type { NodeSettings } from '@kubelab/topology';
+
+const zoneLabel = 'topology.kubernetes.io/zone';
+/** A smaller amount is most likely a missing unit. */
+const memoryBytesMin = 2 ** 20;
+
+/** The settings of a node as users write them. */
+export interface NodeWishes {
+  readonly cpu?: string | undefined;
+  readonly memory?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly taints?: readonly string[] | undefined;
+}
+
+/** Checks the wishes. `refuse` makes the error for a wrong field. */
+export function nodeSettingsOf(
+  { cpu, memory, zone, labels = {}, taints = [] }: NodeWishes,
+  refuse: (field: keyof NodeWishes, reason: string) => Error,
+): NodeSettings {
+  if (cpu !== undefined && quantityValue(cpu) < 0.001)
+    throw refuse('cpu', `'${cpu}' is no amount of CPU; write 2 or 500m`);
+  if (memory !== undefined && quantityValue(memory) < memoryBytesMin)
+    throw refuse('memory', `'${memory}' is no amount of memory from 1Mi on; write 4Gi or 512Mi`);
+  const [zoneProblem] = labelValueDetails(zone ?? '');
+  if (zoneProblem !== undefined) throw refuse('zone', `'${zone}': ${zoneProblem}`);
+  for (const [key, value] of Object.entries(labels)) {
+    const [problem] = [...qualifiedNameDetails(key), ...labelValueDetails(value)];
+    if (problem !== undefined) throw refuse('labels', `'${key}=${value}': ${problem}`);
+    if (key === 'kubernetes.io/hostname') throw refuse('labels', `${key} is always the node's name`);
+  }
+  const seen = new Set<string>();
+  for (const text of taints) {
+    const taint = parseTaint(text);
+    if (typeof taint === 'string') throw refuse('taints', taint);
+    if (seen.has(`${taint.key}:${taint.effect}`))
+      throw refuse('taints', `two taints have the key ${taint.key} and the effect ${taint.effect}`);
+    seen.add(`${taint.key}:${taint.effect}`);
+  }
+  const allLabels = zone === undefined ? labels : { ...labels, [zoneLabel]: zone };
+  return {
+    ...(cpu === undefined ? {} : { cpu }),
+    ...(memory === undefined ? {} : { memory }),
+    ...(Object.keys(allLabels).length === 0 ? {} : { labels: allLabels }),
+    ...(taints.length === 0 ? {} : { taints }),
+  };
+}

@@ -1,0 +1,35 @@
+import { access, constants, open, stat } from 'node:fs/promises';
+
+/** The first bytes of each format, in hexadecimal. Mach-O has thin and universal files. */
+const formats = [
+  ['script', /^2321/],
+  ['elf', /^7f454c46/],
+  ['mach-o', /^(cffaedfe|cafebabe)/],
+] as const;
+
+export interface ProgramFile {
+  readonly format: (typeof formats)[number][0] | undefined;
+  /** For the user of this process. */
+  readonly isExecutable: boolean;
+  isOpenToOthers(use: 'read' | 'execute'): boolean;
+}
+
+const isAllowed = (path: string, mode: number) =>
+  access(path, mode).then(
+    () => true,
+    () => false,
+  );
+
+export async function inspectFile(path: string): Promise<ProgramFile | 'missing' | 'noFile' | 'unreadable'> {
+  if (!(await isAllowed(path, constants.F_OK))) return 'missing';
+  const status = await stat(path);
+  if (!status.isFile()) return 'noFile';
+  if (!(await isAllowed(path, constants.R_OK))) return 'unreadable';
+  const file = await open(path);
+  const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
+  return {
+    format: formats.find(([, start]) => start.test(buffer.toString('hex')))?.[0],
+    isExecutable: await isAllowed(path, constants.X_OK),
+    isOpenToOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
+  };
+}

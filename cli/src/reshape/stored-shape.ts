@@ -1,0 +1,35 @@
+import type { OwnSettings, Shape } from '@kubelab/topology';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const fieldsOf = (value: unknown): Fields =>
+  typeof value === 'object' && value !== null ? { ...value } : {};
+const textsOf = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+
+function mapValues<T>(value: unknown, read: (field: unknown) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, field]) => [key, read(field)]));
+}
+
+/** Reads the fields `numbers` and `own` of cluster.json. */
+export function storedShape({ numbers, own }: Fields): Pick<Shape, 'numbers' | 'own'> {
+  const wholeNumbers = (list: unknown) => textsOf(list).map(Number).filter(Number.isSafeInteger);
+  return {
+    ...(numbers === undefined ? {} : { numbers: mapValues(numbers, wholeNumbers) }),
+    ...(own === undefined ? {} : { own: mapValues(own, ownSettings) }),
+  };
+}
+
+/** Reads the settings of an instance, from cluster.json or from a request to the supervisor. */
+export function ownSettings(value: unknown): OwnSettings {
+  const { phase, joins, cpu, memory, labels, taints, program } = fieldsOf(value);
+  const { path, args } = fieldsOf(program);
+  return {
+    ...(phase === 'joining' || phase === 'leaving' || phase === 'replacing' ? { phase } : {}),
+    ...(joins === true ? { joins } : {}),
+    ...(typeof cpu === 'string' ? { cpu } : {}),
+    ...(typeof memory === 'string' ? { memory } : {}),
+    ...(labels === undefined ? {} : { labels: mapValues(labels, String) }),
+    ...(taints === undefined ? {} : { taints: textsOf(taints) }),
+    ...(typeof path === 'string' ? { program: { path, args: textsOf(args) } } : {}),
+  };
+}

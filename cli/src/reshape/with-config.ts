@@ -1,0 +1,60 @@
+import { descriptionOf, nameOf, type OwnSettings } from '@kubelab/topology';
+import { defaultMembers, defaultNodes } from '../cluster-options.js';
+import type { ClusterConfig } from './config-file.js';
+import { optionalKinds, scalableKinds } from './kinds.js';
+import {
+  numbersIn,
+  resized,
+  type Shaped,
+  withKind,
+  withNumbers,
+  withOwn,
+  withoutKinds,
+  withPhase,
+  withRunningStore,
+} from './shape.js';
+
+const usual: Shaped = { nodes: defaultNodes, members: defaultMembers };
+
+/**
+ * Returns the cluster with the components of a file; kinds that it does not name get their usual numbers.
+ * In a cluster that has run before, members and nodes get a phase, so that they join and leave in order.
+ */
+export function withConfig<T extends Shaped>(cluster: T, config: ClusterConfig, hasRun: boolean): T {
+  let next = optionalKinds
+    .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
+    .reduce(withKind, cluster);
+  for (const { kind } of scalableKinds) {
+    const wanted = config.instances[kind] ?? numbersIn(usual, kind).map(() => ({}));
+    next = withInstances(next, kind, { wanted, hasRun });
+  }
+  return withoutKinds(next, config.without);
+}
+
+function withInstances<T extends Shaped>(
+  cluster: T,
+  kind: string,
+  { wanted, hasRun }: { readonly wanted: readonly OwnSettings[]; readonly hasRun: boolean },
+): T {
+  const before = hasRun ? numbersIn(cluster, kind) : [];
+  const numbers = resized(cluster, kind, wanted.length).sort((a, b) => a - b);
+  const hasState = kind === 'etcd-raft' || kind === 'kubelet';
+  const leaving = hasState ? before.filter((number) => !numbers.includes(number)) : [];
+  const name = (number: number) => nameOf(descriptionOf(kind), number);
+  let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
+  for (const number of leaving) next = withPhase(next, name(number), 'leaving');
+  for (const [at, number] of numbers.entries()) {
+    const [old = {}, own = {}] = [cluster.own?.[name(number)], wanted[at]];
+    const joins =
+      kind === 'kubelet'
+        ? [old, own].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
+        : kind === 'etcd-raft' && hasRun && !before.includes(number);
+    const phase = old.phase ?? (joins ? 'joining' : undefined);
+    next = withPhase(
+      withOwn(next, name(number), old.joins ? { ...own, joins: true } : own),
+      name(number),
+      phase,
+    );
+  }
+  return kind === 'etcd-raft' && hasRun && numbers.length !== before.length ? withRunningStore(next) : next;
+}

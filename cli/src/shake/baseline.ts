@@ -1,0 +1,92 @@
+import { type Checkpoint, compare, varying } from './compare.js';
+import type { Difference, Entry, Plan, Run, Stage } from './contract.js';
+import type { Ignore } from './ignores.js';
+import { Names } from './names.js';
+import { State } from './state.js';
+
+/** Runs of the same stages without faults, as the measure for other runs. */
+export class Baseline {
+  readonly stages: readonly Stage[];
+  readonly runs: readonly Run[];
+  readonly names: Names;
+  readonly #ignores: readonly Ignore[];
+  readonly #checkpoints = new Map<number, Checkpoint[]>();
+
+  constructor(stages: readonly Stage[], runs: readonly Run[], ignores: readonly Ignore[]) {
+    this.stages = stages;
+    this.runs = runs;
+    this.names = new Names(runs[0]?.entries, runs[1]?.entries);
+    this.#ignores = ignores;
+  }
+
+  /** Compares a run at the end of a stage. Leaves out what a correct operator may do under the plan. */
+  differences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
+    const actual = this.#checkpoint(entries, step);
+    const all = compare(this.checkpoints(step), actual);
+    const isCount = (difference: Difference) =>
+      difference.in === 'creations' || difference.in === 'deletions';
+    // An operator that sees the past may bring back an object of that time, if it removes it again.
+    if (plan.kind === 'stale')
+      return all.filter(
+        (difference) =>
+          !isCount(difference) || this.state(plan.step)?.counts(difference.object).existence !== 0,
+      );
+    if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return all;
+    // The operator has skipped a state, so it may have skipped the work for it.
+    const timeless = ({ now }: Checkpoint) => ({ now, before: now });
+    const since = (earlier: number) => compare(this.checkpoints(earlier).map(timeless), timeless(actual));
+    const lasting = since(step).filter((difference) => !isCount(difference));
+    if (!this.isRestored(plan.trigger.object, plan)) return lasting;
+    const fromBefore = since(plan.step - 1);
+    return lasting.filter(({ object, path }) =>
+      fromBefore.some((other) => other.object === object && other.path === path),
+    );
+  }
+
+  /** Whether the object's desired state after the stage `until` is the one before the stage `step`. */
+  isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
+    const desired = (at: number) =>
+      [...(this.state(at)?.fields(label) ?? [])]
+        .filter(([path]) => !/^\.(status|metadata\.annotations)\./.test(path))
+        .sort()
+        .join('\n');
+    return desired(step - 1) === desired(until);
+  }
+
+  /** The state of the first run. */
+  state(step: number): State | undefined {
+    return this.checkpoints(step)[0]?.now;
+  }
+
+  checkpoints(step: number): readonly Checkpoint[] {
+    const known =
+      this.#checkpoints.get(step) ?? this.runs.map(({ entries }) => this.#checkpoint(entries, step));
+    this.#checkpoints.set(step, known);
+    return known;
+  }
+
+  varying(): string[] {
+    return [
+      ...new Set(this.stages.flatMap(({ step }) => varying(this.checkpoints(step).map(({ now }) => now)))),
+    ];
+  }
+
+  /** The resources that the operator watches once it has started. */
+  watchedAtStart(): string[] {
+    const [first = [], ...others] = this.runs.map(({ entries }) =>
+      entries.flatMap((entry) =>
+        entry.is === 'read' && entry.verb === 'watch' && entry.step === 0 ? [entry.resource] : [],
+      ),
+    );
+    return first.filter((resource) => others.every((watched) => watched.includes(resource)));
+  }
+
+  pauseMs(step: number): number {
+    return Math.max(0, ...this.runs.map(({ pausesMs }) => pausesMs.get(step) ?? 0));
+  }
+
+  #checkpoint(entries: readonly Entry[], step: number): Checkpoint {
+    const stateAt = (at: number) => new State(entries, at, this.names, this.#ignores);
+    return { now: stateAt(step), before: stateAt(step - 1) };
+  }
+}

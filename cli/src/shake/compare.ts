@@ -1,0 +1,140 @@
+import type { Difference } from './contract.js';
+import { randomPrefixes } from './names.js';
+import type { State } from './state.js';
+
+/** The states of one run at the end of a stage, and at the end of the stage before it. */
+export interface Checkpoint {
+  readonly now: State;
+  readonly before: State;
+}
+
+const countNames = ['existence', 'creations', 'deletions'] as const;
+const shownLengthMax = 100;
+/** Shorter values, and numbers such as Unix times, are too often equal by chance. */
+const distinctive = /^"(?![\d.]+")[^"]{6}/;
+
+function isConstant(values: readonly unknown[]): boolean {
+  return values.every((value) => value === values[0]);
+}
+
+function labelsOf(states: readonly State[]): string[] {
+  return [...new Set(states.flatMap(({ touched }) => [...touched]))].sort();
+}
+
+function pathsOf(states: readonly State[], label: string): string[] {
+  return [...new Set(states.flatMap((state) => [...state.fields(label).keys()]))].sort();
+}
+
+/** Returns the ways in which a run departs from everything that the runs without faults have in common. */
+export function compare(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
+  const expected = references.map(({ now }) => now);
+  const labels = labelsOf([...expected, actual.now]);
+  const comparable = labels.filter((label) =>
+    isConstant([...expected, actual.now].map((state) => state.counts(label).existence)),
+  );
+  return [
+    ...labels.flatMap((label) => compareCounts(expected, actual.now, label)),
+    ...comparable.flatMap((label) => compareFields(expected, actual.now, label)),
+    ...compareMatches(references, actual, comparable),
+  ];
+}
+
+/** Reports only the first count that differs, because the others follow from it. */
+function compareCounts(expected: readonly State[], actual: State, object: string): Difference[] {
+  for (const name of countNames) {
+    const counts = expected.map((state) => state.counts(object)[name]);
+    const [wanted, found] = [counts[0] ?? 0, actual.counts(object)[name]];
+    if (!isConstant(counts) || found === wanted) continue;
+    return [{ in: name, object, path: '', text: `${object} ${countText(name, { wanted, found })}` }];
+  }
+  return [];
+}
+
+function countText(
+  name: (typeof countNames)[number],
+  { wanted, found }: { wanted: number; found: number },
+): string {
+  const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
+  if (name === 'existence' && found === 0) return 'is missing';
+  if (name === 'existence' && wanted === 0) return 'exists, and without faults it does not';
+  const verb = { existence: 'exists', creations: 'was created', deletions: 'was deleted' }[name];
+  return `${verb} ${times(found)} instead of ${times(wanted)}`;
+}
+
+function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {
+  const [first = new Set<string>(), second = first] = expected.map(
+    (state) => new Set(state.fields(object).keys()),
+  );
+  const randomKeys = randomPrefixes(first, second);
+  return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
+    const values = expected.map((state) => state.fields(object).get(path));
+    const found = actual.fields(object).get(path);
+    if (values.includes(found)) return [];
+    if (!isConstant(values) && found !== undefined) return [];
+    if (values[0] === undefined && randomKeys.some((prefix) => path.startsWith(prefix))) return [];
+    const isSecret = object.startsWith('secrets/') && path.startsWith('.data.');
+    const text =
+      isSecret || !isConstant(values)
+        ? `${found === undefined ? 'is absent' : 'has another value'}`
+        : `is ${shown(found, values[0])} instead of ${shown(values[0], found)}`;
+    return [{ in: 'field', object, path, text: `${object} ${path} ${text}` }];
+  });
+}
+
+/** Shortens a long value to the part where it begins to differ from the other. */
+function shown(value: string | undefined, other = ''): string {
+  if (value === undefined) return 'absent';
+  if (value.length <= shownLengthMax) return value;
+  let shared = 0;
+  while (shared < value.length && value[shared] === other[shared]) shared += 1;
+  const start = Math.max(0, shared - shownLengthMax / 4);
+  const end = start + shownLengthMax;
+  return `${start > 0 ? '...' : ''}${value.slice(start, end)}${end < value.length ? '...' : ''}`;
+}
+
+interface Place {
+  readonly moment: keyof Checkpoint;
+  readonly object: string;
+  readonly path: string;
+}
+
+/** A random value, such as a password, must be in the same places as without faults, and stay as long. */
+function compareMatches(
+  references: readonly Checkpoint[],
+  actual: Checkpoint,
+  labels: readonly string[],
+): Difference[] {
+  const valueAt = (run: Checkpoint, { moment, object, path }: Place) => run[moment].fields(object).get(path);
+  const places = (['before', 'now'] as const).flatMap((moment) =>
+    labels.flatMap((object) => pathsOf([actual[moment]], object).map((path) => ({ moment, object, path }))),
+  );
+  const firstPlaces = new Map<string, Place>();
+  const differences: Difference[] = [];
+  for (const place of places) {
+    const values = references.map((run) => valueAt(run, place) ?? '');
+    if (isConstant(values) || !values.every((value) => distinctive.test(value))) continue;
+    const key = values.join('\n');
+    const first = firstPlaces.get(key) ?? place;
+    firstPlaces.set(key, first);
+    if (place.moment === 'before' || valueAt(actual, first) === valueAt(actual, place)) continue;
+    const { object, path } = place;
+    const text =
+      first.moment === 'before'
+        ? 'has a new value; without faults it has that of the step before'
+        : `differs from ${first.object} ${first.path}; without faults they are equal`;
+    differences.push({ in: 'match', object, path, text: `${object} ${path} ${text}` });
+  }
+  return differences;
+}
+
+/** Names the counts and fields in which the states differ from each other. */
+export function varying(states: readonly State[]): string[] {
+  return labelsOf(states).flatMap((label) => {
+    const count = countNames.find((name) => !isConstant(states.map((state) => state.counts(label)[name])));
+    if (count === 'existence') return [`${label} (existence)`];
+    const paths = pathsOf(states, label).filter(
+      (path) => !isConstant(states.map((state) => state.fields(label).get(path))),
+    );
+    return [...(count === undefined ? [] : [`(${count})`]), ...paths].map((part) => `${label} ${part}`);
+  });
+}

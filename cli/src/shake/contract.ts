@@ -1,0 +1,150 @@
+/*
+ * `kubelab shake` (docs/shake.md) compares runs of an operator under one fault each with runs without faults.
+ * Reading order: search.ts chooses the runs, run.ts makes one, plans.ts derives the faults, and state.ts and
+ * compare.ts judge the result.
+ */
+import type { KubeObject } from '@kubelab/api';
+import type { Step } from '@kubelab/chaos-engine/scenario';
+
+/** A step that changes objects, and the waits after it. States are compared at the end of each stage. */
+export interface Stage {
+  /** The position of its first step in the file, from 1. Stage 0 starts the operator. */
+  readonly step: number;
+  readonly text: string;
+  readonly steps: readonly Step[];
+}
+
+/** An object as it was created. Parts that it lacks are empty. */
+export interface Identity {
+  /** `secrets`, `deployments.apps` */
+  readonly resource: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly generateName: string;
+  readonly owner?: Identity | undefined;
+}
+
+export type ChangeType = 'ADDED' | 'MODIFIED' | 'DELETED';
+
+export type Happening =
+  /** A change in the store, by anybody. */
+  | {
+      readonly is: 'change';
+      readonly type: ChangeType;
+      readonly target: Identity;
+      readonly object: KubeObject;
+      readonly revision: number;
+    }
+  /** A write of the operator. `action` is `create`, `patch/status` and so on. */
+  | {
+      readonly is: 'write';
+      readonly action: string;
+      readonly target: Identity;
+      readonly code: number;
+      readonly hadEffect: boolean;
+    }
+  /** A change that a watch of the operator selects, whether or not a fault holds it. */
+  | { readonly is: 'event'; readonly action: ChangeType; readonly target: Identity }
+  | {
+      readonly is: 'read';
+      readonly verb: 'list' | 'watch';
+      readonly resource: string;
+      readonly allowsStale: boolean;
+    }
+  /** The scenario has applied, patched or deleted the object. */
+  | { readonly is: 'input'; readonly target: Identity }
+  | { readonly is: 'step' | 'fault' | 'note'; readonly text: string };
+
+/** `step` names the stage. It is -1 for the objects that the cluster begins with. */
+export type Entry = Happening & { readonly step: number };
+
+/** The nth write or event of a stage that has this action and object. It names content, never a time. */
+export interface Trigger {
+  readonly action: string;
+  /** `secrets/default/a-ca`, or `pods/default/web-*` for generated names. */
+  readonly object: string;
+  readonly occurrence: number;
+}
+
+/** From the simplest fault to the most involved. */
+export const planKinds = ['restart', 'kill', 'lose', 'fail', 'down', 'miss', 'lag', 'stale'] as const;
+export type PlanKind = (typeof planKinds)[number];
+
+/** One fault, which begins in the stage `step`. docs/shake.md describes the kinds. */
+export type Plan = { readonly step: number } & (
+  | { readonly kind: 'restart' | 'down' }
+  | { readonly kind: 'kill' | 'lose' | 'fail'; readonly trigger: Trigger }
+  /** The watch is held until the end of the stage `until`. */
+  | { readonly kind: 'miss'; readonly trigger: Trigger; readonly until: number }
+  | { readonly kind: 'lag'; readonly resource: string }
+  /** Lists show the resource right `before` or `after` its first change in the stage `from`. */
+  | {
+      readonly kind: 'stale';
+      readonly resource: string;
+      readonly side: 'before' | 'after';
+      readonly from: number;
+    }
+);
+
+export interface Difference {
+  /** `match`: two varying values are equal without faults, and not here. */
+  readonly in: 'rest' | 'existence' | 'creations' | 'deletions' | 'field' | 'match' | 'step';
+  readonly object: string;
+  /** The field, or empty. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A run ends with the first stage that differs. */
+export interface Run {
+  readonly entries: readonly Entry[];
+  readonly lastStep: number;
+  readonly differences: readonly Difference[];
+  readonly hasFired: boolean;
+  /** For each stage, the longest silence after which something still happened. */
+  readonly pausesMs: ReadonlyMap<number, number>;
+  /** The last lines of the operator's output. */
+  readonly output: readonly string[];
+}
+
+/**
+ * - `notFired`: the run never reached the fault, so it shows nothing.
+ * - `inconclusive`: the run differed before its fault, or the difference did not come again.
+ * - `notRun`: the budget was used up, or the user interrupted.
+ */
+export const outcomes = ['passed', 'differs', 'notFired', 'inconclusive', 'notRun'] as const;
+export type Outcome = (typeof outcomes)[number];
+
+export interface PlanResult {
+  /** As `--plan` takes it. */
+  readonly plan: string;
+  readonly kind: PlanKind;
+  readonly outcome: Outcome;
+  /** Includes repetitions. */
+  readonly seconds: number;
+  readonly reason: string;
+}
+
+/** The plans that lead to the same differences. The other fields describe the shortest of them. */
+export interface Finding {
+  /** Null if the operator never rests even without faults. */
+  readonly plan: string | null;
+  readonly plans: readonly string[];
+  readonly steps: readonly number[];
+  readonly differences: readonly Difference[];
+  readonly story: readonly string[];
+  readonly output: readonly string[];
+  /** For a POSIX shell. */
+  readonly command: string;
+}
+
+/** `-o json` prints this. */
+export interface Report {
+  readonly title: string;
+  readonly seconds: number;
+  readonly interrupted: boolean;
+  /** Fields and counts that differ between the runs without faults, whose values are not compared. */
+  readonly varying: readonly string[];
+  readonly plans: readonly PlanResult[];
+  readonly findings: readonly Finding[];
+}

@@ -1,0 +1,75 @@
+import { type Difference, type Entry, type Plan, planKinds, type Run } from './contract.js';
+import { keyOf } from './names.js';
+
+/** A run that differs, with its plan and the stages that it went through. */
+export interface Failure {
+  readonly plan: Plan;
+  readonly run: Run;
+  readonly steps: readonly number[];
+}
+
+const byWeight: readonly Difference['in'][] = [
+  'rest',
+  'existence',
+  'creations',
+  'deletions',
+  'match',
+  'field',
+  'step',
+];
+
+/**
+ * Runs with the same symptom are taken to have one cause. Only the weightiest sort of difference counts,
+ * because lighter ones tend to follow from it: a missing object also changes its owner's status.
+ */
+export function symptomOf(differences: readonly Difference[]): string {
+  const sort = byWeight.find((name) => differences.some((difference) => difference.in === name));
+  const places = differences
+    .filter((difference) => difference.in === sort)
+    // Replicas and revisions differ only in their numbers and hashes.
+    .map(({ object, path }) => `${object}${path}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word)));
+  return [sort, ...new Set(places.sort())].join('\n');
+}
+
+/** Returns the differences of `second` that `first` has too. */
+export function commonDifferences(first: readonly Difference[], second: readonly Difference[]): Difference[] {
+  const placeOf = (difference: Difference) => `${difference.in} ${difference.object} ${difference.path}`;
+  const places = new Set(first.map(placeOf));
+  return second.filter((difference) => places.has(placeOf(difference)));
+}
+
+/** Orders by the number of steps, then by the simplicity of the fault. */
+export function byLength(a: Failure, b: Failure): number {
+  return a.steps.length - b.steps.length || planKinds.indexOf(a.plan.kind) - planKinds.indexOf(b.plan.kind);
+}
+
+/** Of more lines between two steps or faults, those in the middle are left out. */
+const passageLinesMax = 12;
+
+/** Returns the steps, and from the stage of the fault on also the operator's writes. */
+export function storyOf({ entries, lastStep }: Run): string[] {
+  const firstStep = entries.find((entry) => entry.is === 'fault')?.step ?? lastStep;
+  const story: string[] = [];
+  const passage: string[] = [];
+  const endPassage = () => {
+    const surplus = passage.length - passageLinesMax;
+    if (surplus > 1) passage.splice(passageLinesMax / 2, surplus, `(${surplus} more)`);
+    story.push(...passage.splice(0).map((line) => `    ${line}`));
+  };
+  for (const entry of entries) {
+    if (entry.is === 'step' || entry.is === 'fault') {
+      endPassage();
+      story.push(entry.is === 'step' ? `step ${entry.step}: ${entry.text}` : `  ! ${entry.text}`);
+    } else if (entry.step >= firstStep) passage.push(...linesOf(entry));
+  }
+  endPassage();
+  return story;
+}
+
+function linesOf(entry: Entry): string[] {
+  if (entry.is === 'note') return [entry.text];
+  if (entry.is !== 'write' || (entry.code < 400 && !entry.hadEffect)) return [];
+  const { action, target, code } = entry;
+  const name = target.name === '' ? `${target.generateName}*` : target.name;
+  return [`${action} ${keyOf({ ...target, name })}${code < 400 ? '' : ` fails with ${code}`}`];
+}

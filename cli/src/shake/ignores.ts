@@ -1,0 +1,63 @@
+import { isObject, type KubeObject } from '@kubelab/api';
+import type { Identity } from './contract.js';
+
+/** Objects, or a field of them with all below it, that count neither as a difference nor as activity. */
+export interface Ignore {
+  readonly resource: RegExp;
+  readonly name: RegExp;
+  readonly path: RegExp | undefined;
+}
+
+export function escapeRegExp(text: string): string {
+  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+}
+
+/** Parses `RESOURCE[/NAME][:.PATH]`, in which `*` matches anything. Returns undefined for other forms. */
+export function parseIgnore(text: string): Ignore | undefined {
+  const [, resource, name = '*', path] =
+    /^([a-z0-9.*-]+)(?:\/([^/\s:]+(?::[^/\s:.][^/\s:]*)*))?(?::(\..+))?$/.exec(text) ?? [];
+  if (resource === undefined) return undefined;
+  const pattern = (glob: string, end: string) =>
+    new RegExp(`^${glob.split(/\*+/).map(escapeRegExp).join('.*')}${end}`);
+  return {
+    resource: pattern(resource, '($|\\.)'),
+    name: pattern(name, '$'),
+    path: path === undefined ? undefined : pattern(path, '($|[.[])'),
+  };
+}
+
+/** Bookkeeping, and choices of the cluster that two runs can share by chance. */
+export const builtInIgnores: readonly Ignore[] = [
+  'events',
+  '*:.metadata.managedFields',
+  '*:.metadata.resourceVersion',
+  '*:.metadata.generation',
+  '*:.metadata.annotations.endpoints.kubernetes.io/last-change-trigger-time',
+  '*:.metadata.annotations.tracing.k8s.io/*',
+  'pods:.metadata.annotations.scheduler.kubelab.dev/*',
+  'nodes:.status.conditions[*].lastHeartbeatTime',
+  'nodes:.status.images',
+  'pods:.status.*.containerID',
+].flatMap((text) => parseIgnore(text) ?? []);
+
+/** Returns the patterns of the object's ignored fields, or `all`. */
+export function ignoredOf(ignores: readonly Ignore[], target: Identity): readonly RegExp[] | 'all' {
+  const paths = ignores
+    .filter(
+      ({ resource, name }) => resource.test(target.resource) && name.test(target.name || target.generateName),
+    )
+    .map(({ path }) => path);
+  return paths.every((path) => path !== undefined) ? paths : 'all';
+}
+
+export const leaseResource = 'leases.coordination.k8s.io';
+/** A longer Lease is a lock that belongs to the operator's work. */
+const electionSecondsMax = 300;
+
+/** Whether the object serves a leader election or a heartbeat. */
+export function isHeartbeat(resource: string, object: KubeObject): boolean {
+  if (object.metadata.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined) return true;
+  if (resource !== leaseResource) return false;
+  const seconds = 'spec' in object && isObject(object.spec) ? object.spec.leaseDurationSeconds : undefined;
+  return typeof seconds !== 'number' || seconds <= electionSecondsMax;
+}

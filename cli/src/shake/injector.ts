@@ -1,0 +1,160 @@
+import type { ApiFaultControl, ApiFaultHandle, ObservedRequest } from '@kubelab/apiserver';
+import type { ApiFault } from '@kubelab/chaos';
+import type { ChangeType, Identity, Plan } from './contract.js';
+import { keyOf, type Names } from './names.js';
+import type { Operator } from './operator.js';
+import { actionOf, type Recorder } from './recorder.js';
+
+/** In `awaited`, it stands for any request. */
+export const anyRequest = '*';
+/** A lagging watch waits until the fault is healed. A fixed lag would not affect a slow operator. */
+const untilHealedMs = 600_000;
+
+export interface InjectorParts {
+  readonly faults: ApiFaultControl;
+  readonly user: string;
+  readonly recorder: Recorder;
+  readonly operator: Operator;
+  readonly names: Names;
+  /** Resources whose watch the operator must open before its silence means rest. */
+  readonly awaited: Set<string>;
+}
+
+/** Carries out one plan with the apiserver's faults, and by killing the operator. The run restarts it. */
+export class Injector {
+  readonly plan: Plan;
+  /** The fault is one that lasts until release(). */
+  isActive = false;
+  readonly #parts: InjectorParts;
+  readonly #handles: ApiFaultHandle[] = [];
+  #hasBegun = false;
+  #occurrences = 0;
+  #heldResource = '';
+
+  constructor(plan: Plan, parts: InjectorParts) {
+    this.plan = plan;
+    this.#parts = parts;
+  }
+
+  get hasFired(): boolean {
+    return this.#hasBegun && this.#handles[0]?.hits !== 0;
+  }
+
+  get keepsOperatorDown(): boolean {
+    return this.isActive && this.plan.kind === 'down';
+  }
+
+  /** The fault goes on in a later stage, so the operator cannot finish this one. */
+  get outlastsStage(): boolean {
+    return this.isActive && this.plan.kind === 'miss' && this.#parts.recorder.step < this.plan.until;
+  }
+
+  async beforeStage(): Promise<void> {
+    const { plan } = this;
+    const { operator } = this.#parts;
+    if (!this.#isDue()) return;
+    if (plan.kind === 'down') {
+      this.#beginLasting('the operator is killed before this step takes effect');
+      await operator.kill();
+    } else if (plan.kind === 'lag') {
+      this.#beginLasting(`the watch of ${plan.resource} falls behind`);
+      this.#add({ effect: 'lagWatch', resource: plan.resource, delayMs: untilHealedMs });
+    }
+  }
+
+  /** Returns whether it has begun a fault. */
+  async afterStage(): Promise<boolean> {
+    const { plan } = this;
+    const { operator, recorder } = this.#parts;
+    if (!this.#isDue() || (plan.kind !== 'restart' && plan.kind !== 'stale')) return false;
+    if (plan.kind === 'stale') {
+      const { resource, side, from } = plan;
+      const change = recorder.entries.find(
+        (entry) => entry.is === 'change' && entry.step === from && entry.target.resource === resource,
+      );
+      if (change?.is !== 'change') return false;
+      const moment = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
+      this.#beginLasting(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
+      this.#add({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
+      this.#add({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
+    } else this.#begin('the operator is killed while it rests');
+    await operator.kill();
+    return true;
+  }
+
+  beforeRequest(request: ObservedRequest, target: Identity): void {
+    const action = actionOf(request);
+    if (this.plan.kind !== 'fail' || request.dryRun || !this.#matches(action, target)) return;
+    if (this.#occurrences + 1 !== this.plan.trigger.occurrence) return;
+    this.#begin('the apiserver refuses the next write');
+    const resource =
+      request.subresource === '' ? target.resource : `${target.resource}/${request.subresource}`;
+    this.#add({ effect: 'fail', code: 500, resource, count: 1 });
+    this.#parts.awaited.add(anyRequest);
+  }
+
+  /** Called between a write and its answer. */
+  async afterWrite(request: ObservedRequest, target: Identity): Promise<'lose' | undefined> {
+    if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
+    if (this.plan.kind === 'kill') {
+      this.#begin('the operator is killed before it gets the answer');
+      await this.#parts.operator.kill();
+    } else {
+      this.#begin('the write is applied, but its answer is lost');
+      this.#parts.awaited.add(anyRequest);
+    }
+    return 'lose';
+  }
+
+  beforeEvent(type: ChangeType, target: Identity): void {
+    if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
+    this.#heldResource = target.resource;
+    this.#beginLasting(`the watch misses ${type} ${keyOf(target)} and all that follows`);
+    this.#add({ effect: 'holdWatch', resource: target.resource });
+  }
+
+  release(): void {
+    const { recorder, awaited } = this.#parts;
+    this.isActive = false;
+    for (const handle of this.#handles) handle.heal();
+    if (this.plan.kind === 'miss') {
+      awaited.add(this.#heldResource);
+      recorder.add({ is: 'fault', text: 'the watch ends with 410 Gone' });
+    } else if (this.plan.kind !== 'down') recorder.add({ is: 'fault', text: 'the watch catches up' });
+  }
+
+  #isDue(): boolean {
+    return !this.#hasBegun && this.#parts.recorder.step === this.plan.step;
+  }
+
+  #matches(action: string, target: Identity): boolean {
+    const { plan } = this;
+    return (
+      this.#isDue() &&
+      'trigger' in plan &&
+      plan.trigger.action === action &&
+      plan.trigger.object === this.#parts.names.label(target)
+    );
+  }
+
+  #reachesTrigger(action: string, target: Identity): boolean {
+    if (!this.#matches(action, target)) return false;
+    this.#occurrences += 1;
+    return 'trigger' in this.plan && this.#occurrences === this.plan.trigger.occurrence;
+  }
+
+  #begin(text: string): void {
+    this.#hasBegun = true;
+    this.#parts.recorder.add({ is: 'fault', text });
+  }
+
+  #beginLasting(text: string): void {
+    this.isActive = true;
+    this.#begin(text);
+  }
+
+  #add(fault: Omit<ApiFault, 'kind'>): void {
+    const { faults, user } = this.#parts;
+    this.#handles.push(faults.add(`shake-${fault.effect}`, { kind: 'api', user, ...fault }));
+  }
+}

@@ -1,0 +1,56 @@
+import type { Entry, Identity } from './contract.js';
+
+/** `secrets/default/a-ca`, or `nodes/node-1` without a namespace. */
+export function keyOf({ resource, namespace, name }: Omit<Identity, 'generateName'>): string {
+  return [resource, namespace, name].filter((part) => part !== '').join('/');
+}
+
+/**
+ * Finds the beginnings of texts with a random end: those that only one side has, and that begin like a text
+ * that only the other side has. `web-1f3` and `web-1a9` give `web-`. The longest come first.
+ */
+export function randomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
+  const others = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));
+  const shared = [...first]
+    .filter((text) => !second.has(text))
+    .flatMap((text) => prefixesOf(text).findLast((prefix) => others.has(prefix)) ?? []);
+  return [...new Set(shared)].sort((a, b) => b.length - a.length);
+}
+
+function prefixesOf(text: string): string[] {
+  return [...text.matchAll(/[-./:[]/g)].map(({ index }) => text.slice(0, index + 1));
+}
+
+function withoutSuffix(target: Identity): string {
+  return keyOf(target.generateName === '' ? target : { ...target, name: `${target.generateName}*` });
+}
+
+/** Gives objects labels that are the same in every run, although their names are generated or random. */
+export class Names {
+  readonly #stable: ReadonlySet<string>;
+  readonly #prefixes: readonly string[];
+
+  /** Learns from two runs without faults. */
+  constructor(first: readonly Entry[] = [], second: readonly Entry[] = first) {
+    const keysOf = (entries: readonly Entry[]) =>
+      new Set(entries.flatMap((entry) => (entry.is === 'change' ? [withoutSuffix(entry.target)] : [])));
+    const [firstKeys, secondKeys] = [keysOf(first), keysOf(second)];
+    this.#stable = new Set([...firstKeys].filter((key) => secondKeys.has(key)));
+    this.#prefixes = randomPrefixes(firstKeys, secondKeys).filter((prefix) => prefix.includes('/'));
+  }
+
+  /** `pods/default/web-*` */
+  label(target: Identity): string {
+    const key = withoutSuffix(target);
+    const prefix = this.#stable.has(key) ? undefined : this.#prefixes.find((start) => key.startsWith(start));
+    return prefix === undefined ? key : `${prefix}*`;
+  }
+
+  /** `pods/default/web-* of jobs.batch/default/web` */
+  labelWithOwner(target: Identity): string {
+    const label = this.label(target);
+    return label.endsWith('*') && target.owner !== undefined
+      ? `${label} of ${this.label(target.owner)}`
+      : label;
+  }
+}

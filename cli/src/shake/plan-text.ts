@@ -1,0 +1,58 @@
+import type { Plan, Trigger } from './contract.js';
+
+const writeWords = { kill: 'kill after', lose: 'lose answer to', fail: 'fail' } as const;
+
+/** The name of a plan in reports and for `--plan`: `step 1: kill after create secrets/default/a-ca`. */
+export function planText(plan: Plan): string {
+  return `step ${plan.step}: ${faultText(plan)}`;
+}
+
+function faultText(plan: Plan): string {
+  switch (plan.kind) {
+    case 'restart':
+    case 'down':
+      return plan.kind;
+    case 'kill':
+    case 'lose':
+    case 'fail':
+      return `${writeWords[plan.kind]} ${triggerText(plan.trigger)}`;
+    case 'miss':
+      return `miss ${triggerText(plan.trigger)}${plan.until === plan.step ? '' : ` until step ${plan.until}`}`;
+    case 'lag':
+      return `lag ${plan.resource}`;
+    case 'stale':
+      return `stale ${plan.resource} from ${plan.side} step ${plan.from}`;
+    default:
+      return plan satisfies never;
+  }
+}
+
+function triggerText({ action, object, occurrence }: Trigger): string {
+  return `${action} ${object}${occurrence === 1 ? '' : ` #${occurrence}`}`;
+}
+
+/** The reverse of planText(). Returns undefined for other texts. */
+export function parsePlan(text: string): Plan | undefined {
+  const [, number, fault = ''] = /^step (\d+): (.+)$/.exec(text) ?? [];
+  const step = Number(number);
+  if (fault === 'restart' || (fault === 'down' && step > 0)) return { step, kind: fault };
+  const [, lagging] = /^lag ([a-z0-9.-]+)$/.exec(fault) ?? [];
+  if (lagging !== undefined) return { step, kind: 'lag', resource: lagging };
+  const [, resource = '', side, from] = /^stale ([a-z0-9.-]+) from (\w+) step (\d+)$/.exec(fault) ?? [];
+  if ((side === 'before' || side === 'after') && Number(from) <= step)
+    return { step, kind: 'stale', resource, side, from: Number(from) };
+  const [, words, action = '', object = '', occurrence = 1, until = step] =
+    /^(kill after|lose answer to|fail|miss) (\S+) (.+?)(?: #([1-9]\d*))?(?: until step (\d+))?$/.exec(
+      fault,
+    ) ?? [];
+  const trigger = { action, object, occurrence: Number(occurrence) };
+  if (words === 'miss' && Number(until) >= step) return { step, kind: 'miss', trigger, until: Number(until) };
+  const kind = (['kill', 'lose', 'fail'] as const).find((name) => writeWords[name] === words);
+  return kind === undefined || until !== step ? undefined : { step, kind, trigger };
+}
+
+/** The stages without which the plan has no meaning. */
+export function stepsOfPlan(plan: Plan): number[] {
+  if (plan.kind === 'miss') return [plan.step, plan.until];
+  return plan.kind === 'stale' ? [plan.from, plan.step] : [plan.step];
+}

@@ -1,0 +1,104 @@
+import type { Baseline } from './baseline.js';
+import { type Entry, type Plan, planKinds, type Trigger } from './contract.js';
+import type { Names } from './names.js';
+import { planText } from './plan-text.js';
+
+/** Derives the plans from the runs without faults. Kinds and steps take turns in the result. */
+export function derivePlans(baseline: Baseline): Plan[] {
+  const all = baseline.runs.flatMap(({ entries }) =>
+    baseline.stages.flatMap(({ step }) => plansOfStage(baseline, entries, step)),
+  );
+  const occurrenceOf = (plan: Plan) => ('trigger' in plan ? plan.trigger.occurrence : 1);
+  const plans = [...new Map(all.map((plan) => [planText(plan), plan])).values()].sort(
+    (a, b) => occurrenceOf(a) - occurrenceOf(b),
+  );
+  return inTurns(
+    planKinds.map((kind) =>
+      inTurns(
+        baseline.stages.map(({ step }) => plans.filter((plan) => plan.kind === kind && plan.step === step)),
+      ),
+    ),
+  );
+}
+
+function inTurns(queues: readonly (readonly Plan[])[]): Plan[] {
+  const length = Math.max(0, ...queues.map((queue) => queue.length));
+  return Array.from({ length }, (_, turn) => queues.flatMap((queue) => queue[turn] ?? [])).flat();
+}
+
+/** Numbers the effective writes, or the events, of one stage. */
+export function triggersOf(
+  entries: readonly Entry[],
+  step: number,
+  sort: 'write' | 'event',
+  names: Names,
+): Trigger[] {
+  const counts = new Map<string, number>();
+  return entries.flatMap((entry) => {
+    if (entry.step !== step || entry.is !== sort || (entry.is === 'write' && !entry.hadEffect)) return [];
+    const object = names.label(entry.target);
+    const key = `${entry.action} ${object}`;
+    const occurrence = (counts.get(key) ?? 0) + 1;
+    counts.set(key, occurrence);
+    return [{ action: entry.action, object, occurrence }];
+  });
+}
+
+function plansOfStage(baseline: Baseline, entries: readonly Entry[], step: number): Plan[] {
+  const writes = triggersOf(entries, step, 'write', baseline.names);
+  const events = triggersOf(entries, step, 'event', baseline.names);
+  if (step === 0 && writes.length === 0) return [];
+  const resources = [...new Set(events.map(({ object }) => object.split('/')[0] ?? ''))];
+  const plans: Plan[] = [
+    { step, kind: 'restart' },
+    ...plansForUndoneChanges(baseline, entries, step, events),
+  ];
+  if (step > 0) plans.push({ step, kind: 'down' });
+  for (const trigger of writes)
+    for (const kind of ['kill', 'lose', 'fail'] as const) plans.push({ step, kind, trigger });
+  for (const trigger of events) plans.push({ step, kind: 'miss', trigger, until: step });
+  for (const resource of resources) {
+    plans.push({ step, kind: 'lag', resource });
+    if (allowsStale(entries, resource))
+      plans.push({ step, kind: 'stale', resource, side: 'before', from: step });
+  }
+  return plans;
+}
+
+function allowsStale(entries: readonly Entry[], resource: string): boolean {
+  return entries.some((entry) => entry.is === 'read' && entry.resource === resource && entry.allowsStale);
+}
+
+/** Plans for objects that this stage changes, and that a later stage changes back or creates again. */
+function plansForUndoneChanges(
+  baseline: Baseline,
+  entries: readonly Entry[],
+  step: number,
+  events: readonly Trigger[],
+): Plan[] {
+  const inputs = entries.filter((entry) => entry.is === 'input');
+  return inputs
+    .filter((input) => input.step === step)
+    .flatMap(({ target }): Plan[] => {
+      const label = baseline.names.label(target);
+      const trigger = events.find(({ object }) => object === label);
+      const isDeleted = baseline.state(step)?.counts(label).existence === 0;
+      const until = inputs.find(
+        (later) =>
+          later.step > step &&
+          baseline.names.label(later.target) === label &&
+          (isDeleted || baseline.isRestored(label, { step, until: later.step })),
+      )?.step;
+      if (trigger === undefined || until === undefined) return [];
+      // A deletion in between may wait for a finalizer, and the next step would then meet the old object.
+      const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
+      const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
+      if (!isDeleted || trigger.action === 'DELETED')
+        return canBeHeld ? [{ step, kind: 'miss', trigger, until }] : [];
+      // A finalizer keeps the object until the operator has seen its deletion. But it can see that again.
+      const { resource } = target;
+      return allowsStale(entries, resource)
+        ? [{ step: until, kind: 'stale', resource, side: 'after', from: step }]
+        : [];
+    });
+}

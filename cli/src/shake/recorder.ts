@@ -1,0 +1,184 @@
+import type { KubeObject } from '@kubelab/api';
+import type { ObservedAnswer, ObservedEvent, ObservedRequest } from '@kubelab/apiserver';
+import type { Difference, Entry, Happening, Identity } from './contract.js';
+import { changedPaths } from './fields.js';
+import { type Ignore, ignoredOf, isHeartbeat, leaseResource } from './ignores.js';
+import { keyOf, type Names } from './names.js';
+import { resourceOf, type StoreChange } from './store-changes.js';
+
+/** A run with more entries ends as one that does not come to rest. */
+const entriesMax = 50_000;
+/** So does a stage in which one object changes this often, plus some for each other object that changes. */
+const repeats = { max: 200, perObject: 10 } as const;
+/** A write without effect that is repeated sooner is a busy loop. Later, it is a periodic check. */
+const busyLoopMs = 50;
+
+export function actionOf({ verb, subresource }: ObservedRequest): string {
+  return subresource === '' ? verb : `${verb}/${subresource}`;
+}
+
+function isWrite({ verb, dryRun }: ObservedRequest): boolean {
+  return !dryRun && !['get', 'list', 'watch'].includes(verb);
+}
+
+/** Writes the entries of a run, and separates activity from heartbeats, polling and ignored fields. */
+export class Recorder {
+  readonly entries: Entry[] = [];
+  /** The Leases of leader elections that the operator has written, by key. */
+  readonly leases = new Map<string, Identity>();
+  step = -1;
+  /** Grows with each activity. */
+  activity = 0;
+  /** The number of changes in this stage. */
+  changes = 0;
+  readonly #ignores: readonly Ignore[];
+  readonly #nowMs: () => number;
+  /** The last version of each object, also of deleted ones, by key. */
+  readonly #objects = new Map<string, KubeObject>();
+  readonly #identitiesByUid = new Map<string, Identity>();
+  /** The last time of each distinct request since the last change. */
+  readonly #requestsMs = new Map<string, number>();
+  readonly #revisionsBefore = new WeakMap<ObservedRequest, number>();
+  readonly #reportedEvents = new Set<string>();
+  readonly #repeats = new Map<string, { count: number; readonly target: Identity; readonly how: string }>();
+  #repeatsHighest = 0;
+  #revision = 0;
+
+  constructor(ignores: readonly Ignore[], nowMs: () => number) {
+    this.#ignores = ignores;
+    this.#nowMs = nowMs;
+  }
+
+  begin(step: number, text: string): void {
+    this.step = step;
+    this.changes = 0;
+    this.#repeats.clear();
+    this.#repeatsHighest = 0;
+    this.add({ is: 'step', text });
+  }
+
+  /** Adds an entry that counts as activity. */
+  add(happening: Happening): void {
+    this.#note(happening);
+    this.activity += 1;
+    this.#requestsMs.clear();
+  }
+
+  change({ type, resource, object, revision }: StoreChange): void {
+    this.#revision = revision;
+    const target = this.identityOf(resource, object);
+    const ignored = ignoredOf(this.#ignores, target);
+    if (ignored === 'all') return;
+    const before = this.#objects.get(keyOf(target));
+    this.#objects.set(keyOf(target), object);
+    if (isHeartbeat(resource, object)) return;
+    const paths = type === 'MODIFIED' ? changedPaths(before, object, ignored) : undefined;
+    if (paths?.length === 0) return;
+    this.add({ is: 'change', type, target, object, revision });
+    this.changes += 1;
+    this.#repeat(
+      target,
+      paths === undefined ? 'is created or deleted' : `changes in ${paths.slice(0, 3).join(', ')}`,
+    );
+  }
+
+  /** Returns the request's object, or undefined if that is ignored. */
+  request(request: ObservedRequest): Identity | undefined {
+    this.#revisionsBefore.set(request, this.#revision);
+    const target = this.#targetOf(request, undefined);
+    if (target === undefined) return undefined;
+    const { verb, allowsStale } = request;
+    const signature = `${actionOf(request)} ${keyOf(target)}`;
+    const lastMs = this.#requestsMs.get(signature);
+    this.#requestsMs.set(signature, this.#nowMs());
+    if (lastMs === undefined) {
+      this.activity += 1;
+      if (verb === 'list' || verb === 'watch')
+        this.#note({ is: 'read', verb, resource: target.resource, allowsStale });
+    } else if (isWrite(request) && this.#nowMs() - lastMs < busyLoopMs) {
+      this.activity += 1;
+      this.#repeat(target, 'is written without effect');
+    }
+    return target;
+  }
+
+  /** Returns the object of a write that had an effect. */
+  answer(request: ObservedRequest, { code, object }: ObservedAnswer): Identity | undefined {
+    if (!isWrite(request)) return undefined;
+    if (resourceOf(request) === leaseResource && object !== undefined && isHeartbeat(leaseResource, object)) {
+      const lease = this.identityOf(leaseResource, object);
+      this.leases.set(keyOf(lease), lease);
+    }
+    const target = this.#targetOf(request, request.subresource === '' ? object : undefined);
+    if (target === undefined) return undefined;
+    const isNewer = Number(object?.metadata.resourceVersion) > (this.#revisionsBefore.get(request) ?? 0);
+    // The write that removes the last finalizer is answered with the old resourceVersion.
+    const mayDelete = request.verb === 'delete' || object?.metadata.deletionTimestamp !== undefined;
+    const hadEffect = code < 300 && (object === undefined || mayDelete || isNewer);
+    this.#note({ is: 'write', action: actionOf(request), target, code, hadEffect });
+    return hadEffect ? target : undefined;
+  }
+
+  /** Returns the event's object, unless it is ignored or another watch has had the same event. */
+  event(watch: ObservedRequest, { type, object, revision }: ObservedEvent): Identity | undefined {
+    const target = this.#targetOf(watch, object);
+    if (target === undefined || this.#reportedEvents.has(`${revision} ${keyOf(target)}`)) return undefined;
+    this.#reportedEvents.add(`${revision} ${keyOf(target)}`);
+    this.#note({ is: 'event', action: type, target });
+    return target;
+  }
+
+  identityOf(resource: string, { metadata }: KubeObject): Identity {
+    const { uid, namespace = '', name, generateName = '', ownerReferences } = metadata;
+    const known = this.#identitiesByUid.get(uid ?? '');
+    if (known !== undefined) return known;
+    // The pods of a StatefulSet have a generateName too, but names of their own.
+    const isGenerated = generateName !== '' && name.slice(0, -5) === generateName.slice(0, 58);
+    const owner = this.#identitiesByUid.get(ownerReferences?.[0]?.uid ?? '');
+    const identity = { resource, namespace, name, generateName: isGenerated ? generateName : '', owner };
+    if (uid !== undefined) this.#identitiesByUid.set(uid, identity);
+    return identity;
+  }
+
+  get isRunaway(): boolean {
+    return (
+      this.entries.length > entriesMax ||
+      this.#repeatsHighest > repeats.max + repeats.perObject * this.#repeats.size
+    );
+  }
+
+  /** Describes the busiest object of a stage that does not come to rest. */
+  unrest(names: Names): Difference {
+    const [busiest] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
+    const object = busiest === undefined ? '' : names.label(busiest.target);
+    const cause =
+      busiest === undefined
+        ? 'it keeps sending new requests'
+        : `${object} ${busiest.how} again and again (${busiest.count} times)`;
+    return { in: 'rest', object, path: '', text: `the operator does not come to rest: ${cause}` };
+  }
+
+  #note(happening: Happening): void {
+    this.entries.push({ step: this.step, ...happening });
+  }
+
+  #repeat(target: Identity, how: string): void {
+    const count = (this.#repeats.get(keyOf(target))?.count ?? 0) + 1;
+    this.#repeats.set(keyOf(target), { count, target, how });
+    this.#repeatsHighest = Math.max(this.#repeatsHighest, count);
+  }
+
+  #targetOf(request: ObservedRequest, given: KubeObject | undefined): Identity | undefined {
+    const { name } = request;
+    const resource = resourceOf(request);
+    const namespace = resource === 'namespaces' ? '' : request.namespace;
+    const generateName = name === '' ? request.generateName : '';
+    const object = given ?? this.#objects.get(keyOf({ resource, namespace, name }));
+    // The creation of a Lease can be a part of the operator's work. Only its answer shows that.
+    const isElection = resource === leaseResource && request.verb !== 'create';
+    if (object === undefined ? isElection : isHeartbeat(resource, object)) return undefined;
+    const target =
+      object === undefined ? { resource, namespace, name, generateName } : this.identityOf(resource, object);
+    return ignoredOf(this.#ignores, target) === 'all' ? undefined : target;
+  }
+}

@@ -1,0 +1,118 @@
+import { printable } from '@kubelab/telemetry';
+import { columns } from '../output.js';
+import { type Finding, type Outcome, outcomes, type PlanResult, planKinds, type Report } from './contract.js';
+
+export const outcomeWords: Readonly<Record<Outcome, string>> = {
+  passed: 'passed',
+  differs: 'differs',
+  notFired: 'not fired',
+  inconclusive: 'inconclusive',
+  notRun: 'not run',
+};
+const listLinesMax = 10;
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** 1 for a finding. 3 if no plan has passed, because then the search has shown nothing. */
+export function exitCodeOf({ interrupted, findings, plans }: Report): number {
+  if (interrupted) return 130;
+  if (findings.length > 0) return 1;
+  return plans.some(({ outcome }) => outcome === 'passed') ? 0 : 3;
+}
+
+function section(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
+  if (lines.length === 0) return [];
+  const rest = lines.length > linesMax ? [`and ${lines.length - linesMax} more (-o json has all)`] : [];
+  return [`${title}:`, ...[...lines.slice(0, linesMax), ...rest].map((line) => `  ${line}`)];
+}
+
+function findingLines({ plan, plans, differences, story, output, command }: Finding): string[] {
+  return [
+    ...section('Plan', [plan ?? 'no faults']),
+    ...section(
+      'Differences',
+      differences.map(({ text }) => text),
+    ),
+    ...section('Story', story, story.length),
+    ...section("End of the operator's output", output.slice(-listLinesMax)),
+    ...section(
+      'Other plans with this result',
+      plans.filter((other) => other !== plan),
+    ),
+    ...section('Repeat it', [command]),
+  ];
+}
+
+export function reportLines(report: Report): string[] {
+  const { plans, findings } = report;
+  const having = (outcome: Outcome) => plans.filter((result) => result.outcome === outcome);
+  const rows = planKinds
+    .filter((kind) => plans.some((result) => result.kind === kind))
+    .map((kind) => [
+      kind,
+      ...outcomes.map((outcome) => `${having(outcome).filter((result) => result.kind === kind).length}`),
+    ]);
+  const header = ['KIND', ...outcomes.map((outcome) => outcomeWords[outcome].toUpperCase())];
+  const notRun = having('notRun');
+  const parts = [
+    ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding)]),
+    section('Varies without faults, so its value is not compared', report.varying),
+    section(
+      'The fault never fired',
+      having('notFired').map(({ plan }) => plan),
+    ),
+    section(
+      'Inconclusive',
+      having('inconclusive').map(({ plan, reason }) => `${plan}: ${reason}`),
+    ),
+    section(
+      `Not run, because ${notRun[0]?.reason}`,
+      notRun.map(({ plan }) => plan),
+    ),
+    rows.length === 0 ? [] : columns([header, ...rows]),
+  ];
+  return [
+    ...parts.flatMap((lines) => (lines.length === 0 ? [] : [...lines, ''])),
+    `${counted(findings.length, 'finding')}; ${having('passed').length} of ${counted(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
+  ];
+}
+
+/** XML 1.0 cannot hold control characters, lone surrogates, U+FFFE and U+FFFF, not even as references. */
+function xml(text: string): string {
+  return printable(text)
+    .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
+    .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
+}
+
+/** One test case for each plan. A plan that shows nothing is skipped, never passed. */
+export function junitXml({ title, seconds, plans, findings }: Report): string {
+  const failure = (finding: Finding) =>
+    `<failure message="${xml(finding.differences[0]?.text ?? '')}">${xml(findingLines(finding).join('\n'))}</failure>`;
+  const bodyOf = ({ plan, outcome, reason }: PlanResult) => {
+    const finding = findings.find((candidate) => candidate.plans.includes(plan));
+    if (finding !== undefined) return failure(finding);
+    return outcome === 'passed' ? '' : `<skipped message="${xml(`${outcomeWords[outcome]}: ${reason}`)}"/>`;
+  };
+  const cases = [
+    ...findings
+      .filter(({ plan }) => plan === null)
+      .map((finding) => ({ plan: 'no faults', kind: 'none', seconds, body: failure(finding) })),
+    ...plans.map((result) => ({ ...result, body: bodyOf(result) })),
+  ];
+  const count = (tag: string) => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;
+  const totals = `tests="${cases.length}" failures="${count('failure')}" errors="0" skipped="${count('skipped')}"`;
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<testsuites>',
+    `  <testsuite name="${xml(title)}" ${totals} time="${seconds}">`,
+    ...cases.map(
+      (test) =>
+        `    <testcase classname="shake.${test.kind}" name="${xml(test.plan)}" time="${test.seconds}">${test.body}</testcase>`,
+    ),
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,379 @@
+import { ApiError, leaseKind } from '@kubelab/api';
+import { type ClientObserver, createInProcessTransport } from '@kubelab/apiserver';
+import { formatDuration } from '@kubelab/chaos';
+import type { Step } from '@kubelab/chaos-engine/scenario';
+import { Client, isNotFound } from '@kubelab/client';
+import type { World } from '@kubelab/world';
+import { hasServiceAccount } from '../library/apply.js';
+import type { Cluster } from '../library/contract.js';
+import { ManifestError } from '../library/errors.js';
+import { apiFaultsOf } from '../library/faults.js';
+import { internalsOf } from '../library/internals.js';
+import { UsageError } from '../output.js';
+import type { Baseline } from './baseline.js';
+import type { Difference, Run, Stage } from './contract.js';
+import type { Ignore } from './ignores.js';
+import { anyRequest, Injector } from './injector.js';
+import { Operator, type OperatorOptions } from './operator.js';
+import { actionOf, Recorder } from './recorder.js';
+import { type RunRequest, withOutput } from './search.js';
+import { changeObjects, check } from './steps.js';
+import { followStore } from './store-changes.js';
+
+export interface RunSettings {
+  readonly world: World;
+  readonly signal: AbortSignal;
+  startCluster(): Promise<Cluster>;
+  readonly operator: OperatorOptions;
+  readonly identity: { readonly user: string; readonly groups: readonly string[] };
+  readonly ignores: readonly Ignore[];
+  /** The silence that ends a stage whose state is the expected one. */
+  readonly quietMs: number;
+  /** The silence that ends any other stage. */
+  readonly patienceMs: number;
+  /** The limit for the operator's first request, and for activity without rest. */
+  readonly timeoutMs: number;
+}
+
+/** Silence is counted in ticks, so time in which this process does not run is no silence. */
+const tickMs = 25;
+/** A tick counts this much while the operator computes: it may be starved, or may never stop computing. */
+const busyTickMs = 2;
+/** The delay doubles with each exit in a stage, like a pod's, but from a hundredth of its 10 s. */
+const restartDelayMs = 100;
+const exitsMax = 5;
+const scenarioUser = { name: 'kubelab:shake', groups: ['system:masters', 'system:authenticated'] };
+
+/** Ends a run. */
+class Differs extends Error {
+  readonly differences: readonly Difference[];
+  constructor(differences: readonly Difference[]) {
+    super(differences[0]?.text);
+    this.differences = differences;
+  }
+}
+
+/** Rejects with UsageError if the operator does not start, and with the signal's reason if that aborts. */
+export async function runInNewCluster(settings: RunSettings, request: RunRequest): Promise<Run> {
+  settings.signal.throwIfAborted();
+  const cluster = await settings.startCluster();
+  try {
+    const { path } = await cluster.kubeconfigFor(settings.identity);
+    return await new ScenarioRun(settings, request, cluster, new Operator(settings.operator, path)).run();
+  } finally {
+    await cluster.stop();
+  }
+}
+
+class ScenarioRun {
+  readonly #settings: RunSettings;
+  readonly #baseline: Baseline;
+  readonly #cluster: Cluster;
+  readonly #client: Client;
+  readonly #operator: Operator;
+  readonly #recorder: Recorder;
+  readonly #injector: Injector | undefined;
+  readonly #patienceMs: number;
+  readonly #ended = new AbortController();
+  readonly #awaited = new Set<string>();
+  readonly #pausesMs = new Map<number, number>();
+  #seen = { activity: 0, changes: 0 };
+  #silenceMs = 0;
+  #unchangedMs = 0;
+  #faultMs = 0;
+  #exits = 0;
+  #hasEverConnected = false;
+  /** The time of the operator's start, until its first request. */
+  #startingSinceMs: number | undefined;
+
+  constructor(settings: RunSettings, request: RunRequest, cluster: Cluster, operator: Operator) {
+    const { baseline, plan, patienceFactor = 1 } = request;
+    this.#settings = settings;
+    this.#baseline = baseline;
+    this.#cluster = cluster;
+    this.#client = new Client(
+      createInProcessTransport(settings.world, internalsOf(cluster).handler, scenarioUser),
+    );
+    this.#operator = operator;
+    this.#recorder = new Recorder(settings.ignores, () => this.#nowMs());
+    this.#patienceMs = settings.patienceMs * patienceFactor;
+    this.#injector =
+      plan &&
+      new Injector(plan, {
+        faults: apiFaultsOf(cluster),
+        user: settings.identity.user,
+        recorder: this.#recorder,
+        operator,
+        names: baseline.names,
+        awaited: this.#awaited,
+      });
+  }
+
+  async run(): Promise<Run> {
+    const stopObserving = apiFaultsOf(this.#cluster).observe(this.#settings.identity.user, this.#observer());
+    let differences: readonly Difference[] = [];
+    try {
+      await followStore(internalsOf(this.#cluster).store, this.#ended.signal, {
+        changed: (change) => this.#recorder.change(change),
+        failed: (error) => this.#ended.abort(error),
+      });
+      for (const stage of this.#baseline.stages) {
+        await this.#stage(stage);
+        if (this.#isComplete(stage.step)) break;
+      }
+    } catch (error) {
+      if (!(error instanceof Differs)) throw error;
+      differences = error.differences;
+    } finally {
+      stopObserving();
+      this.#ended.abort();
+      await this.#operator.kill();
+    }
+    const { entries, step: lastStep } = this.#recorder;
+    const hasFired = this.#injector?.hasFired ?? false;
+    return {
+      entries,
+      lastStep,
+      differences,
+      hasFired,
+      pausesMs: this.#pausesMs,
+      output: this.#operator.output,
+    };
+  }
+
+  #observer(): ClientObserver {
+    return {
+      request: (request) => {
+        this.#hasEverConnected = true;
+        this.#startingSinceMs = undefined;
+        const target = this.#recorder.request(request);
+        if (target === undefined) return;
+        const action = actionOf(request);
+        if (this.#awaited.delete(action === 'watch' ? target.resource : anyRequest)) this.#silenceMs = 0;
+        this.#injector?.beforeRequest(request, target);
+      },
+      answer: (request, answer) => {
+        const target = this.#recorder.answer(request, answer);
+        return target && this.#injector?.afterWrite(request, target);
+      },
+      event: (watch, event) => {
+        const target = this.#recorder.event(watch, event);
+        if (target !== undefined) this.#injector?.beforeEvent(event.type, target);
+      },
+    };
+  }
+
+  /** Later stages show nothing without the fault, and have no measure after a skipped state. */
+  #isComplete(step: number): boolean {
+    if (this.#injector === undefined || step < this.#injector.plan.step) return false;
+    const { plan, hasFired } = this.#injector;
+    return !hasFired || (plan.kind === 'miss' && plan.until > plan.step && step >= plan.until);
+  }
+
+  async #stage({ step, text, steps }: Stage): Promise<void> {
+    this.#recorder.begin(step, text);
+    this.#exits = 0;
+    this.#unchangedMs = 0;
+    this.#seen.changes = 0;
+    await this.#injector?.beforeStage();
+    while (!this.#hasEverConnected) await this.#tick();
+    for (const next of steps) await this.#step(next);
+    await this.#settle();
+    if (await this.#injector?.afterStage()) await this.#settle();
+  }
+
+  async #step(step: Step): Promise<void> {
+    try {
+      if (step.do === 'expect') await this.#expect(step);
+      else if (step.do === 'sleep') {
+        const endMs = this.#nowMs() + step.ms;
+        while (this.#nowMs() < endMs) await this.#tick();
+      } else await this.#change(step);
+    } catch (error) {
+      if (error instanceof ApiError || error instanceof ManifestError)
+        throw this.#stepFailure(step, error.message);
+      throw error;
+    }
+  }
+
+  async #change(step: Step): Promise<void> {
+    const client = this.#client;
+    const until = async (what: string, holds: () => Promise<boolean>) => {
+      const endMs = this.#nowMs() + this.#settings.timeoutMs;
+      while (!(await holds())) {
+        if (this.#nowMs() > endMs) throw this.#stepFailure(step, `waited in vain until ${what}`);
+        await this.#tick();
+      }
+    };
+    const makesServiceAccounts =
+      this.#injector?.isActive !== true && (await hasServiceAccount(client, 'kube-public'));
+    for (const target of await changeObjects({ client, until, makesServiceAccounts }, step))
+      this.#recorder.add({ is: 'input', target });
+  }
+
+  /** `expect` must hold once the operator rests. Under a fault, silence also ends a `wait`. */
+  async #expect(step: Step & { do: 'expect' }): Promise<void> {
+    const { withinMs, forMs } = step.expectation;
+    const startMs = this.#nowMs();
+    let heldSinceMs: number | undefined;
+    while (this.#injector?.outlastsStage !== true) {
+      await this.#tick();
+      const { holds, saw } = await check(this.#client, step.expectation);
+      if (holds) {
+        heldSinceMs ??= this.#nowMs();
+        if (this.#nowMs() - heldSinceMs >= forMs) return;
+        continue;
+      }
+      const isOverdue = this.#injector !== undefined || this.#nowMs() - startMs >= withinMs;
+      if (heldSinceMs !== undefined || (isOverdue && this.#isOutOfPatience()))
+        throw this.#stepFailure(step, saw);
+      this.#requireRest(startMs + withinMs);
+    }
+  }
+
+  #stepFailure({ do: kind, line, text }: Step, reason: string): Differs {
+    const failure = { in: 'step', object: '', path: '', text: `line ${line}, ${text}: ${reason}` } as const;
+    return new Differs([...(kind === 'expect' ? this.#differences() : []), failure]);
+  }
+
+  /** Waits for rest. Throws Differs unless the state is the expected one then. */
+  async #settle(): Promise<void> {
+    const startMs = this.#nowMs();
+    let comparedAt: number | undefined;
+    for (;;) {
+      await this.#tick();
+      this.#requireRest(startMs);
+      if (this.#silenceMs < this.#quietMs()) continue;
+      if (this.#injector?.outlastsStage) return;
+      if (this.#isOutOfPatience()) break;
+      if (this.#injector?.isActive || this.#awaited.size > 0 || comparedAt === this.#recorder.activity)
+        continue;
+      comparedAt = this.#recorder.activity;
+      if (this.#isAsExpected()) return;
+    }
+    this.#awaited.clear();
+    const differences = this.#differences();
+    if (differences.length > 0) throw new Differs(differences);
+  }
+
+  /** The stage of the fault gets the most time to show a late effect. */
+  #quietMs(): number {
+    const { quietMs } = this.#settings;
+    const { step } = this.#recorder;
+    if (this.#injector === undefined) return 2 * quietMs + this.#baseline.pauseMs(step);
+    if (!this.#injector.hasFired) return step < this.#injector.plan.step ? quietMs / 2 : quietMs;
+    return step === this.#injector.plan.step ? 2 * quietMs : quietMs;
+  }
+
+  #isOutOfPatience(): boolean {
+    return (
+      this.#injector?.isActive !== true &&
+      this.#silenceMs >= this.#patienceMs + this.#baseline.pauseMs(this.#recorder.step)
+    );
+  }
+
+  /** A run without faults cannot be compared yet, but it can have done as much as the first one. */
+  #isAsExpected(): boolean {
+    if (this.#injector !== undefined) return this.#differences().length === 0;
+    const { step, changes } = this.#recorder;
+    const first = this.#baseline.runs[0]?.entries.filter(
+      (entry) => entry.step === step && entry.is === 'change',
+    );
+    return first !== undefined && changes >= first.length;
+  }
+
+  #differences(): Difference[] {
+    const { entries, step } = this.#recorder;
+    return this.#injector === undefined ? [] : this.#baseline.differences(entries, step, this.#injector.plan);
+  }
+
+  #requireRest(sinceMs: number): void {
+    const isActive = this.#silenceMs === 0 && this.#startingSinceMs === undefined;
+    if (isActive && this.#nowMs() - sinceMs > this.#settings.timeoutMs)
+      throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
+  }
+
+  /** All waiting goes through here. */
+  async #tick(): Promise<void> {
+    await this.#settings.world.timers.sleep(tickMs);
+    this.#settings.signal.throwIfAborted();
+    this.#ended.signal.throwIfAborted();
+    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
+    this.#releaseFault();
+    await this.#supervise();
+    const { activity, changes, step } = this.#recorder;
+    if (changes !== this.#seen.changes) {
+      this.#pausesMs.set(step, Math.max(this.#pausesMs.get(step) ?? 0, this.#unchangedMs));
+      this.#unchangedMs = 0;
+    }
+    if (activity !== this.#seen.activity || this.#startingSinceMs !== undefined) this.#silenceMs = 0;
+    else {
+      const passedMs = this.#operator.isBusy() ? busyTickMs : tickMs;
+      this.#silenceMs += passedMs;
+      this.#unchangedMs += passedMs;
+    }
+    this.#seen = { activity, changes };
+  }
+
+  /** A lasting fault ends when the operator has done all that it can do, or keeps trying for too long. */
+  #releaseFault(): void {
+    const injector = this.#injector;
+    if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
+    const { quietMs, patienceMs } = this.#settings;
+    const silenceMs = this.#recorder.activity === this.#seen.activity ? this.#silenceMs : 0;
+    const restMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
+    if (this.#awaited.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
+    if (silenceMs >= (this.#awaited.size === 0 ? restMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
+      injector.release();
+  }
+
+  /** Restarts the operator, as the kubelet would. */
+  async #supervise(): Promise<void> {
+    const { timeoutMs, world } = this.#settings;
+    const { exitCode } = this.#operator;
+    if (exitCode !== undefined) {
+      this.#recorder.add({ is: 'note', text: `the operator exits with ${exitCode}` });
+      this.#exits += 1;
+      // Exiting is a fair reaction to stale data, so the fault ends before the exits become a finding.
+      if (this.#exits >= exitsMax / 2 && this.#injector?.isActive) this.#injector.release();
+      if (!this.#hasEverConnected)
+        await this.#giveUp(`exited with ${exitCode} before its first request for objects`);
+      if (this.#exits >= exitsMax)
+        await this.#giveUp(`exited ${exitsMax} times in one step, last with ${exitCode}`);
+      await this.#operator.kill();
+      await world.timers.sleep(restartDelayMs * 2 ** (this.#exits - 1));
+    } else if (this.#nowMs() - (this.#startingSinceMs ?? this.#nowMs()) > timeoutMs)
+      await this.#giveUp(
+        `sent no request within ${formatDuration(timeoutMs)} (--timeout); it must use the file in $KUBECONFIG, or get {kubeconfig} as an argument`,
+      );
+    if (!this.#operator.isStarted && !this.#injector?.keepsOperatorDown) await this.#startOperator();
+  }
+
+  async #giveUp(reason: string): Promise<never> {
+    const text = `the operator ${reason}`;
+    await this.#operator.kill();
+    if (this.#recorder.step === 0 && this.#injector === undefined)
+      throw new UsageError(withOutput(text, this.#operator.output), 2);
+    throw new Differs([{ in: 'rest', object: '', path: '', text }]);
+  }
+
+  async #startOperator(): Promise<void> {
+    await this.#operator.kill();
+    // A new leader would wait until the dead one's Lease has run out, which takes 15 s with client-go.
+    for (const lease of this.#recorder.leases.values())
+      await this.#client
+        .for(leaseKind)
+        .delete(lease)
+        .catch((error: unknown) => {
+          if (!isNotFound(error)) throw error;
+        });
+    if (this.#hasEverConnected) this.#recorder.add({ is: 'note', text: 'the operator starts again' });
+    for (const resource of this.#baseline.watchedAtStart()) this.#awaited.add(resource);
+    await this.#operator.start();
+    this.#startingSinceMs = this.#nowMs();
+  }
+
+  #nowMs(): number {
+    return this.#settings.world.clock.monotonicMs();
+  }
+}

@@ -1,0 +1,146 @@
+import { dirname } from 'node:path';
+import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
+import { DiskError, UserFileError } from '@kubelab/world';
+import type { CommandHost } from '../command-host.js';
+import { startCluster } from '../library/start-cluster.adapter.js';
+import { shellQuote, UsageError } from '../output.js';
+import { type ClusterFlags, rethrowStartError, startOptionsOf } from '../test-run/cluster-flags.js';
+import { type Plan, type PlanKind, planKinds } from './contract.js';
+import { onHangUp } from './hang-up.adapter.js';
+import { builtInIgnores, type Ignore, parseIgnore } from './ignores.js';
+import { planText, stepsOfPlan } from './plan-text.js';
+import { exitCodeOf, junitXml, reportLines } from './report.js';
+import { type RunSettings, runInNewCluster } from './run.js';
+import { type SearchOptions, search } from './search.js';
+import { selectStages, stagesOf } from './stages.js';
+
+/** Times are in milliseconds. */
+export interface ShakeFlags extends ClusterFlags {
+  readonly budget?: number;
+  readonly jobs: number;
+  readonly kinds?: readonly PlanKind[];
+  readonly plan?: readonly Plan[];
+  readonly steps?: readonly number[];
+  readonly shrink: boolean;
+  readonly ignore?: readonly string[];
+  readonly quietTime?: number;
+  readonly patience?: number;
+  readonly timeout?: number;
+  readonly serviceAccount?: string;
+  readonly verbose: boolean;
+  readonly junit?: string;
+  readonly output: 'text' | 'json';
+}
+
+interface Invocation {
+  readonly scenario: string;
+  readonly operator: readonly string[];
+  readonly flags: ShakeFlags;
+  /** The words of the flags that a repetition needs. */
+  readonly repeatedFlags: readonly string[];
+}
+
+/** Returns the exit code. Mistakes in the input exit with 2, because 1 means a finding. */
+export async function shake(host: CommandHost, invocation: Invocation): Promise<number> {
+  try {
+    return await searchAndReport(host, invocation);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'notFound')
+      throw new UsageError(`there is no ${error.path}`, 2);
+    if (error instanceof UsageError || error instanceof UserFileError || error instanceof DiskError)
+      throw new UsageError(error.message, 2);
+    throw error;
+  }
+}
+
+async function searchAndReport(host: CommandHost, invocation: Invocation): Promise<number> {
+  const { world, terminal } = host;
+  const { flags } = invocation;
+  const options = await searchOptionsOf(host, invocation);
+  const junit = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
+  if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
+  const interruption = new AbortController();
+  host.onInterrupt(async () => interruption.abort());
+  onHangUp(() => interruption.abort());
+  const { signal } = interruption;
+  const settings: RunSettings = {
+    world,
+    signal,
+    startCluster: () => startCluster(startOptionsOf(flags, host.resolvePath)).catch(rethrowStartError),
+    operator: {
+      command: invocation.operator,
+      env: host.env,
+      directory: host.resolvePath('.'),
+      onLine: flags.verbose ? (line) => terminal.progress(`  | ${line}`) : undefined,
+    },
+    identity: identityOf(flags.serviceAccount),
+    ignores: options.ignores,
+    quietMs: flags.quietTime ?? 200,
+    patienceMs: flags.patience ?? 3_000,
+    timeoutMs: flags.timeout ?? 60_000,
+  };
+  const report = await search(options, {
+    run: (request) => runInNewCluster(settings, request),
+    signal,
+    nowMs: () => world.clock.monotonicMs(),
+    progress: (line) => terminal.progress(line),
+    commandFor: (plan, steps) => repeatCommand(invocation, plan, steps),
+  });
+  if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
+  else for (const line of ['', ...reportLines(report)]) terminal.print(line);
+  if (junit !== undefined) await world.disk.writeFileAtomic(junit, junitXml(report), { mode: 0o644 });
+  return exitCodeOf(report);
+}
+
+async function searchOptionsOf(
+  host: CommandHost,
+  { scenario: file, flags }: Invocation,
+): Promise<SearchOptions> {
+  if (flags.jobs > 1 && flags.port)
+    throw new UsageError('the clusters of several --jobs cannot share one --port');
+  const path = host.resolvePath(file);
+  const { scenario } = await readScenarioFile(host.world.disk, path, { customKinds: true });
+  const all = stagesOf(path, scenario.steps);
+  const stages = flags.steps === undefined ? all : selectStages(all, flags.steps);
+  // Refuses a plan for a step that does not run.
+  selectStages(stages, flags.plan?.flatMap(stepsOfPlan) ?? []);
+  return {
+    title: scenario.title,
+    stages,
+    ignores: [...builtInIgnores, ...(flags.ignore ?? []).map(ignoreOf)],
+    kinds: flags.kinds ?? planKinds,
+    plans: flags.plan,
+    budgetMs: flags.budget ?? 600_000,
+    jobs: flags.jobs,
+    shrinks: flags.shrink && flags.plan === undefined,
+  };
+}
+
+function ignoreOf(text: string): Ignore {
+  const ignore = parseIgnore(text);
+  if (ignore !== undefined) return ignore;
+  throw new UsageError(
+    `--ignore takes RESOURCE[/NAME][:.PATH], such as configmaps/cache-* or shops:.status.lastSync, not '${text}'`,
+  );
+}
+
+function identityOf(serviceAccount: string | undefined): RunSettings['identity'] {
+  if (serviceAccount === undefined) return { user: 'operator', groups: ['system:masters'] };
+  const [namespace, name] = serviceAccount.split('/');
+  return {
+    user: `system:serviceaccount:${namespace}:${name}`,
+    groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
+  };
+}
+
+function repeatCommand(
+  { scenario, operator, repeatedFlags }: Invocation,
+  plan: Plan | undefined,
+  steps: readonly number[],
+): string {
+  const choice = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
+  if (plan !== undefined) choice.push('--plan', planText(plan));
+  return ['kubelab', 'shake', ...repeatedFlags, ...choice, scenario, '--', ...operator]
+    .map(shellQuote)
+    .join(' ');
+}

@@ -1,0 +1,36 @@
+import type { Step } from '@kubelab/chaos-engine/scenario';
+import { UserFileError } from '@kubelab/world';
+import { UsageError } from '../output.js';
+import type { Stage } from './contract.js';
+
+export function changesObjects(step: Step): boolean {
+  return step.do === 'apply' || step.do === 'patch' || step.do === 'delete';
+}
+
+/** Groups the steps of a scenario. Throws UserFileError for a step that needs a full cluster. */
+export function stagesOf(file: string, steps: readonly Step[]): Stage[] {
+  const stages: (Stage & { steps: Step[] })[] = [{ step: 0, text: 'start the operator', steps: [] }];
+  for (const [index, step] of steps.entries()) {
+    const isCondition = step.do === 'expect' && ['object', 'pods'].includes(step.expectation.condition.is);
+    if (changesObjects(step)) stages.push({ step: index + 1, text: step.text, steps: [step] });
+    else if (isCondition || step.do === 'sleep') stages.at(-1)?.steps.push(step);
+    else
+      throw new UserFileError(
+        { file, line: step.line },
+        `shake cannot run '${step.text}'; it has apply, patch, delete, sleep, and wait or expect for a field or for pods`,
+      );
+  }
+  return stages;
+}
+
+/** Returns stage 0 and the stages of these steps. */
+export function selectStages(stages: readonly Stage[], steps: readonly number[]): Stage[] {
+  const known = stages.map(({ step }) => step);
+  const unknown = steps.find((step) => !known.includes(step));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `step ${unknown} is not among the steps that change objects: ${known.slice(1).join(', ')}`,
+      2,
+    );
+  return stages.filter(({ step }) => step === 0 || steps.includes(step));
+}

@@ -1,0 +1,53 @@
+import { isKubeObject, type KubeObject } from '@kubelab/api';
+import { type KeyValue, prefixEnd, type Store } from '@kubelab/store';
+import type { ChangeType } from './contract.js';
+
+export interface StoreChange {
+  readonly type: ChangeType;
+  readonly resource: string;
+  readonly object: KubeObject;
+  readonly revision: number;
+}
+
+const decoder = new TextDecoder();
+/** The keys of objects are `/registry/GROUP/PLURAL/...`, with `core` for the group without a name. */
+const key = new TextEncoder().encode('/registry/');
+const allObjects = { key, rangeEnd: prefixEnd(key) };
+
+export function resourceOf({
+  group,
+  resource,
+}: {
+  readonly group: string;
+  readonly resource: string;
+}): string {
+  return group === '' ? resource : `${resource}.${group}`;
+}
+
+/**
+ * Reports all objects before it resolves, and then each change until the signal aborts. Unlike the API, the
+ * store has one order over all kinds, including those that the operator defines later.
+ */
+export async function followStore(
+  store: Store,
+  signal: AbortSignal,
+  { changed, failed }: { changed(change: StoreChange): void; failed(error: unknown): void },
+): Promise<void> {
+  const report = (type: ChangeType, stored: KeyValue, revision: number) => {
+    const [, , group = '', plural = ''] = decoder.decode(stored.key).split('/');
+    const resource = resourceOf({ group: group === 'core' ? '' : group, resource: plural });
+    const object: unknown = JSON.parse(decoder.decode(stored.value));
+    if (isKubeObject(object)) changed({ type, resource, object, revision });
+  };
+  const { header, kvs } = await store.range(allObjects);
+  for (const kv of kvs) report('ADDED', kv, header.revision);
+  const watch = store.watch({ ...allObjects, startRevision: header.revision + 1, prevKv: true }, { signal });
+  const follow = async () => {
+    for await (const { events } of watch)
+      for (const { type, kv, prevKv } of events) {
+        if (type === 'put') report(kv.version === 1 ? 'ADDED' : 'MODIFIED', kv, kv.modRevision);
+        else if (prevKv !== undefined) report('DELETED', prevKv, kv.modRevision);
+      }
+  };
+  follow().catch(failed);
+}

@@ -1,0 +1,79 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** The traits by which the processes of a command are recognised. */
+export interface TreeTraits {
+  /** Processes that are known to belong to the command. */
+  readonly pids: readonly number[];
+  /** The process group, if the command has its own. */
+  readonly group: number | undefined;
+  /** The name of a variable that only the command's processes have. Finds daemons, on Linux only. */
+  readonly variable: string;
+}
+
+interface ProcessRow {
+  readonly pid: number;
+  readonly parent: number;
+  readonly group: number;
+  /** The start time in clock ticks. 0 on other systems than Linux. */
+  readonly startTicks: number;
+}
+
+/** Returns the living processes that have one of the traits, and their descendants. Not for Windows. */
+export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
+  const isLinux = process.platform === 'linux';
+  const rows = isLinux ? rowsOfProc() : rowsOfPs();
+  const tree = new Set(rows.filter((row) => pids.includes(row.pid) || row.group === group));
+  for (const row of isLinux ? possibleOrphans(rows) : [])
+    if (readProc(row.pid, 'environ')?.includes(`${variable}=`) === true) tree.add(row);
+  // The loop also visits the rows that it adds.
+  for (const { pid } of tree) for (const row of rows) if (row.parent === pid) tree.add(row);
+  return [...tree];
+}
+
+/** An orphan of a command is younger than this process. This process or an ancestor of it adopts it. */
+function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
+  const byPid = new Map(rows.map((row) => [row.pid, row]));
+  const adopters = new Set([1, process.pid]);
+  for (const pid of adopters) adopters.add(byPid.get(pid)?.parent ?? 1);
+  const ownTicks = byPid.get(process.pid)?.startTicks ?? 0;
+  return rows.filter(({ parent, startTicks }) => adopters.has(parent) && startTicks > ownTicks);
+}
+
+function rowsOfProc(): ProcessRow[] {
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  return pids.flatMap((pid) => {
+    const stat = readProc(pid, 'stat');
+    if (stat === undefined) return [];
+    // See proc(5). The program's name, in parentheses, may contain any character.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    if (fields[0] === 'Z') return [];
+    return [{ pid, parent: Number(fields[1]), group: Number(fields[2]), startTicks: Number(fields[19]) }];
+  });
+}
+
+function rowsOfPs(): ProcessRow[] {
+  const columns = ['pid=', 'ppid=', 'pgid=', 'stat='].flatMap((column) => ['-o', column]);
+  const text = execFileSync('/bin/ps', ['-A', ...columns], { encoding: 'utf8' });
+  return [...text.matchAll(/^ *(\d+) +(\d+) +(\d+) +[^Z ]/gm)].map(([, pid, parent, group]) => ({
+    pid: Number(pid),
+    parent: Number(parent),
+    group: Number(group),
+    startTicks: 0,
+  }));
+}
+
+export function readProc(pid: number, file: string): string | undefined {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
+  } catch (error) {
+    if (isOutOfReach(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Whether the error says that a process has ended, or belongs to another user. */
+export function isOutOfReach(error: unknown): boolean {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  return ['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(code);
+}

@@ -1,0 +1,149 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { UsageError } from '../output.js';
+import { findTree, isOutOfReach } from './process-table.adapter.js';
+
+export interface ProcessTreeOptions {
+  /** The program and its arguments. No shell reads them. */
+  readonly command: readonly string[];
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly directory?: string | undefined;
+  /** Receives the output; the command then has no input. By default it uses the streams of this process. */
+  readonly onOutput?: ((bytes: Uint8Array, stream: 'stdout' | 'stderr') => void) | undefined;
+  /** Leaves the command in this process's group: it can use the terminal, and gets Ctrl-C from there. */
+  readonly sharesTerminal?: boolean | undefined;
+}
+
+/** A command and all processes that it starts. They are killed if this process exits before end(). */
+export interface ProcessTree {
+  /** The process of the command itself. */
+  readonly pid: number | undefined;
+  /** The exit code of the command itself, or 128 + n if signal n ended it. Never rejects. */
+  readonly exited: Promise<number>;
+  /** Sends the signal to all processes before it returns. On Windows every signal kills them. */
+  signal(signal: NodeJS.Signals): void;
+  /**
+   * Sends SIGTERM, and SIGKILL after `graceMs`; with 0 only SIGKILL. Resolves when the processes are gone and
+   * their output is delivered. Call it also after the command has exited. Idempotent.
+   */
+  end(graceMs: number): Promise<void>;
+}
+
+const pollMs = 10;
+/** A process of another user, or one that is stuck in the kernel, survives SIGKILL. */
+const killWaitMsMax = 5_000;
+/** A process that was not found may hold the pipes open. */
+const outputWaitMsMax = 1_000;
+
+const unended = new Set<ProcessTree>();
+
+function killUnended(): void {
+  for (const tree of unended) tree.signal('SIGKILL');
+}
+
+/** The exit code that a shell reports for a process that the signal has ended. */
+export function exitCodeOfSignal(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/** Rejects with a UsageError whose exit code is 127 if the program is missing, and 126 if it cannot run. */
+export async function startProcessTree(options: ProcessTreeOptions): Promise<ProcessTree> {
+  const { onOutput } = options;
+  const [program = '', ...args] = options.command;
+  const variable = `KUBELAB_RUN_${randomBytes(8).toString('hex')}`;
+  const detached = options.sharesTerminal !== true && process.platform !== 'win32';
+  let child: ChildProcess;
+  try {
+    child = spawn(program, args, {
+      cwd: options.directory,
+      env: { ...options.env, [variable]: '1' },
+      stdio: onOutput === undefined ? 'inherit' : ['ignore', 'pipe', 'pipe'],
+      detached,
+    });
+    await once(child, 'spawn');
+  } catch (error) {
+    throw startError(program, error);
+  }
+  child.stdout?.on('data', (bytes: Buffer) => onOutput?.(bytes, 'stdout'));
+  child.stderr?.on('data', (bytes: Buffer) => onOutput?.(bytes, 'stderr'));
+  return new SpawnedTree(child, variable, detached ? child.pid : undefined);
+}
+
+function startError(program: string, error: unknown): UsageError {
+  const code = error instanceof Error && 'code' in error ? error.code : error;
+  if (code === 'ENOENT' || program === '') return new UsageError(`'${program}': command not found`, 127);
+  return new UsageError(`'${program}' cannot be run: ${code === 'EACCES' ? 'permission denied' : code}`, 126);
+}
+
+class SpawnedTree implements ProcessTree {
+  readonly pid: number | undefined;
+  readonly exited: Promise<number>;
+  readonly #closed: Promise<unknown>;
+  readonly #child: ChildProcess;
+  readonly #variable: string;
+  readonly #group: number | undefined;
+  #ended: Promise<void> | undefined;
+
+  constructor(child: ChildProcess, variable: string, group: number | undefined) {
+    this.pid = child.pid;
+    this.#child = child;
+    this.#variable = variable;
+    this.#group = group;
+    this.exited = new Promise((resolve) => {
+      child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOfSignal(signal)));
+    });
+    this.#closed = new Promise((resolve) => child.once('close', resolve));
+    if (unended.size === 0) process.on('exit', killUnended);
+    unended.add(this);
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    if (unended.has(this)) send(this.#living([]), signal);
+  }
+
+  end(graceMs: number): Promise<void> {
+    this.#ended ??= this.#end(graceMs);
+    return this.#ended;
+  }
+
+  async #end(graceMs: number): Promise<void> {
+    const killAtMs = performance.now() + graceMs;
+    let living = this.#living([]);
+    if (graceMs > 0) send(living, 'SIGTERM');
+    for (let kills = 0; living.length > 0 && kills < killWaitMsMax / pollMs; living = this.#living(living)) {
+      if (performance.now() >= killAtMs) {
+        send(living, 'SIGKILL');
+        kills += 1;
+      }
+      await sleep(pollMs);
+    }
+    unended.delete(this);
+    if (unended.size === 0) process.off('exit', killUnended);
+    await Promise.race([this.#closed, sleep(outputWaitMsMax, undefined, { ref: false })]);
+    this.#child.stdout?.destroy();
+    this.#child.stderr?.destroy();
+  }
+
+  /** `known` were found a moment ago. They still count if they have lost their parent meanwhile. */
+  #living(known: readonly number[]): number[] {
+    const { pid, exitCode, signalCode } = this.#child;
+    const root = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
+    if (process.platform === 'win32') return root;
+    const rows = findTree({ pids: [...root, ...known], group: this.#group, variable: this.#variable });
+    return rows.map((row) => row.pid);
+  }
+}
+
+function send(pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) {
+    try {
+      if (process.platform === 'win32') spawnSync('taskkill', ['/pid', String(pid), '/t', '/f']);
+      else process.kill(pid, signal);
+    } catch (error) {
+      if (!isOutOfReach(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,106 @@
+import { fileURLToPath } from 'node:url';
+import { type DaemonSet, type Deployment, type Node, type Pod, statusErrors } from '@kubelab/api';
+import type { Http } from '@kubelab/registry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { holdsWithin } from '../src/addons/api.js';
+import { objectsOf } from '../src/addons/catalogue.js';
+import { type AddonName, addonNames } from '../src/addons/contract.js';
+import { definitionNames, definitionsIn, downloadDefinition } from '../src/addons/gateway-api.js';
+import { belongsTo, isWorkload, stateOf, whyNoImages } from '../src/addons/state.js';
+
+const world = createRealWorld({ host: 'test' });
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const objects = (name: AddonName) => objectsOf(world.disk, root, name);
+
+t.test(
+  'every object has the label of its add-on, every image an exact tag, every volume its files',
+  async (t) => {
+    for (const name of addonNames) {
+      const all = await objects(name);
+      t.ok(all.every((object) => belongsTo(name, object)));
+      for (const { spec } of all.filter(isWorkload)) {
+        const { containers = [], volumes = [] } = spec?.template.spec ?? {};
+        t.equal(spec?.template.metadata?.labels?.['kubelab.dev/addon'], name);
+        for (const { image } of containers) t.match(image, /:v?\d+\.\d+\.\d+$/);
+        for (const { name, items = [] } of volumes.flatMap(({ configMap }) => configMap ?? [])) {
+          const configMap = all.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name);
+          t.match(configMap, { data: Object.fromEntries(items.map(({ key }) => [key, String])) });
+        }
+      }
+    }
+  },
+);
+
+t.test('the state says why an add-on is not ready', async (t) => {
+  const wanted = (await objects('logs')).filter(isWorkload);
+  const [store, collector] = wanted;
+  const counts = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
+  const nodes = {
+    observedGeneration: 1,
+    desiredNumberScheduled: 2,
+    updatedNumberScheduled: 2,
+    numberReady: 2,
+  };
+  const stateWith = (deployment: object, daemonSet: object = {}, pods: Pod[] = []) => {
+    const present = [
+      { ...store, status: { ...counts, ...deployment } } as Deployment,
+      { ...collector, status: { ...nodes, ...daemonSet } } as DaemonSet,
+    ];
+    return stateOf({ wanted, present, pods });
+  };
+  const pod = (nodeName: string, status: object): Pod => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a', labels: { app: 'log-collector' } },
+    spec: { nodeName, containers: [] },
+    status,
+  });
+  const crashing = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
+
+  t.equal(stateOf({ wanted, present: [], pods: [] }).state, 'disabled');
+  t.same(stateWith({}), { state: 'ready', reasons: [] });
+  t.match(stateOf({ wanted, present: wanted.slice(1), pods: [] }).reasons, [
+    'Deployment kube-system/log-store is missing',
+    'DaemonSet kube-system/log-collector waits for the controller-manager',
+  ]);
+  t.match(stateWith({ replicas: 2 }).reasons, ['0 of 1 pods ready'], 'only the old pod is ready');
+  t.match(stateWith({}, { numberReady: 1 }, [pod('node-1', crashing)]).reasons, [
+    '1 of 2 pods ready: a keeps crashing',
+  ]);
+  t.match(stateWith({}, { numberReady: 0 }, [pod('', {})]).reasons, ['a waits for a scheduler']);
+});
+
+t.test('a cluster that cannot run images gets the remedy', async (t) => {
+  const nodes = (...runtimes: readonly string[]) =>
+    runtimes.map((name) => ({ status: { nodeInfo: { containerRuntimeVersion: `${name}://1` } } }) as Node);
+  t.equal(whyNoImages(nodes('hollow', 'namespace'), false), undefined);
+  t.match(whyNoImages(nodes('process', 'hollow'), false), 'up --runtime namespace');
+  t.match(whyNoImages(nodes('process'), true), 'KUBELAB_RUNTIME=namespace');
+  t.match(whyNoImages(nodes('hollow'), false), 'need a node that runs pods');
+});
+
+t.test('definitions that are unreachable, altered or incomplete are refused with the remedy', async (t) => {
+  const download = (send: Http['send']) => downloadDefinition({ send, close() {} }, definitionNames[0] ?? '');
+  const answer = (status: number, bytes: number) => async () => {
+    async function* body() {
+      yield new Uint8Array(bytes);
+    }
+    return { status, headers: {}, body: body(), discard() {} };
+  };
+  await t.rejects(
+    download(() => Promise.reject(new Error('offline'))),
+    /offline\. Get .* --definitions FILE/,
+  );
+  await t.rejects(download(answer(404, 0)), /status 404/);
+  await t.rejects(download(answer(200, 10)), /does not have the checksum/);
+  await t.rejects(download(answer(200, 2 ** 20 + 1)), /larger than 1 MiB/);
+  t.throws(() => definitionsIn([], definitionNames), /lacks the definition gatewayclasses/);
+});
+
+t.test('waiting survives an apiserver that is away, until the time is over', async (t) => {
+  const away = () => Promise.reject(statusErrors.serviceUnavailable('away'));
+  const answers = [() => Promise.resolve(true), away];
+  t.ok(await holdsWithin({ world }, 60_000, () => (answers.pop() ?? away)()));
+  await t.rejects(holdsWithin({ world }, 0, away), /away/);
+});

@@ -1,0 +1,265 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { tarHeader } from '@kubelab/kubelet/backup';
+import { createRealWorld } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { adapt, requireOwnKeys } from '../src/backup/adapt.js';
+import { readArchive, writeArchive } from '../src/backup/archive.js';
+import { type OpenFile, writeWhole } from '../src/backup/files.adapter.js';
+import { carryOut, nextRevision, type Site } from '../src/backup/steps.js';
+import type { Keys } from '../src/backup/stored-objects.js';
+import { withSettledMembers } from '../src/backup/supervisor-methods.js';
+import { storeMembers, targetOf } from '../src/backup/target.js';
+
+const world = createRealWorld({ host: 'test' });
+const manifest = { version: '1.0.0', created: '2026-12-01T10:00:00.000Z', withVolumes: true };
+const entry = (path: string, type: 'directory' | 'file' | 'symlink') =>
+  tarHeader({
+    path,
+    type,
+    mode: 0o755,
+    uid: 0,
+    gid: 0,
+    mtimeSeconds: 0,
+    target: type === 'symlink' ? '/etc' : '',
+  });
+
+function archiveOf(...entries: Buffer[]): Promise<Buffer> {
+  const snapshot = { bytes: 8, chunks: Readable.from([Buffer.from('snapshot')]) };
+  return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries) }));
+}
+
+function fileOf(bytes: Buffer): OpenFile {
+  const read = async (position: number, length: number) => bytes.subarray(position, position + length);
+  return { path: 'lab.tar', bytes: bytes.length, read, close: async () => {} };
+}
+
+t.test('a backup is a tar archive, whose parts are found again', async (t) => {
+  const second = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
+  const bytes = await archiveOf(entry('volumes/a', 'directory'), ...second);
+  t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
+  const archive = await readArchive(fileOf(bytes));
+  t.same(archive.manifest, manifest);
+  t.equal(Buffer.from(await archive.snapshot.read(0, 100)).toString(), 'snapshot');
+  t.same([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
+  t.same(await buffer(archive.volumes.get('volumes/b')?.() ?? Readable.from([])), Buffer.concat(second));
+});
+
+t.test('every changed or missing byte is noticed, as are foreign and newer files', async (t) => {
+  const bytes = await archiveOf(entry('volumes/a', 'directory'));
+  const refusal = (content: Buffer) =>
+    readArchive(fileOf(content)).then(
+      () => 'accepted',
+      (error: Error) => `${error.name}: ${error.message}`,
+    );
+  const unnoticed: string[] = [];
+  for (let at = 0; at < bytes.length; at += 16) {
+    const changed = Buffer.from(bytes);
+    changed.writeUInt8(changed.readUInt8(at) ^ 1, at);
+    for (const answer of [await refusal(changed), await refusal(bytes.subarray(0, at))])
+      if (!answer.startsWith('UsageError: lab.tar ')) unnoticed.push(`${at}: ${answer}`);
+  }
+  t.same(unnoticed, []);
+  t.match(await refusal(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
+  t.match(await refusal(Buffer.alloc(0)), /is empty/);
+  t.match(await refusal(Buffer.from('kind: Pod\n')), /is not a backup/);
+  const newer = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
+  t.match(await refusal(newer), /written by a newer version/);
+  const top = entry('volumes/a', 'directory');
+  for (const entries of [
+    [entry('pki/ca.key', 'file')],
+    [top, entry('volumes/a/../../pki', 'directory')],
+    [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
+    [top, entry('volumes/b', 'directory'), top],
+  ])
+    t.match(await refusal(await archiveOf(...entries)), /is damaged/, 'although its checksum is right');
+});
+
+t.test('the file is private, and an earlier one stays if the new one is not finished', async (t) => {
+  const folder = t.testdir();
+  const path = `${folder}/lab.tar`;
+  writeFileSync(path, 'earlier', { mode: 0o644 });
+  async function* broken() {
+    yield Buffer.from('half');
+    throw new Error('the member is gone');
+  }
+  await t.rejects(writeWhole(path, broken()), /the member is gone/);
+  t.same([readdirSync(folder), readFileSync(path, 'utf8')], [['lab.tar'], 'earlier']);
+  await writeWhole(path, Readable.from([Buffer.from('new')]));
+  t.equal(statSync(path).mode & 0o777, 0o600);
+  await t.rejects(writeWhole(folder, broken()), /is not a file/);
+  await t.rejects(writeWhole(`${folder}/no/lab.tar`, broken()), /no such file or folder/);
+});
+
+/** Returns the calls of a restore in which the call `failing` fails. */
+async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promise<string> {
+  const calls: string[] = [];
+  const step = (name: string) => async () => {
+    calls.push(name);
+    if (name === failing) throw new Error('it fails');
+  };
+  const stepsOf = (name: string) => ({ unstage: step(`unstage ${name}`), install: step(`install ${name}`) });
+  const site: Site = {
+    prepare: async () => ['a', 'b'],
+    member: (name) => ({ stage: step(`stage ${name}`), fence: step(`fence ${name}`), ...stepsOf(name) }),
+    volumes: () => ({
+      stage: () => step('stage v')().then(() => 0),
+      provide: step('provide d'),
+      ...stepsOf('v'),
+    }),
+    revision: async () => 0,
+    halt: step('halt'),
+    resume: step('resume'),
+    close: step('close'),
+  };
+  async function* nothing() {}
+  const address = { host: 'x', port: 1 };
+  const volumes = [{ path: 'volumes/v', node: undefined, entries: nothing }];
+  const plan = {
+    keys: { revision: 5, snapshot: nothing },
+    volumes,
+    otherDisks: ['disks/d'],
+    members: { a: address, b: address },
+  };
+  const work = carryOut(world, site, plan, () => {});
+  await (reason === undefined ? work : t.rejects(work, reason));
+  return calls.join(', ');
+}
+
+t.test('no member is fenced before all is staged, and none installed before all have stopped', async (t) => {
+  const staged = 'stage a, stage b, stage v';
+  t.equal(
+    await callsOfRestore(t, ''),
+    `${staged}, fence a, fence b, halt, install v, install a, install b, provide d, resume`,
+  );
+  t.equal(
+    await callsOfRestore(t, 'stage v', /Nothing was restored/),
+    `${staged}, unstage a, unstage b, unstage v`,
+  );
+  t.equal(await callsOfRestore(t, 'fence b', /repeat it/), `${staged}, fence a, fence b`);
+});
+
+t.test('revisions grow, although all disks are lost or the clock goes back', async (t) => {
+  const nowMs = Date.parse(manifest.created);
+  const first = nextRevision(500, nowMs);
+  t.ok(nextRevision(500, nowMs + 60_000) > first + 60 * 50_000, 'a minute of writes later');
+  t.ok(nextRevision(first, 0) > first);
+});
+
+const cluster = { port: 7443, nodes: 1, hollowNodes: 0, dataDirectory: '/new' };
+
+t.test('members that join become voters, and one that leaves gets no data', async (t) => {
+  const own = {
+    'etcd-raft-1': { phase: 'replacing', joins: true },
+    'etcd-raft-2': { phase: 'leaving' },
+  } as const;
+  t.same(Object.keys(storeMembers({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
+  t.same(withSettledMembers({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
+});
+
+/** Keys for objects by their places below /registry/. */
+function keysOf(objects: Record<string, object>) {
+  const values = new Map<string, string>();
+  for (const [place, object] of Object.entries(objects)) {
+    const metadata = { name: place.split('/').at(-1), namespace: 'default', ...Object(object).metadata };
+    values.set(`/registry/${place}`, JSON.stringify({ ...object, metadata }));
+  }
+  const keys: Keys = {
+    list: (prefix) =>
+      [...values]
+        .filter(([key]) => key.startsWith(prefix))
+        .map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) })),
+    put: (key, value) => void values.set(key, value),
+    delete: (key) => void values.delete(key),
+  };
+  return { keys, values, at: (place: string) => JSON.parse(values.get(`/registry/${place}`) ?? 'null') };
+}
+
+const onNode = (name: string) => ({
+  required: {
+    nodeSelectorTerms: [
+      { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] },
+    ],
+  },
+});
+const running = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
+const fromCompose = {
+  'core/configmaps/default/kube-root-ca.crt': { data: { 'ca.crt': 'old' } },
+  'core/secrets/default/token': { type: 'kubernetes.io/service-account-token', data: { token: 'b2xk' } },
+  'core/services/default/web': {
+    spec: { clusterIP: '10.96.3.4', clusterIPs: ['10.96.3.4'] },
+    status: { loadBalancer: { ingress: [{ ip: '10.97.0.1' }] } },
+  },
+  'core/services/default/headless': { spec: { clusterIP: 'None', clusterIPs: ['None'] } },
+  'core/nodes/node-1': { spec: { podCIDRs: ['10.244.1.0/24'] } },
+  'core/nodes/node-2': { spec: { podCIDRs: ['10.244.2.0/24'] } },
+  'core/pods/default/stays': { spec: { nodeName: 'node-1' }, status: running },
+  'core/pods/default/moves': { spec: { nodeName: 'node-2' }, status: running },
+  'core/pods/default/done': { spec: { nodeName: 'node-1' }, status: { phase: 'Succeeded' } },
+  'core/pods/default/daemon': {
+    metadata: { ownerReferences: [{ kind: 'DaemonSet' }] },
+    spec: { nodeName: 'node-2' },
+  },
+  'core/persistentvolumes/pvc-1': {
+    metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
+    spec: { hostPath: { path: '/data/volumes/pvc-1' }, nodeAffinity: onNode('node-2') },
+  },
+};
+
+t.test('objects are fitted to another cluster', async (t) => {
+  const { keys, values, at } = keysOf(fromCompose);
+  values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
+  t.equal(adapt(keys, targetOf(cluster, 'new')).length, 4);
+  t.same(at('core/services/default/web').spec, { clusterIP: '127.103.3.4', clusterIPs: ['127.103.3.4'] });
+  t.same(at('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
+  t.same(
+    [...values].filter(([key]) => key.startsWith('/kubelab/')),
+    [['/kubelab/clusterips/127.103.3.4', 'default/web']],
+  );
+  t.equal(at('core/services/default/headless').spec.clusterIP, 'None');
+  t.equal(at('core/nodes/node-1').spec.podCIDR, '127.71.1.0/24');
+  t.same([at('core/nodes/node-2'), at('core/pods/default/daemon')], [null, null]);
+  t.same(at('core/pods/default/stays').status, { phase: 'Pending', conditions: [] });
+  t.same(at('core/pods/default/moves').spec, {});
+  t.equal(at('core/pods/default/done').status.phase, 'Succeeded');
+  t.same(at('core/persistentvolumes/pvc-1').spec, {
+    hostPath: { path: '/new/volumes/pvc-1' },
+    nodeAffinity: onNode('node-1'),
+  });
+  t.same(at('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
+  t.same(at('core/secrets/default/token').data, {});
+});
+
+t.test('Nodes keep the labels and taints that the cluster has for them', async (t) => {
+  const saved = {
+    metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
+  };
+  const { keys, at } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
+  const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
+  adapt(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
+  t.same(at('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
+  t.same(at('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
+  t.same(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
+});
+
+t.test('the volumes of a missing node avoid a tainted one', async (t) => {
+  const { keys, at } = keysOf(fromCompose);
+  const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
+  adapt(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
+  t.same(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
+});
+
+t.test('in their own cluster objects stay as they are; those that cannot work are refused', async (t) => {
+  const { keys, values } = keysOf(fromCompose);
+  const before = [...values];
+  t.same(adapt(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
+  t.same([...values], before);
+  t.throws(() => adapt(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
+  const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
+  t.throws(() => adapt(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
+  t.throws(() => requireOwnKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'), /not of a kubelab cluster/);
+  values.set('/kubelab/format', '{"format":2}');
+  t.throws(() => requireOwnKeys(keys, 'f'), /newer version/);
+});

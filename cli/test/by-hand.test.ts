@@ -1,0 +1,160 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { ensurePki } from '@kubelab/pki';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { certificateDefect } from '../src/by-hand/certificate-defect.js';
+import type { ComponentFacts, Facts } from '../src/by-hand/contract.js';
+import {
+  emptyCluster,
+  flagsByHand,
+  possibleInstances,
+  requireInstance,
+  withInstance,
+} from '../src/by-hand/plan.js';
+import { factsOf, obstacleOf, problemsOf, staticObstacleOf } from '../src/by-hand/problems.js';
+import { componentProcesses } from '../src/by-hand/processes.adapter.js';
+import { progressOf, steps } from '../src/by-hand/steps.js';
+import { kubectlAddress } from '../src/topology.js';
+
+const world = createRealWorld({ host: 'test' });
+const empty = emptyCluster(10_443, '/checkout/.kubelab-hand');
+const up = { isAdded: true, pid: 100, answer: { ready: true, role: 'serving' } };
+const down = { isAdded: true };
+const base = { 'etcd-raft-0': up, 'apiserver-0': up };
+
+function facts(given: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
+  const absent = { isAdded: false, isLearner: false, isStatic: false };
+  return {
+    components: possibleInstances(empty).map(({ name, description: { kind } }) => ({
+      name,
+      kind,
+      ...absent,
+      ...given[name],
+    })),
+  };
+}
+
+const obstacle = (known: Facts, name: string) => obstacleOf(known, factsOf(known, name));
+
+t.test('the steps are the numbered sections of the guide', async (t) => {
+  const guide = readFileSync(new URL('../../../docs/by-hand.md', import.meta.url), 'utf8');
+  t.same(
+    guide.match(/(?<=^## )\d+\. .*/gm),
+    steps.map(({ title }, at) => `${at + 1}. ${title}`),
+  );
+});
+
+t.test('the next step follows the last one that is done; only needed ones count as skipped', async (t) => {
+  t.match(progressOf(facts({})).next, { number: 2 });
+  const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
+  t.match(
+    progressOf({ ...facts({ ...base, 'controller-manager-0': up }), objects }).next?.command,
+    /binding \|/,
+  );
+  const known = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
+  t.match(progressOf(known).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
+  t.same(problemsOf(known), [
+    "step 8 (The scheduler) was skipped, so pods get no node: 'kubelab by-hand start scheduler-0'",
+  ]);
+});
+
+t.test('the check names a component that is down, silent or not ready, and a port in use', async (t) => {
+  const about = (state: Partial<ComponentFacts>) =>
+    problemsOf(facts({ ...base, 'apiserver-0': state })).join('\n');
+  t.equal(about(up), '');
+  t.match(
+    about({ ...down, lastError: 'no space' }),
+    /^apiserver-0 does not run \(no space\).*start apiserver-0'$/,
+  );
+  t.match(about({ ...up, answer: undefined }), /^apiserver-0 runs but does not answer/);
+  t.match(about({ ...up, answer: { ready: false, role: '' } }), /is not ready.*log apiserver-0'$/);
+  t.match(about({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
+  t.match(problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(), /start node-1'/);
+});
+
+t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
+  t.equal(
+    obstacle(facts({ ...base, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
+    undefined,
+  );
+  const lost = facts({ ...base, 'etcd-raft-1': down });
+  t.match(obstacle(lost, 'scheduler-0'), /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/);
+  t.match(problemsOf(lost)[0], /^the store has no quorum/, 'the cause comes first');
+  t.equal(obstacle(lost, 'etcd-raft-1'), undefined, 'the remedy is not refused');
+});
+
+t.test('a start is refused while something that the component needs is missing', async (t) => {
+  t.match(obstacle(facts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
+  t.match(obstacle(facts(base), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
+  const inPod = { ...down, isStatic: true };
+  t.equal(obstacle(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
+});
+
+t.test('static pods need a kubelet, and may bring back a store that is down', async (t) => {
+  const refusal = (known: Facts, ...names: string[]) =>
+    staticObstacleOf(
+      known,
+      names.map((name) => factsOf(known, name)),
+    );
+  t.match(refusal(facts(base), 'apiserver-0'), /need a kubelet/);
+  const known = facts({ ...base, 'etcd-raft-0': down, 'node-1': up });
+  t.match(refusal(known, 'node-1'), /not of the control plane/);
+  t.match(refusal(known, 'scheduler-0'), /not part of the cluster yet/);
+  t.match(refusal(known, 'apiserver-0'), /needs the store/);
+  t.equal(refusal(known, 'etcd-raft-0', 'apiserver-0'), undefined);
+});
+
+t.test(
+  'kubectl uses an apiserver until there is an endpoint; a container can publish the page',
+  async (t) => {
+    const first = withInstance(empty, requireInstance(empty, 'apiserver-0'));
+    t.equal(kubectlAddress(first).port, 10_444);
+    t.equal(kubectlAddress(withInstance(first, requireInstance(empty, 'endpoint-0'))).port, 10_443);
+    const flags = flagsByHand(first, requireInstance(empty, 'dashboard-0'), {
+      root: '/checkout',
+      pageHost: '0.0.0.0',
+    });
+    t.match(Object.fromEntries(flags), { 'plain-listen': '0.0.0.0:10499', listen: '127.0.0.1:10500' });
+  },
+);
+
+t.test('each defect of a certificate is named', async (t) => {
+  const directory = t.testdir();
+  const wanted = { name: 'a', commonName: 'ann', organizations: ['team'], hosts: ['a'] };
+  const filesOf = async (folder: string) => {
+    await ensurePki(world, folder, [wanted, { ...wanted, name: 'b', hosts: ['b'] }]);
+    return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
+  };
+  const [own, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
+  const nowMs = world.clock.nowMs();
+  const replaced = (file: string, text = '') =>
+    certificateDefect(new Map([...own, [file, text]]), wanted, nowMs);
+  t.equal(certificateDefect(own, wanted, nowMs), undefined);
+  t.match(certificateDefect(own, { ...wanted, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
+  t.match(certificateDefect(own, { ...wanted, commonName: 'bob' }, nowMs), /ann instead of bob/);
+  t.match(certificateDefect(own, { ...wanted, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(certificateDefect(own, wanted, nowMs + 400 * 86_400_000), /expired at/);
+  t.match(replaced('a.crt', 'text'), /is not a certificate/);
+  t.match(replaced('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
+  t.match(replaced('a.crt', own.get('b.crt')), /not valid for the host a/);
+  t.match(replaced('a.key', own.get('b.key')), /is not the key/);
+});
+
+t.test("only processes of a component's program with a certificate of this folder are found", async (t) => {
+  const script = 'console.log("runs"); process.stdin.resume();';
+  const cwd = t.testdir({ dist: { 'scheduler.mjs': script }, 'editor.mjs': script, own: {}, other: {} });
+  const children = [
+    ['dist/scheduler.mjs', '--cert-file', 'own/pki/scheduler-1.crt'],
+    ['dist/scheduler.mjs', '--cert-file=other/pki/scheduler-0.crt'],
+    ['editor.mjs', 'dist/scheduler.mjs', '--cert-file=own/pki/scheduler-0.crt'],
+  ].map((args) => spawn(process.execPath, args, { cwd }));
+  t.teardown(() => {
+    for (const child of children) child.kill();
+  });
+  await Promise.all(children.map(({ stdout }) => once(stdout, 'data')));
+  t.same(await componentProcesses(`${cwd}/own`), [
+    { name: 'scheduler-1', pid: children[0]?.pid, isInPod: false },
+  ]);
+});

@@ -1,0 +1,325 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createRealWorld, NetworkError } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { parse } from 'yaml';
+import { readCluster, writeCluster } from '../src/cluster-file.js';
+import type { ClusterOptions } from '../src/cluster-options.js';
+import { prepareContainerPki } from '../src/containers/certificates.js';
+import { componentServices } from '../src/containers/compose-components.js';
+import { envAddition } from '../src/containers/compose-env.js';
+import { shapeOfFile, shapeText } from '../src/containers/file-shape.js';
+import { chooseInstances } from '../src/containers/set-up-shape.js';
+import { servicesIn, shapeFile } from '../src/containers/shape-file.js';
+import type { Change } from '../src/reshape/contract.js';
+import { dockerStepsFor } from '../src/reshape/docker-steps.js';
+import { begin, finish } from '../src/reshape/shape.js';
+import { containerMachinery } from '../src/supervisor/container-machinery.js';
+import { NoSupervisor } from '../src/supervisor/control.js';
+import { WatchedContainers } from '../src/supervisor/watched-container.js';
+
+/* e2e/containers/reshape.ts tests the same with Docker. */
+
+const world = createRealWorld({ host: 'test' });
+const file = { nodes: 2, members: 3 };
+const published = { prefix: '2', ports: {}, address: '127.0.0.1', folder: './.kubelab' };
+const usual: ClusterOptions = {
+  ...file,
+  port: 6443,
+  hollowNodes: 0,
+  dataDirectory: '',
+  containers: true,
+  published,
+};
+
+const add = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
+const remove = (name: string): Change => ({ action: 'remove', name, force: false });
+
+function after(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
+  return changes.reduce((before, change) => {
+    const begun = begin(before, change);
+    return begun.names.reduce(finish, begun.cluster);
+  }, cluster);
+}
+
+const parsed = (text: string) => parse(text, { merge: true, maxAliasCount: -1 });
+
+t.test('no change alters a service that stays, so Compose recreates none', async (t) => {
+  const servicesOf = (cluster: ClusterOptions) =>
+    new Map(componentServices(shapeOfFile(cluster)).map(({ name, fields }) => [name, fields]));
+  const changes = [
+    ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => add(kind)),
+    ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
+  ];
+  let cluster = usual;
+  for (const change of changes) {
+    const before = servicesOf(cluster);
+    const stages = [begin(cluster, change).cluster, after(cluster, change)];
+    const changed = stages
+      .flatMap((stage) => [...servicesOf(stage)])
+      .filter(
+        ([name, fields]) => before.has(name) && JSON.stringify(before.get(name)) !== JSON.stringify(fields),
+      );
+    t.same(changed, [], JSON.stringify(change));
+    cluster = after(cluster, change);
+  }
+});
+
+t.test('the shape file adds services, and keeps removed ones for Docker to delete', async (t) => {
+  const grown = after(usual, add('kubelet', { cpu: '1' }), add('etcd-raft'));
+  const first = shapeFile(file, grown, servicesIn(file, ''));
+  const { services, volumes } = parsed(first);
+  t.same(Object.keys(services), [
+    'set-up',
+    'supervisor',
+    'etcd-raft-3',
+    'machine-3',
+    'node-3',
+    'kube-proxy-3',
+  ]);
+  t.ok(services['node-3'].command.includes('--node-cpu=1'));
+  t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
+  t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
+
+  const shrunk = after(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
+  const second = parsed(shapeFile(file, shrunk, servicesIn(file, first))).services;
+  t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
+  t.same(second.supervisor, services.supervisor, 'the supervisor stays');
+  t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a name that comes back has its new size');
+});
+
+t.test('a program is mounted, also for a name of the compose file', async (t) => {
+  const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
+  const cluster = after(usual, remove('scheduler-1'), add('scheduler', { program }));
+  const { command, volumes } = parsed(shapeFile(file, cluster, servicesIn(file, ''))).services['scheduler-1'];
+  t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
+  t.ok(command.includes('--program=/program/kube-scheduler'));
+  t.notMatch(String(command), /\$/, 'Compose finds no variable');
+});
+
+t.test(".env gets one line, which keeps the user's files", async (t) => {
+  const shape = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
+  const line = (text: string, separator = ':', more: readonly string[] = []) =>
+    /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...more]))?.[1];
+  const own = `COMPOSE_FILE=docker-compose.yml:${shape}\n`;
+  t.equal(line(''), `docker-compose.yml:${shape}`);
+  t.equal(line(own), undefined);
+  t.equal(
+    line(own, ':', ['docker-compose.override.yml']),
+    `docker-compose.yml:${shape}:docker-compose.override.yml`,
+  );
+  t.equal(line(`${own}COMPOSE_FILE="large.yml;my file.yml"\r\n`, ';'), `large.yml;${shape};my file.yml`);
+  t.equal(line('export COMPOSE_FILE=large.yml # mine'), `large.yml:${shape}`);
+  t.equal(line(`${own}KUBELAB_PORT_PREFIX=2\n`), `docker-compose.yml:${shape}`, 'it follows the prefix');
+  t.match(envAddition('A=1', ':', []), /^\n#/);
+});
+
+const net = '172.30.64';
+const folder = t.testdir({ pki: {} });
+const tls = await prepareContainerPki(world, folder, shapeOfFile({ nodes: 1, members: 1 }), {
+  net,
+  anyAddress: false,
+  address: '127.0.0.1',
+});
+
+t.test(
+  'the supervisor holds and erases a member that cannot start, and set-up keeps its shape',
+  async (t) => {
+    const root = t.testdir({ identities: { 'etcd-raft-0': {}, 'etcd-raft-1': {} }, data: { wal: 'old' } });
+    const [identities, data] = [`${root}/identities`, `${root}/data`];
+    const keys = `${identities}/etcd-raft-1`;
+    const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
+    // No container answers.
+    const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
+    const machinery = containerMachinery({
+      context,
+      tls,
+      reissue: async () => {},
+      containers,
+      net,
+      identities,
+    });
+    const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
+    const admit = () =>
+      spawn(script, ['etcd-raft-1', 'touch', `${data}/started`], {
+        env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: data },
+      });
+    const startsOnlyAfter = async (release: () => Promise<void>) => {
+      const child = admit();
+      t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 waits');
+      await Promise.all([once(child, 'exit'), release()]);
+      t.same(readdirSync(data), ['.erased', 'started'], 'it starts empty');
+    };
+    const small = { ...usual, nodes: 1, members: 1, dataDirectory: folder };
+    await writeCluster(world, small);
+    await machinery.apply(begin(small, add('etcd-raft')).cluster);
+    t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
+    await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
+    writeFileSync(`${data}/wal`, 'new');
+    await once(admit(), 'exit');
+    t.ok(existsSync(`${data}/wal`), 'a restart erases nothing');
+
+    await machinery.stop('etcd-raft-1');
+    await machinery.erase('etcd-raft-1');
+    await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
+    await machinery.apply(after(small, add('etcd-raft'), remove('etcd-raft-0')));
+    t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed one loses its keys');
+    t.notOk(existsSync(`${keys}/erase`));
+    t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
+  },
+);
+
+t.test('new volumes get the last shape as a new store; a file cannot change the members', async (t) => {
+  const state = t.testdir({ old: {} });
+  const text = shapeFile(file, after(usual, add('etcd-raft'), remove('etcd-raft-0')), servicesIn(file, ''));
+  const env = parsed(text).services['set-up'].environment;
+  t.same(await chooseInstances({ world, env }, state, file), {
+    ...file,
+    numbers: { 'etcd-raft': [1, 2, 3] },
+    own: undefined,
+  });
+  await writeCluster(world, { ...usual, dataDirectory: `${state}/old` });
+  t.match(await chooseInstances({ world, env }, `${state}/old`, { nodes: 4 }), {
+    nodes: 4,
+    numbers: undefined,
+  });
+  await t.rejects(
+    chooseInstances({ world, env: {} }, `${state}/old`, { nodes: 2, members: 5 }),
+    /kubelab add member/,
+  );
+});
+
+/** The container of the command line, with the volumes of a cluster that docker-compose.yml has started. */
+async function tools(t: Test, variables: object = {}) {
+  const root = t.testdir({
+    checkout: { 'docker-compose.yml': '', '.env': 'A=1\n' },
+    state: { 'file-shape.json': shapeText(file) },
+    mountinfo: '1 2 0:1 /var/lib/docker/volumes/my_lab_state/_data /state ro - ext4 /dev/a rw\n',
+  });
+  const places = {
+    checkout: `${root}/checkout`,
+    machineCopy: `${root}/copy`,
+    mountInfo: `${root}/mountinfo`,
+  };
+  mkdirSync(`${places.machineCopy}/pki`, { recursive: true });
+  writeFileSync(`${places.machineCopy}/pki/ca.crt`, tls.caPem);
+  const cluster = { ...usual, dataDirectory: `${root}/state` };
+  await writeCluster(world, cluster);
+  const printed: string[] = [];
+  const print = (line: string) => void printed.push(line);
+  const terminal = {
+    print,
+    progress: print,
+    write: () => {},
+    drained: async () => {},
+    colour: false,
+    columns: 80,
+  };
+  const env = {
+    KUBELAB_STEPS: '.compose/steps',
+    KUBELAB_FILE_SHAPE: shapeText(file),
+    KUBELAB_PORT_PREFIX: '2',
+    ...variables,
+  };
+  const refused = () => Promise.reject(new NetworkError('refused', 'no container runs'));
+  const network = { ...world.network, listen: refused, connect: refused };
+  // Waiting for the supervisor takes no time.
+  let nowMs = 0;
+  const clock = { nowMs: () => nowMs, monotonicMs: () => (nowMs += 60_000) };
+  const known = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
+  return {
+    cluster,
+    places,
+    terminal,
+    open: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, known, places),
+    read: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
+  };
+}
+
+t.test('the steps for Docker are repeated until the wrapper has taken them', async (t) => {
+  const { cluster, places, open, read } = await tools(t);
+  const docker = await open();
+  await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
+  t.same(readdirSync(places.machineCopy), ['pki'], 'a refusal leaves nothing');
+
+  await writeCluster(world, after(cluster, add('kubelet'), remove('node-1')));
+  for (const attempt of ['first', 'second']) {
+    t.ok(await (await open()).accepted(attempt));
+    t.same(read('.compose/steps').split('\n'), [
+      'compose rm --stop --force machine-1 cloud-controller-manager-0 node-1 kube-proxy-1',
+      'volume rm --force my_lab_node-1',
+      'compose up --detach --no-deps supervisor machine-3 cloud-controller-manager-2 node-3 kube-proxy-3',
+      `resume ${attempt}`,
+      '',
+    ]);
+  }
+  t.match(read('.env'), /^A=1\n#.*\nCOMPOSE_FILE=docker-compose.yml:.*\n$/);
+  t.match(read('.compose/shape2.yml'), '  node-3:');
+  t.same(parsed(read('.compose/shape.yml')), { services: {} }, 'other projects keep their shape');
+  t.same((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
+});
+
+t.test('a change whose answer is lost goes on', async (t) => {
+  const { cluster, open } = await tools(t);
+  const request = async () => {
+    await writeCluster(world, begin(cluster, add('etcd-raft')).cluster);
+    throw new NoSupervisor(cluster);
+  };
+  t.same(await (await open()).noting(request), ['etcd-raft-3']);
+});
+
+t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {
+  const { cluster, open } = await tools(t);
+  const joining = begin(cluster, add('kubelet')).cluster;
+  await writeCluster(world, joining);
+  t.ok(await (await open()).accepted('add'));
+  await writeCluster(world, begin(joining, remove('node-3')).cluster);
+  t.notOk(await (await open()).accepted('remove'));
+});
+
+t.test('finish starts a cluster that is down, without the containers of removed names', async (t) => {
+  const { cluster, open, read } = await tools(t);
+  await writeCluster(world, after(cluster, remove('scheduler-0')));
+  const docker = await open();
+  await docker.accepted('first');
+  await docker.interrupted('again');
+  t.equal(
+    read('.compose/steps'),
+    'compose rm --stop --force scheduler-0\ncompose up --detach\nresume again\n',
+  );
+});
+
+t.test('a COMPOSE_FILE of the shell is extended for the steps, and .env stays', async (t) => {
+  const { cluster, open, read } = await tools(t, {
+    KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
+    KUBELAB_HOST_DIRECTORY: 'C:/lab',
+  });
+  await writeCluster(world, begin(cluster, add('scheduler')).cluster);
+  await (await open()).accepted('x');
+  t.match(
+    read('.compose/steps'),
+    /^files C:\/lab\/a.yml;C:\/lab\/.compose\/shape2.yml;b.yml\ncompose up .* scheduler-2\n/,
+  );
+  t.equal(read('.env'), 'A=1\n');
+});
+
+t.test('a Swarm stack is refused', async (t) => {
+  const host = { world, env: {}, terminal: (await tools(t)).terminal };
+  const cluster = { ...usual, published: { ...published, folder: undefined } };
+  await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed shape/);
+});
+
+for (const [variables, message] of [
+  [{ KUBELAB_STEPS: undefined }, /run it with '.\/kubelab'/],
+  [{ KUBELAB_FILE_SHAPE: undefined }, /an earlier version wrote this compose file/],
+  [{ KUBELAB_FILE_SHAPE: '{' }, /is damaged/],
+  [{ KUBELAB_FILE_SHAPE: shapeText({ nodes: 3, members: 3 }) }, /another COMPOSE_FILE/],
+  [{ KUBELAB_PORT_PREFIX: '' }, /another KUBELAB_PORT_PREFIX/],
+] as const)
+  t.test(`a change is refused: ${message.source}`, async (t) =>
+    t.rejects((await tools(t, variables)).open(), message),
+  );

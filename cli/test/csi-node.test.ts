@@ -1,0 +1,321 @@
+import {
+  type CSINode,
+  knownKind,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  secretKind,
+} from '@kubelab/api';
+import {
+  attachmentName,
+  csiDriverKind,
+  csiNodeKind,
+  uniqueVolumeName,
+  volumeAttachmentKind,
+} from '@kubelab/api/csi-volumes';
+import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing';
+import { Client, EventRecorder } from '@kubelab/client';
+import { VolumeManager } from '@kubelab/kubelet/volume-manager';
+import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
+import { clientOf, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
+import t from 'tap';
+
+/* The kubelet's volume manager with its real permissions, and a third party's driver in memory. */
+
+const claimKind = knownKind('', 'v1', 'PersistentVolumeClaim');
+const volumeKind = knownKind('', 'v1', 'PersistentVolume');
+const id = { driver: 'disk.example', volumeHandle: 'x' };
+const storage = 'storage.k8s.io/v1';
+
+class TestNode extends SimulatedCluster {
+  readonly calls: { readonly name: string; readonly request: unknown }[] = [];
+  readonly sockets = new Map([['/reg.sock', 'first']]);
+  readonly woken: string[] = [];
+  readonly plugin: { -readonly [Name in keyof NodePlugin]: NodePlugin[Name] } = {
+    getInfo: () => ({
+      type: 'CSIPlugin',
+      name: id.driver,
+      endpoint: '/csi.sock',
+      supportedVersions: ['1.0.0'],
+    }),
+    notifyRegistrationStatus: this.#noted('notify'),
+    nodeGetInfo: () => ({
+      nodeId: 'n1',
+      maxVolumesPerNode: 3,
+      accessibleTopology: { segments: { 'disk.example/rack': 'a' } },
+    }),
+    nodeGetCapabilities: () => ({
+      capabilities: [nodeCapability.stageUnstageVolume, nodeCapability.expandVolume, 99].map((type) => ({
+        rpc: { type },
+      })),
+    }),
+    nodeStageVolume: this.#noted('stage'),
+    nodeUnstageVolume: this.#noted('unstage'),
+    nodeUnpublishVolume: this.#noted('unpublish'),
+    nodeExpandVolume: this.#noted('expand'),
+    nodePublishVolume: async (request) => {
+      await this.world.disk.makeDirectory(request.targetPath);
+      return this.#noted('publish')(request);
+    },
+  };
+  #manager: VolumeManager | undefined;
+
+  static async start(
+    t: { teardown(end: () => Promise<void>): unknown },
+    spec: object = {},
+  ): Promise<TestNode> {
+    const node = new TestNode(await simulateApiserver());
+    await node.until('the apiserver is ready', () => node.apiserver.ready());
+    await node.addNode('node-1');
+    await node.create(csiDriverKind, {
+      apiVersion: storage,
+      kind: 'CSIDriver',
+      metadata: { name: id.driver },
+      spec,
+    });
+    await node.create(secretKind, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 's', namespace: 'default' },
+      stringData: { key: 'word' },
+    });
+    await node.restart();
+    t.teardown(async () => {
+      node.#manager?.stop();
+      await node.act(() => node.apiserver.stop());
+    });
+    return node;
+  }
+
+  get manager(): VolumeManager {
+    if (this.#manager === undefined) throw new Error('no kubelet runs');
+    return this.#manager;
+  }
+
+  async restart(): Promise<void> {
+    this.#manager?.stop();
+    const { world } = this;
+    const log = this.failureLog('kubelet');
+    const client = new Client(
+      this.transportOf({ name: 'system:node:node-1', groups: ['system:nodes', 'system:authenticated'] }),
+    );
+    this.#manager = new VolumeManager({
+      world,
+      log,
+      client,
+      events: new EventRecorder({ world, log, client, component: 'kubelet' }),
+      nodeName: 'node-1',
+      dataDirectory: '/node',
+      sockets: {
+        list: async () => this.sockets,
+        connect: () => ({
+          client: clientOf(nodeCalls, exchangeOf(nodeCalls, this.plugin)),
+          close: () => undefined,
+        }),
+      },
+      startDriver: async () => false,
+      wake: (key) => this.woken.push(key),
+    });
+    await this.act(() => this.manager.start());
+    await this.advance(1_000);
+  }
+
+  pod(name: string, source: object): Promise<Pod> {
+    const spec = {
+      nodeName: 'node-1',
+      volumes: [{ name: 'data', ...source }],
+      containers: [{ name: 'main', image: 'i' }],
+    };
+    return this.create<Pod>(podKind, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace: 'default' },
+      spec,
+    });
+  }
+
+  async setUp(pod: Pod): Promise<string> {
+    const volume = pod.spec?.volumes?.[0] ?? { name: '' };
+    const bound = async () => ({
+      claim: await this.get<PersistentVolumeClaim>(claimKind, 'c'),
+      volume: await this.get<PersistentVolume>(volumeKind, 'v'),
+    });
+    const token = async () => `head.${Buffer.from('{"exp":60}').toString('base64url')}.signature`;
+    const request = { pod, volume, token, ...(volume.csi === undefined ? { bound: await bound() } : {}) };
+    return this.act(() => this.manager.setUp(request));
+  }
+
+  async inUse(): Promise<string[] | undefined> {
+    await this.advance(1_000);
+    return (await this.get<Node>(nodeKind, 'node-1')).status?.volumesInUse;
+  }
+
+  /** Returns the names of the calls since the last time. */
+  taken(): string[] {
+    return this.calls.splice(0).map(({ name }) => name);
+  }
+
+  #noted(name: string) {
+    return (request: unknown) => {
+      this.calls.push({ name, request });
+      return {};
+    };
+  }
+}
+
+async function bind(node: TestNode): Promise<void> {
+  const [capacity, accessModes] = [{ storage: '1Gi' }, ['ReadWriteOnce']];
+  const csi = {
+    ...id,
+    volumeAttributes: { tier: 'fast' },
+    nodeStageSecretRef: { name: 's', namespace: 'default' },
+  };
+  const claimRef = { namespace: 'default', name: 'c' };
+  await node.create(volumeKind, {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: 'v' },
+    spec: { capacity, accessModes, csi, claimRef, mountOptions: ['sync'] },
+  });
+  await node.create(claimKind, {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: claimRef,
+    spec: { accessModes, volumeName: 'v', resources: { requests: capacity } },
+  });
+  await node.patch(claimKind, 'c', { status: { phase: 'Bound', capacity } }, 'status');
+}
+
+async function attach(node: TestNode): Promise<void> {
+  const name = attachmentName(id, 'node-1');
+  const spec = { attacher: id.driver, nodeName: 'node-1', source: { persistentVolumeName: 'v' } };
+  await node.create(volumeAttachmentKind, {
+    apiVersion: storage,
+    kind: 'VolumeAttachment',
+    metadata: { name },
+    spec,
+  });
+  await node.patch(
+    volumeAttachmentKind,
+    name,
+    { status: { attached: true, attachmentMetadata: { lun: '7' } } },
+    'status',
+  );
+  await node.patch(
+    nodeKind,
+    'node-1',
+    { status: { volumesAttached: [{ name: uniqueVolumeName(id), devicePath: '' }] } },
+    'status',
+  );
+  await node.advance(1_000);
+}
+
+t.test('a plugin is registered while its socket exists, and learns why it is refused', async (t) => {
+  const node = await TestNode.start(t);
+  const drivers = async () => {
+    node.manager.rescan();
+    await node.advance(50);
+    return (await node.get<CSINode>(csiNodeKind, 'node-1')).spec.drivers ?? [];
+  };
+  t.same(await drivers(), [
+    { name: id.driver, nodeID: 'n1', topologyKeys: ['disk.example/rack'], allocatable: { count: 3 } },
+  ]);
+  t.match(await node.get(nodeKind, 'node-1'), { metadata: { labels: { 'disk.example/rack': 'a' } } });
+  t.match(node.calls.splice(0), [{ request: { pluginRegistered: true } }]);
+  node.sockets.set('/reg.sock', 'second');
+  node.plugin.nodeGetInfo = () => ({
+    nodeId: 'n1',
+    accessibleTopology: { segments: { 'disk.example/rack': 'b' } },
+  });
+  t.same(await drivers(), []);
+  t.match(node.calls[0], { request: { pluginRegistered: false, error: /topology value collision/ } });
+  t.same(node.errors, []);
+});
+
+t.test(
+  'a volume is staged once it is attached, and unstaged after its last pod, also by the next kubelet',
+  async (t) => {
+    const node = await TestNode.start(t, { podInfoOnMount: true });
+    await bind(node);
+    const a = await node.pod('a', { persistentVolumeClaim: { claimName: 'c' } });
+    const b = await node.pod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
+    await t.rejects(node.setUp(a), /not attached yet/);
+    await attach(node);
+    t.same([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
+    await node.setUp(a);
+    const common = {
+      volumeId: 'x',
+      publishContext: { lun: '7' },
+      volumeCapability: { mount: { mountFlags: ['sync'] } },
+    };
+    t.match(node.calls.splice(0), [
+      { name: 'stage', request: { ...common, secrets: { key: 'word' }, stagingTargetPath: /globalmount$/ } },
+      {
+        name: 'publish',
+        request: {
+          ...common,
+          readonly: false,
+          volumeContext: { tier: 'fast', 'csi.storage.k8s.io/pod.name': 'a' },
+        },
+      },
+    ]);
+    t.same(await node.inUse(), [uniqueVolumeName(id)]);
+    await node.setUp(b);
+    t.match(node.calls.splice(0).at(-1), { request: { readonly: true } });
+
+    await node.patch(volumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
+    for (const pod of [a, a, b]) await node.setUp(pod);
+    t.same(node.taken(), ['expand']);
+    t.match(await node.get(claimKind, 'c'), { status: { capacity: { storage: '2Gi' } } });
+
+    await node.restart();
+    t.same(node.woken.sort(), ['default/a', 'default/b']);
+    await node.act(() => node.manager.tearDown('default/a'));
+    await node.act(() => node.manager.tearDown('default/b', b.metadata.uid));
+    t.same(node.taken(), ['notify', 'unpublish']);
+    const { nodeUnstageVolume } = node.plugin;
+    node.plugin.nodeUnstageVolume = () => Promise.reject(new GrpcError(13, 'busy'));
+    await node.restart();
+    await t.rejects(
+      node.act(() => node.manager.tearDown('default/b')),
+      /UnmountDevice failed .* code = Internal desc = busy/,
+    );
+    t.same(await node.inUse(), [uniqueVolumeName(id)]);
+    Object.assign(node.plugin, { nodeUnstageVolume });
+    await node.restart();
+    node.taken();
+    await node.act(() => node.manager.tearDown('default/b'));
+    t.same([node.taken(), await node.inUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
+  },
+);
+
+t.test('a volume in the pod itself needs a driver that allows it, and no attachment', async (t) => {
+  const node = await TestNode.start(t, {
+    volumeLifecycleModes: ['Ephemeral'],
+    tokenRequests: [{ audience: 'vault' }],
+    requiresRepublish: true,
+  });
+  const pod = await node.pod('a', { csi: { driver: id.driver, nodePublishSecretRef: { name: 's' } } });
+  node.taken();
+  const path = await node.setUp(pod);
+  const volumeContext = {
+    'csi.storage.k8s.io/serviceAccount.tokens': /^{"vault":{"token":"head.*1970-01-01T00:01:00Z/,
+  };
+  t.match(node.calls, [
+    { name: 'publish', request: { targetPath: path, secrets: { key: 'word' }, volumeContext } },
+  ]);
+  await node.setUp(pod);
+  t.same([node.taken(), await node.inUse()], [['publish', 'publish'], undefined]);
+  await node.act(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
+  await t.rejects(
+    node.act(() => node.manager.tearDown('default/a')),
+    /may still be mounted/,
+  );
+  await t.rejects(
+    node.setUp(await node.pod('b', { csi: { driver: 'other.example' } })),
+    /MountVolume.SetUp failed for volume "data" : .*"Ephemeral" not supported by driver other.example/,
+  );
+});

@@ -1,0 +1,185 @@
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type IncomingMessage, request as plainRequest } from 'node:http';
+import { type RequestOptions, request } from 'node:https';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createAuthority, issueCertificate, kubeconfig } from '@kubelab/pki';
+
+/** The interval in which envtest polls. */
+const pollMs = 100;
+const waitMsMax = 120_000;
+
+export interface Program {
+  readonly child: ChildProcess;
+  readonly errorOutput: () => string;
+  /** Sends SIGTERM and returns the exit code. */
+  readonly stop: () => Promise<unknown>;
+}
+
+export interface Answer {
+  readonly code: number;
+  readonly text: string;
+}
+
+export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  const deadlineMs = performance.now() + waitMsMax;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
+    await sleep(pollMs);
+  }
+}
+
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
+}
+
+async function send(url: string, options: RequestOptions, body?: object): Promise<Answer> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    (url.startsWith('https:') ? request : plainRequest)(url, { ...options, agent: false }, resolve)
+      .on('error', reject)
+      .end(JSON.stringify(body));
+  });
+  return { code: response.statusCode ?? 0, text: await text(response) };
+}
+
+export function isHealthy(url: string, options: RequestOptions = {}): Promise<boolean> {
+  return send(url, options).then(
+    ({ code }) => code === 200,
+    () => false,
+  );
+}
+
+/** Writes the files of envtest, with separate authorities for the server, its clients and tokens. */
+async function writeCertificates(directory: string) {
+  const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
+  const servers = await createAuthority('servers', validity());
+  const clients = await createAuthority('clients', validity());
+  const signer = await createAuthority('signer', validity());
+  const server = await issueCertificate(
+    servers,
+    { commonName: 'localhost', organizations: [], hosts: ['localhost', '127.0.0.1'] },
+    validity(),
+  );
+  const admin = await issueCertificate(
+    clients,
+    { commonName: 'admin', organizations: ['system:masters'], hosts: [] },
+    validity(),
+  );
+  const files = {
+    'apiserver.crt': server.certPem,
+    'apiserver.key': server.keyPem,
+    'client-ca.crt': clients.certPem,
+    'sa-signer.crt': signer.certPem,
+    'sa-signer.key': signer.keyPem,
+  };
+  for (const [name, pem] of Object.entries(files)) writeFileSync(join(directory, name), pem);
+  return { ...admin, caPem: servers.certPem };
+}
+
+/** Drives the programs of a folder as controller-runtime's envtest does. They may be Kubernetes' own. */
+export async function createEnvironment(assets: string) {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab envtest-'));
+  const admin = await writeCertificates(directory);
+  const etcdUrl = `http://127.0.0.1:${await freePort()}`;
+  const programs: Program[] = [];
+  let url = '';
+  const help = (name: string) =>
+    execFileSync(join(assets, name), ['--help'], { encoding: 'utf8', stdio: 'pipe' });
+  const start = async (name: string, args: readonly string[], health: string, env: object = {}) => {
+    const program = run(join(assets, name), args, { TMPDIR: directory, ...env });
+    programs.push(program);
+    await until(`${name} is healthy`, async () => {
+      if (program.child.exitCode === null) return isHealthy(health, { ca: admin.caPem });
+      throw new Error(`${name} exited with ${await program.stop()}: ${program.errorOutput()}`);
+    });
+    return program;
+  };
+  return {
+    directory,
+    startEtcd: async (): Promise<Program> => {
+      const args = [
+        `--listen-client-urls=${etcdUrl}`,
+        `--advertise-client-urls=${etcdUrl}`,
+        `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
+        `--data-dir=${directory}/etcd`,
+      ];
+      if (/^\s*--unsafe-no-fsync\b/m.test(help('etcd'))) args.push('--unsafe-no-fsync=true');
+      return start('etcd', args, `${etcdUrl}/health`);
+    },
+    /** `more` follows envtest's default flags. */
+    startApiserver: async (more: readonly string[] = [], env: object = {}): Promise<Program> => {
+      const port = await freePort();
+      const server = `https://127.0.0.1:${port}`;
+      const args = [
+        ...defaultFlags(directory),
+        `--etcd-servers=${etcdUrl}`,
+        `--secure-port=${port}`,
+        ...more,
+      ];
+      if (/^\s*--insecure-port\b/m.test(help('kube-apiserver'))) args.push('--insecure-port=0');
+      const program = await start('kube-apiserver', args, `${server}/healthz`, env);
+      url = server;
+      writeFileSync(
+        join(directory, 'kubeconfig'),
+        kubeconfig({ ...admin, server, clusterName: 'envtest', userName: 'envtest' }),
+      );
+      return program;
+    },
+    /** Sends a request such as `GET /version` as the administrator, or with the token. */
+    call: (line: string, body?: object, token?: string): Promise<Answer> => {
+      const [method, path] = line.split(' ');
+      const headers = {
+        'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+      };
+      const identity =
+        token === undefined
+          ? { headers, cert: admin.certPem, key: admin.keyPem }
+          : { headers: { ...headers, authorization: `Bearer ${token}` } };
+      return send(`${url}${path}`, { method, ca: admin.caPem, ...identity }, body);
+    },
+    stop: async (): Promise<void> => {
+      for (const program of programs.reverse()) await program.stop();
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+function defaultFlags(directory: string): string[] {
+  return [
+    '--allow-privileged=true',
+    '--authorization-mode=RBAC',
+    '--bind-address=127.0.0.1',
+    `--cert-dir=${directory}`,
+    `--client-ca-file=${directory}/client-ca.crt`,
+    '--disable-admission-plugins=ServiceAccount',
+    '--service-account-issuer=https://127.0.0.1/',
+    `--service-account-key-file=${directory}/sa-signer.crt`,
+    `--service-account-signing-key-file=${directory}/sa-signer.key`,
+    '--service-cluster-ip-range=10.0.0.0/24',
+  ];
+}
+
+function run(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Program {
+  const child = spawn(path, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const closed = once(child, 'close');
+  let output = '';
+  child.stderr.on('data', (piece: Buffer) => {
+    output += piece;
+  });
+  const stop = async () => {
+    child.kill('SIGTERM');
+    await closed;
+    return child.exitCode;
+  };
+  return { child, errorOutput: () => output, stop };
+}

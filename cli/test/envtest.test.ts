@@ -1,0 +1,186 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import t from 'tap';
+import { readPlugins } from '../src/envtest/admission-flags.js';
+import { apiserverFlags } from '../src/envtest/contract.js';
+import { GoFlags } from '../src/envtest/go-flags.js';
+import { createEnvironment, freePort, isHealthy, until } from './envtest-driver.js';
+
+const home = mkdtempSync(join(tmpdir(), "kubelab user's home-"));
+t.teardown(() => rmSync(home, { recursive: true, force: true }));
+const cli = fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url));
+const envtest = (env: object, ...args: string[]) =>
+  spawnSync(process.execPath, [cli, 'envtest', ...args], { env: { HOME: home, ...env }, encoding: 'utf8' });
+const assets = envtest({}).stdout.trimEnd();
+
+const core = '/api/v1/namespaces/default';
+const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+const named = (name: string, more: object = {}) => ({ metadata: { name, ...more } });
+const pod = (name: string, privileged = false) => ({
+  ...named(name),
+  spec: { containers: [{ name: 'main', image: 'none', securityContext: { privileged } }] },
+});
+const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: 'gone' }];
+
+// ENVTEST_PROGRAMS may name a folder with the real programs, which pass this test too.
+t.test('the programs behave as envtest expects', async (t) => {
+  const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(
+    process.env.ENVTEST_PROGRAMS ?? assets,
+  );
+  t.teardown(stop);
+  const json = async (line: string, body?: object) => JSON.parse((await call(line, body)).text);
+  await startEtcd();
+  const first = await startApiserver();
+  await until('the namespace exists', async () => (await call(`GET ${core}`)).code === 200);
+  for (const path of [
+    '/api/v1/serviceaccounts',
+    '/apis/storage.k8s.io/v1/storageclasses',
+    '/apis/node.k8s.io/v1/runtimeclasses',
+  ])
+    t.same((await json(`GET ${path}`)).items, [], path);
+  t.notMatch((await call('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
+  const created = await json(`POST ${core}/pods`, pod('first', true));
+  t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
+  t.equal(created.spec.serviceAccountName, undefined);
+  const node = await json('POST /api/v1/nodes', named('bare'));
+  t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
+  await call(`POST ${core}/serviceaccounts`, named('operator'));
+  const { token } = (await json(`POST ${core}/serviceaccounts/operator/token`, { spec: {} })).status;
+  t.match(await call(`GET ${core}/pods`, undefined, token), { code: 403, text: 'default:operator' });
+  t.equal((await call(`GET ${core}/pods`, undefined, 'wrong')).code, 401);
+  const kubectl = spawnSync(
+    join(assets, 'kubectl'),
+    [`--kubeconfig=${directory}/kubeconfig`, 'get', 'pods'],
+    { encoding: 'utf8' },
+  );
+  t.match(kubectl.stdout, /first +0\/1 +Pending/, 'the built-in kubectl reads the kubeconfig');
+  const apiGroup = 'rbac.authorization.k8s.io';
+  await call(`POST ${rbac}/roles`, {
+    ...named('writer'),
+    rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }],
+  });
+  await call(`POST ${rbac}/rolebindings`, {
+    ...named('writer'),
+    roleRef: { apiGroup, kind: 'Role', name: 'writer' },
+    subjects: [{ apiGroup, kind: 'User', name: 'ada' }],
+  });
+  t.equal(await first.stop(), 0);
+
+  writeFileSync(join(directory, 'tokens.csv'), 'secret,ada,1\n');
+  await startApiserver([
+    '--allow-privileged=false',
+    '--default-unreachable-toleration-seconds=7',
+    '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
+    '--service-node-port-range=20000-20000',
+    `--token-auth-file=${directory}/tokens.csv`,
+  ]);
+  t.same(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
+  t.equal((await call('GET /api', undefined, token)).code, 200, 'and so do tokens');
+  const second = await json(`POST ${core}/pods`, pod('second'));
+  t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
+  t.match(second.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
+  t.match(await call(`POST ${core}/pods`, pod('third', true)), {
+    code: 422,
+    text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
+  });
+  const service = await json(`POST ${core}/services`, {
+    ...named('web'),
+    spec: { type: 'NodePort', ports: [{ port: 80 }] },
+  });
+  t.match(service.spec, { clusterIP: /^10\.0\.0\./, ports: [{ nodePort: 20_000 }] });
+  t.equal((await call(`POST ${core}/configmaps`, named('owned', { ownerReferences }), 'secret')).code, 201);
+  t.match(await call(`PATCH ${core}/configmaps/owned`, named('owned', { ownerReferences: null }), 'secret'), {
+    code: 403,
+    text: "cannot set an ownerRef on a resource you can't delete",
+  });
+  const blocking = named('blocking', {
+    ownerReferences: [{ ...ownerReferences[0], blockOwnerDeletion: true }],
+  });
+  t.match(await call(`POST ${core}/configmaps`, blocking, 'secret'), {
+    code: 403,
+    text: "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
+  });
+  t.equal((await call(`POST ${core}/configmaps`, blocking)).code, 201);
+});
+
+t.test('variables add controllers and nodes', async (t) => {
+  const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
+  t.teardown(stop);
+  const untilGone = (path: string) =>
+    until(`${path} is gone`, async () => (await call(`GET ${path}`)).code === 404);
+  await startEtcd();
+  const first = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
+    KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
+  });
+  t.equal((await call(`POST ${core}/configmaps`, named('orphan', { ownerReferences }), '')).code, 201);
+  await untilGone(`${core}/configmaps/orphan`);
+  await call('POST /api/v1/namespaces', named('shop'));
+  t.equal((await call('DELETE /api/v1/namespaces/shop')).code, 200);
+  await untilGone('/api/v1/namespaces/shop');
+  await t.rejects(startApiserver(), /serves one apiserver at a time/);
+  await first.stop();
+  t.match(first.errorOutput(), 'warning: --feature-gates has no effect in kubelab');
+  t.same(
+    readdirSync(directory).filter((name) => name.startsWith('kubelab')),
+    [],
+    'no temporary folder is left',
+  );
+
+  await t.rejects(startApiserver(['--authorization-mode=Webhook']), /exited with 2: .* not 'Webhook'/);
+  await startApiserver([], { KUBELAB_ENVTEST_NODES: '1' });
+  await call(`POST ${core}/pods`, pod('web'));
+  await until('the pod runs', async () =>
+    (await call(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
+  );
+});
+
+t.test('a program ends when its suite is killed', async () => {
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const etcd = [join(assets, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
+  const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcd], { stdio: 'ignore' });
+  await until('etcd answers', () => isHealthy(`${url}/health`));
+  suite.kill('SIGKILL');
+  await until('etcd has ended', async () => !(await isHealthy(`${url}/health`)));
+});
+
+t.test('the command prefers an installed kubectl, and overwrites no other program', async (t) => {
+  const bin = join(home, 'bin');
+  const installed = '#!/bin/sh\necho "installed $1"\n';
+  mkdirSync(bin);
+  writeFileSync(join(bin, 'kubectl'), installed, { mode: 0o755 });
+  const folder = envtest({ PATH: `${assets}:${bin}` }).stdout.trimEnd();
+  t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
+  t.match(envtest({}, '--directory', bin), { status: 1, stderr: 'kubectl is another program' });
+  t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), installed);
+  t.match(envtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
+});
+
+t.test("flags are read as Kubernetes' programs read them", async (t) => {
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
+  const read = (line: string) => new GoFlags(apiserverFlags, line.split(' '), warn);
+  const flags = read(
+    '--cert_dir a  -v=4 --constructor x --api-audiences=a,b --api-audiences c --allow-privileged',
+  );
+  t.same(
+    [flags.text('cert-dir'), flags.wholeNumber('v', 0), flags.list('api-audiences')],
+    ['a', 4, ['a', 'b', 'c']],
+  );
+  t.equal(flags.boolean('allow-privileged', false), true);
+  t.throws(() => read('--allow-privileged false'), /'false' is not a flag/);
+  t.throws(() => read('--cert-dir'), /needs a value/);
+  const plugins = (line: string) =>
+    [...readPlugins(read(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
+  t.same(plugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
+  t.notOk(plugins('').includes('NodeRestriction'));
+  t.throws(() => plugins('--allow-privileged=yes'), /true or false/);
+  t.throws(() => plugins('--disable-admission-plugins=RoleEscalation'), /no admission plugin/);
+  t.throws(() => plugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'), /both/);
+  t.same(warnings, [
+    '--constructor has no effect in kubelab',
+    'the admission plugin AlwaysPullImages has no effect in kubelab',
+  ]);
+});

@@ -1,0 +1,74 @@
+import type { Node } from '@kubelab/api';
+import t from 'tap';
+import { chooseAdvertiseAddress, requireAdvertisable } from '../src/join/advertise.js';
+import { containerSite, networkCommands, processSite } from '../src/join/site.js';
+import { type ClusterOptions, components } from '../src/topology.js';
+
+const cluster: ClusterOptions = {
+  port: 6443,
+  nodes: 1,
+  hollowNodes: 0,
+  dataDirectory: '/d',
+  runtime: 'namespace',
+};
+
+function node(podCIDR: string, address: string, kubeletVersion: string): Node {
+  const status = { addresses: [{ type: 'InternalIP', address }], nodeInfo: { kubeletVersion } };
+  return JSON.parse(JSON.stringify({ metadata: { name: 'a' }, spec: { podCIDR }, status }));
+}
+const routes = (commands: readonly string[]) =>
+  commands.flatMap((line) => /^ip route replace (.*)/.exec(line)?.[1] ?? []);
+
+t.test('--advertise-address takes an address for other machines, and later starts keep it', async (t) => {
+  t.equal(chooseAdvertiseAddress('192.168.1.5', '10.0.0.1'), '192.168.1.5');
+  t.equal(chooseAdvertiseAddress(undefined, '10.0.0.1'), '10.0.0.1');
+  t.equal(chooseAdvertiseAddress('none', '10.0.0.1'), undefined);
+  for (const wrong of [
+    '',
+    '0.0.0.0',
+    '127.0.0.2',
+    '169.254.1.1',
+    '224.0.0.1',
+    '10.0.0.256',
+    '010.0.0.1',
+    '::1',
+    'pc',
+  ])
+    t.throws(() => chooseAdvertiseAddress(wrong, undefined), /must be an IPv4 address/, wrong);
+  const advertised = { ...cluster, advertiseAddress: '192.0.2.77' };
+  await t.rejects(requireAdvertisable({ uid: 1_000 }, advertised), /runs in a network of its own/);
+  await t.rejects(requireAdvertisable({ uid: 0 }, advertised), /does not have the address 192.0.2.77/);
+});
+
+t.test('only the API and DNS are served at the advertised address', async (t) => {
+  const naming = components({ ...cluster, advertiseAddress: '192.0.2.77' }).flatMap(({ name, args }) =>
+    args.flatMap((value, at) => (value.includes('192.0.2.77') ? [`${name} ${args[at - 1]}`] : [])),
+  );
+  t.same(naming.filter((line) => line.endsWith('listen')).sort(), [
+    'apiserver-0 --secure-listen',
+    'apiserver-1 --secure-listen',
+    'dns-0 --dns-listen',
+    'dns-1 --dns-listen',
+  ]);
+  t.ok(naming.includes('endpoint-0 --forward'));
+});
+
+t.test('a new node gets routes to the pods of all others', async (t) => {
+  const nodes = [
+    node('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
+    node('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
+  ];
+  t.same(routes(networkCommands(processSite(cluster, '192.0.2.7'), nodes)), [
+    '10.64.0.0/16 via 192.0.2.7',
+    '10.64.128.0/24 via 192.0.2.8',
+  ]);
+  const containers = [
+    node('10.244.1.0/24', '172.30.64.101', 'v1.33.0+kubelab'),
+    node('10.244.128.0/24', 'not an address', 'v1.34.3'),
+    node('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
+    node('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
+  ];
+  t.same(routes(networkCommands(containerSite('172.30.64.10:6443'), containers)), [
+    '10.244.1.0/24 via 172.30.64.101',
+  ]);
+});

@@ -1,0 +1,144 @@
+import { randomBytes } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CoreV1Api, KubeConfig, makeInformer } from '@kubernetes/client-node';
+import t, { type Test } from 'tap';
+import { type Cluster, type Fault, startCluster } from '../src/index.js';
+
+const namespace = 'default';
+const port = 7_411;
+const echo = `const host = process.env.POD_IP, udp = dgram.createSocket('udp4');
+udp.on('message', (data, from) => udp.send(data, from.port, from.address)).bind(${port}, host);
+net.createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(${port}, host);`;
+
+async function eventually<T>(look: () => Promise<T | undefined | false> | T | false): Promise<T> {
+  for (let attempt = 0; attempt < 1_200; attempt += 1) {
+    const found = await look();
+    if (found !== undefined && found !== false) return found;
+    await sleep(50);
+  }
+  throw new Error(`never: ${look}`);
+}
+
+t.test('faults in a cluster of startCluster()', async (t) => {
+  const cluster = await startCluster({ nodes: 1 });
+  t.teardown(() => cluster.stop());
+  const config = new KubeConfig();
+  config.loadFromString(cluster.kubeconfig.text);
+  const core = config.makeApiClient(CoreV1Api);
+  const create = (name: string) => core.createNamespacedSecret({ namespace, body: { metadata: { name } } });
+  const selection = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
+
+  await t.test('the retry of a write whose answer was lost finds the object', async (t) => {
+    const fault = await cluster.inject({ ...selection, effect: 'loseAnswer', count: 1 });
+    await t.rejects(create('lost'), { code: 'ECONNRESET' });
+    await t.rejects(create('lost'), { code: 409 });
+    await fault.heal();
+    t.equal(fault.hits, 1);
+  });
+
+  await t.test('an informer misses an object while its watch is held, and lists again', async (t) => {
+    const fault = await cluster.inject({ ...selection, effect: 'holdWatch' });
+    const informer = makeInformer(config, '/api/v1/namespaces/default/secrets', () =>
+      core.listNamespacedSecret({ namespace }),
+    );
+    const added: unknown[] = [];
+    informer.on('add', ({ metadata }) => added.push(metadata?.name));
+    t.teardown(() => informer.stop());
+    await informer.start();
+    await eventually(() => fault.hits === 1);
+    await create('missed');
+    await core.deleteNamespacedSecret({ namespace, name: 'missed' });
+    await create('stays');
+    await cluster.heal();
+    await eventually(() => added.includes('stays'));
+    t.same(added, ['lost', 'stays']);
+  });
+
+  await t.test('a fault ends after its duration', async (t) => {
+    await cluster.inject({ ...selection, effect: 'delay', delayMs: 600_000, durationMs: 100 });
+    await t.resolves(create('late'));
+  });
+
+  await t.test('mistakes are refused or named', async (t) => {
+    const refused: readonly [Fault, RegExp][] = [
+      [{ ...selection, effect: 'fail', code: 409, verbs: ['get'] }, /^fault\.verbs/],
+      [{ kind: 'podPartition', from: { selector: 'a b' }, to: { name: 'b' } }, /^fault\.from\.selector/],
+    ];
+    for (const [fault, message] of refused)
+      await t.rejects(cluster.inject(fault), { name: 'ClusterOptionError', message });
+    const misspelled = await cluster.inject({ ...selection, effect: 'loseAnswer', resource: 'secret' });
+    t.match(misspelled.warnings, [/^secret is no built-in or custom resource/]);
+  });
+
+  await t.test('between pods, through a Service', (t) => testPods(t, cluster, core));
+});
+
+/** This process connects from the address of the pod `client`. */
+async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<void> {
+  const between = { from: { name: 'client' }, to: { selector: 'app=server' } };
+  const early = await cluster.inject({ kind: 'podPartition', ...between });
+  t.match(early.warnings, [
+    /no pod matches default\/client/,
+    /app=server/,
+    /only connections through Services/,
+  ]);
+  const pods = { client: ['sleep', '600'], server: [process.execPath, '-e', echo] };
+  for (const [name, command] of Object.entries(pods)) {
+    const spec = { containers: [{ name, image: 'kubelab/node', command }] };
+    await core.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
+  }
+  const localAddress = await eventually(
+    async () => (await core.readNamespacedPod({ namespace, name: 'client' })).status?.podIP,
+  );
+  const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port }));
+  const body = { metadata: { name: 'server' }, spec: { selector: { app: 'server' }, ports } };
+  const host = (await core.createNamespacedService({ namespace, body })).spec?.clusterIP ?? '';
+  // Clients that are no selected pods pass.
+  await eventually(() =>
+    buffer(connect({ host, port }).end('ping')).then(
+      ({ length }) => length > 0,
+      () => false,
+    ),
+  );
+
+  const socket = connect({ host, port, localAddress });
+  t.teardown(() => socket.destroy());
+  const received = buffer(socket);
+  const stalls = async (fault: typeof early, what: string) => {
+    socket.write('a');
+    await eventually(() => fault.hits === 1);
+    await buffer(connect({ host, port }).end('ping'));
+    t.equal(socket.bytesRead, socket.bytesWritten - 1, what);
+    await fault.heal();
+    await eventually(() => socket.bytesRead === socket.bytesWritten);
+  };
+  await stalls(early, 'a partition stops pods that were created after it');
+  await stalls(
+    await cluster.inject({ kind: 'podPartition', from: between.to, to: between.from }),
+    'and established connections',
+  );
+
+  const reverse = await cluster.inject({
+    kind: 'podPartition',
+    from: between.to,
+    to: between.from,
+    oneWay: true,
+  });
+  const delay = await cluster.inject({ kind: 'podDelay', ...between, delayMs: 100 });
+  const data = randomBytes(600_000);
+  socket.end(data);
+  t.ok((await received).subarray(2).equals(data), 'a delay keeps all bytes and the end in order');
+  t.same([reverse.hits, delay.hits], [0, 1]);
+  await reverse.heal();
+
+  const udp = createSocket('udp4').bind(0, localAddress);
+  t.teardown(() => udp.close());
+  const startedMs = performance.now();
+  udp.send('ping', port, host);
+  await once(udp, 'message');
+  t.ok(performance.now() - startedMs > 150, 'datagrams are late in both directions');
+}

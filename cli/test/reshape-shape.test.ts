@@ -1,0 +1,166 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { readCluster, writeCluster } from '../src/cluster-file.js';
+import { parseClusterConfig } from '../src/reshape/config-file.js';
+import { scalableKinds } from '../src/reshape/kinds.js';
+import { additionOf } from '../src/reshape/requests.js';
+import { begin, finish, namesIn, withNumbers, withoutKinds } from '../src/reshape/shape.js';
+import { reshapeMethods } from '../src/reshape/wire-methods.js';
+import { withConfig } from '../src/reshape/with-config.js';
+import { type ClusterOptions, components } from '../src/topology.js';
+
+const plain: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
+
+const addition = (word: string, flags: object = {}, args: string[] = []) =>
+  additionOf({ resolvePath: (path) => `/home/${path}` }, { word, args, flags: { wait: true, ...flags } });
+
+function flagOf(cluster: ClusterOptions, name: string, flag: string): string | undefined {
+  const args = components(cluster).find((spec) => spec.name === name)?.args ?? [];
+  return args.includes(flag) ? args[args.indexOf(flag) + 1] : undefined;
+}
+
+const phasesOf = ({ own = {} }: ClusterOptions) =>
+  Object.entries(own)
+    .flatMap(([name, { phase }]) => (phase ? [`${name} ${phase}`] : []))
+    .sort();
+
+t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
+  const { cluster: leaving } = begin(plain, { action: 'remove', name: 'node-1', force: false });
+  const smaller = finish(leaving, 'node-1');
+  t.same([smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own], [1, ['kube-proxy-2'], undefined]);
+  t.same(begin(smaller, addition('node')).names, ['node-1']);
+  t.same(begin(leaving, addition('node')).names, ['node-3']);
+  t.throws(() => begin(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
+});
+
+t.test('clients only know members that have joined, and no member founds a store afterwards', async (t) => {
+  const { cluster } = begin(plain, addition('member'));
+  t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
+  t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
+  t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
+  t.equal(flagOf(cluster, 'etcd-raft-0', '--initial-cluster-state'), 'existing');
+});
+
+t.test('the largest cluster has no port twice, and cannot grow', async (t) => {
+  let cluster = plain;
+  for (const { kind, word, max } of scalableKinds) {
+    cluster = withNumbers(
+      cluster,
+      kind,
+      Array.from({ length: max }, (_, at) => at + Number(word === 'node')),
+    );
+    t.throws(() => begin(cluster, addition(word)), new RegExp(`at most ${max} ${word}s`));
+  }
+  const ports = components(cluster).flatMap((spec) => spec.ports);
+  t.equal(new Set(ports).size, ports.length);
+});
+
+t.test(
+  "a node's settings become flags of its kubelet, except labels that a kubelet may not set",
+  async (t) => {
+    const label = ['disk=ssd', 'node-role.kubernetes.io/worker='];
+    const { cluster } = begin(
+      plain,
+      addition('node', { cpu: '500m', zone: 'b', label, taint: ['a:NoExecute'] }),
+    );
+    t.same(
+      ['--node-cpu', '--node-labels', '--register-with-taints'].map((flag) =>
+        flagOf(cluster, 'node-3', flag),
+      ),
+      ['500m', 'disk=ssd,topology.kubernetes.io/zone=b', 'a:NoExecute'],
+    );
+    t.equal(flagOf(cluster, 'node-2', '--node-cpu'), undefined);
+  },
+);
+
+t.test('wrong additions are refused', async (t) => {
+  t.throws(() => addition('node', { memory: '512m' }), /--memory: '512m' is no amount of memory/);
+  t.throws(() => addition('node', { cpu: '-1' }), /--cpu: '-1' is no amount/);
+  t.throws(() => addition('node', { label: ['a=b,c'] }), /--label: 'a=b,c'/);
+  t.throws(() => addition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
+  t.throws(() => addition('member', { zone: 'a' }), /--zone goes with 'add node'/);
+  t.throws(() => addition('node', {}, ['node-7']), /lowest free number/);
+  t.throws(() => begin(plain, addition('dns')), /started with '--without dns'/);
+});
+
+t.test('operators such as chaos-0 may not change the shape', async (t) => {
+  const { 'supervisor.reshape': reshape } = reshapeMethods(Object({ accept: async () => ['node-3'] }));
+  const askAs = async (group: string) =>
+    reshape?.(
+      { head: addition('node'), payload: new Uint8Array() },
+      Object({ peer: { organizations: [group] } }),
+    );
+  await t.rejects(askAs('kubelab:operators'), { code: 'permissionDenied' });
+  t.same((await askAs('system:masters'))?.head, { names: ['node-3'] });
+});
+
+t.test('a kind that was left out comes back', async (t) => {
+  const cluster = withoutKinds(plain, ['kube-proxy', 'scheduler']);
+  t.same([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
+  t.same(begin(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
+  t.same(begin(cluster, addition('scheduler')).names, ['scheduler-0']);
+  t.throws(() => withoutKinds(plain, ['apiserver']), /not without 'apiserver'/);
+});
+
+t.test('cluster.json keeps the shape, and has format 1 without one', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('machine');
+  const stored = async (cluster: ClusterOptions) => {
+    await world.disk.makeDirectory('/d');
+    await writeCluster(world, cluster);
+    const { format } = JSON.parse(Buffer.from(await world.disk.readFile('/d/cluster.json')).toString());
+    return { format, read: await readCluster(world, '/d') };
+  };
+  const node = begin(plain, addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }));
+  const { cluster } = begin(node.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
+  const results = stored(plain).then(async (first) => [first, await stored(cluster)]);
+  await simulation.run({ untilMs: 10_000 });
+  const [first, second] = await results;
+  t.same([first?.format, second?.format], [1, 2]);
+  t.same([second?.read?.numbers, second?.read?.own], [cluster.numbers, cluster.own]);
+});
+
+const configOf = (text: string) => parseClusterConfig(text, '/home');
+
+t.test('a file describes a new cluster', async (t) => {
+  const config = configOf(`
+members: 5
+schedulers: [{}, {program: ./mine, args: [--v=2]}]
+nodes: [{cpu: 2}, {zone: no, labels: {gpu: yes}}, ~]
+without: [dns]
+schedulerConfig: s.yaml`);
+  const cluster = withConfig(plain, config, false);
+  t.same([cluster.members, cluster.nodes, namesIn(cluster, 'dns')], [5, 3, []]);
+  t.same(cluster.own, {
+    'node-1': { cpu: '2' },
+    'node-2': { labels: { gpu: 'yes', 'topology.kubernetes.io/zone': 'no' }, phase: 'joining' },
+    'scheduler-1': { program: { path: '/home/mine', args: ['--v=2'] } },
+  });
+  t.same(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
+});
+
+t.test('in a cluster that has run, the file lets members and nodes join and leave', async (t) => {
+  const grown = withConfig(withoutKinds(plain, ['dns']), configOf('members: 5\nnodes: 1'), true);
+  t.same(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
+  t.same([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
+  t.same(withConfig(grown, configOf('members: 5\nnodes: 1'), true), grown);
+  const shrunk = withConfig(plain, configOf('members: 1'), true);
+  t.same(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
+});
+
+t.test('mistakes in the file are reported with their line', async (t) => {
+  const mistakes: [string, RegExp][] = [
+    ['# nothing\n---\n', /the file is empty/],
+    ['kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4', /^line 2: apiVersion must be kubelab.dev\/v1/],
+    ['\nNodes: 3', /^line 2: the cluster has no field 'Nodes'/],
+    ['members: 10', /^line 1: members must be a number from 1 to 9$/],
+    ['nodes: []', /from 1 to 20, or a list/],
+    ['nodes:\n- {}\n- memory: 4', /^line 3: memory: '4' is no amount/],
+    ['nodes:\n- labels: {version: 1.10}', /^line 2: the value of the label version must be in quotes/],
+    ['nodes:\n- zone: 01', /^line 2: zone must be in quotes/],
+    ['schedulers:\n- {program: own, args: [--version, 1.10]}', /^line 2: an argument must be in quotes/],
+    ['schedulers: 1\nwithout: [scheduler]', /^line 2: the file also asks for instances of scheduler/],
+    ['nodes: 1\n---\nnodes: 2', /^line 3: the file describes one cluster/],
+  ];
+  for (const [text, message] of mistakes) t.throws(() => configOf(text), { message });
+});

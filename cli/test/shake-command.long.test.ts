@@ -1,0 +1,92 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import t from 'tap';
+import { shellQuote } from '../src/output.js';
+import type { Report } from '../src/shake/contract.js';
+
+const examples = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
+const main = fileURLToPath(new URL('../src/main.js', import.meta.url));
+const node = shellQuote(process.execPath);
+const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
+const timeout = 450_000;
+const folder = t.testdir({
+  clusters: {},
+  'fault.yaml': 'steps:\n  - fault: { kind: kill, target: leader }\n',
+  'typo.yaml': 'steps:\n  - delete: shoop/books\n',
+  // It exits if another process has the Lease.
+  "it's elected.mjs": `
+    if (process.argv.pop() !== '--kubeconfig=' + process.env.KUBECONFIG) process.exit(1);
+    const { Resource } = await import('${pathToFileURL(examples)}/dist/kube.js');
+    const leases = new Resource('apis/coordination.k8s.io/v1', 'leases');
+    await leases.create({ metadata: { name: 'leader' }, spec: { leaseDurationSeconds: 15 } });
+    setInterval(() => leases.patch('leader', { spec: { holderIdentity: String(Date.now()) } }), 300);
+    await import('${pathToFileURL(examples)}/dist/shop.js');`,
+});
+const file = (name: string) => shellQuote(join(folder, name));
+
+async function run(line: string, interruptAt?: RegExp) {
+  const script = `kubelab() { exec ${node} ${shellQuote(main)} "$@"; }; ${line}`;
+  const child = spawn('sh', ['-c', script], { cwd: examples, env: { ...process.env, INIT_CWD: examples } });
+  const output = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const)
+    child[stream].on('data', (bytes) => {
+      output[stream] += bytes;
+      if (!child.killed && interruptAt?.test(output.stderr)) child.kill('SIGINT');
+    });
+  const [code] = await once(child, 'close');
+  return { code, ...output };
+}
+
+t.setTimeout(timeout);
+t.jobs = 2;
+
+t.test(
+  'a finding of an operator with leader election has a command that repeats it',
+  { timeout },
+  async (t) => {
+    const operator = `${node} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
+    const found = await run(
+      `${shake} --steps 1 --kinds restart -o json --junit ${file('out/shake.xml')} shop.yaml -- ${operator}`,
+    );
+    t.equal(found.code, 1, found.stderr);
+    const { findings }: Report = JSON.parse(found.stdout);
+    t.match(findings, [{ plan: 'step 1: restart', differences: [{ in: 'creations' }] }]);
+    t.match(readFileSync(join(folder, 'out/shake.xml'), 'utf8'), 'tests="1" failures="1"');
+    t.match(await run(findings[0]?.command ?? ''), {
+      code: 1,
+      stdout: /! the operator is killed while it rests\n +the operator starts again\n +delete secrets/,
+    });
+  },
+);
+
+t.test('an operator that never rests is a finding without faults', { timeout }, async (t) => {
+  t.match(await run(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
+    code: 1,
+    stdout: /no faults\n.*\n.*does not come to rest: .*books changes in \.status\.checkedAt/,
+  });
+});
+
+t.test('wrong input and an operator that does not start exit with 2', { timeout }, async (t) => {
+  const rows: Readonly<Record<string, RegExp>> = {
+    "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
+    '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,
+    [`${file('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
+    [`${file('typo.yaml')} -- ${node} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
+  };
+  for (const [rest, stderr] of Object.entries(rows))
+    t.match(await run(`${shake} ${rest}`), { code: 2, stderr }, rest);
+});
+
+t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
+  const started = /pid (\d+)\n/;
+  const { code, stderr } = await run(
+    `${shake} --verbose --directory ${file('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
+    started,
+  );
+  t.equal(code, 130);
+  t.throws(() => process.kill(Number(started.exec(stderr)?.[1]), 0), { code: 'ESRCH' });
+  t.same(readdirSync(join(folder, 'clusters')), []);
+});

@@ -1,0 +1,118 @@
+import t from 'tap';
+import { Baseline } from '../src/shake/baseline.js';
+import type { Entry, Plan } from '../src/shake/contract.js';
+import { builtInIgnores, parseIgnore } from '../src/shake/ignores.js';
+import { Recorder } from '../src/shake/recorder.js';
+import { change, runOf, stages } from './shake-records.js';
+
+/** `scenario` returns the entries of a run from a digit that differs in each run. */
+function differences(
+  scenario: (digit: number) => Entry[],
+  actual = scenario(3),
+  { ignore = 'nothing', plan = { kind: 'restart', step: 1 } }: { ignore?: string; plan?: Plan } = {},
+): string[] {
+  const ignores = builtInIgnores.concat(parseIgnore(ignore) ?? []);
+  const baseline = new Baseline(stages, [runOf(scenario(1)), runOf(scenario(2))], ignores);
+  return baseline.differences(actual, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
+}
+
+const uid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
+const a = { name: 'a' };
+
+t.test('generated and random names, uids, times and random keys are no differences', async (t) => {
+  const scenario = (digit: number) => [
+    change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: uid(digit) }),
+    change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
+    change(1, a, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
+  ];
+  t.same(differences(scenario), []);
+  t.same(differences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
+    'job-* exists 2 times instead of once',
+  ]);
+});
+
+t.test('generated names are told apart by their owners', async (t) => {
+  const child = (name: string, owner: string): Entry => {
+    const entry = change(1, { name, generateName: 'web-' });
+    return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
+  };
+  t.same(
+    differences(() => [child('web-1', 'a'), child('web-2', 'b')], [child('web-3', 'a'), child('web-4', 'a')]),
+    ['web-* of a exists 2 times instead of once', 'web-* of b is missing'],
+  );
+});
+
+t.test('a reference to an earlier object of the same name differs', async (t) => {
+  const scenario = (digit: number, referenced = digit + 5) => [
+    change(1, { ...a, uid: uid(digit) }),
+    change(2, { ...a, uid: uid(digit) }, {}, 'DELETED'),
+    change(2, { ...a, uid: uid(digit + 5) }),
+    change(2, { name: 'b' }, { owner: uid(referenced) }),
+  ];
+  t.same(differences(scenario, scenario(3, 3)), [
+    'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
+  ]);
+});
+
+t.test('a random value must be present, equal its copies, and stay', async (t) => {
+  const secret = (digit: number) => ({ key: `secret${digit}` });
+  const scenario = (digit: number, copy: object = secret(digit)) => [
+    change(2, a, secret(digit)),
+    change(2, { name: 'b' }, copy),
+  ];
+  t.same(differences(scenario), []);
+  t.same(differences(scenario, scenario(3, {})), ['b .key is absent']);
+  t.same(differences(scenario, scenario(3, secret(4))), [
+    'b .key differs from a .key; without faults they are equal',
+  ]);
+  const kept = (digit: number) => [change(1, a, secret(digit))];
+  t.match(differences(kept, [...kept(3), change(2, a, secret(4), 'MODIFIED')]), [/^a \.key has a new value/]);
+});
+
+t.test('fields are compared without the order of lists, unless they are ignored', async (t) => {
+  const [ready, full] = [
+    { type: 'Ready', status: 'True' },
+    { type: 'Full', status: 'False' },
+  ];
+  const scenario = () => [change(1, a, { conditions: [ready, full] })];
+  t.same(differences(scenario, [change(1, a, { conditions: [full, ready] })]), []);
+  const actual = [change(1, a, { conditions: [full, { ...ready, status: 'False' }] })];
+  t.same(differences(scenario, actual), ['a .conditions[Ready].status is "False" instead of "True"']);
+  for (const [ignore, count] of Object.entries({
+    '*:.conditions': 0,
+    'configmaps/a*:.conditions[*].status': 0,
+    'configmaps/b:.conditions': 1,
+    'configmaps:.cond': 1,
+    config: 1,
+  }))
+    t.equal(differences(scenario, actual, { ignore }).length, count, ignore);
+});
+
+t.test('an operator may skip a state that it missed, and revisit one that a stale list showed', async (t) => {
+  const scenario = () => [change(1, a), change(2, a, {}, 'DELETED')];
+  const trigger = { action: 'ADDED', object: 'configmaps/default/a', occurrence: 1 };
+  t.same(differences(scenario, []), ['a was created 0 times instead of once']);
+  t.same(differences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
+  const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
+  t.same(differences(scenario, [...scenario(), ...scenario()], { plan }), []);
+  const revisited = [change(1, a), change(1, a, {}, 'DELETED'), change(2, a)];
+  t.same(
+    differences(() => [change(2, a)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
+    [],
+  );
+  t.same(
+    differences(() => [change(1, a)], [...scenario(), change(2, a)], { plan }),
+    ['a was created 2 times instead of once'],
+  );
+});
+
+t.test('Events and the Leases of elections are no activity', async (t) => {
+  const activityOf = (resource: string, fields: object) => {
+    const recorder = new Recorder(builtInIgnores, () => 0);
+    recorder.change({ ...change(1, a, fields), resource });
+    return recorder.activity;
+  };
+  t.equal(activityOf('events.events.k8s.io', {}), 0);
+  t.equal(activityOf('leases.coordination.k8s.io', { spec: { leaseDurationSeconds: 15 } }), 0);
+  t.equal(activityOf('leases.coordination.k8s.io', { spec: { leaseDurationSeconds: 3_600 } }), 1);
+});

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { startCluster } from '../src/index.js';
+import { Baseline } from '../src/shake/baseline.js';
+import { builtInIgnores } from '../src/shake/ignores.js';
+import { parsePlan, planText } from '../src/shake/plan-text.js';
+import { derivePlans } from '../src/shake/plans.js';
+import { type RunSettings, runInNewCluster } from '../src/shake/run.js';
+import { stagesOf } from '../src/shake/stages.js';
+
+const directory = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
+const world = createRealWorld({ host: 'test' });
+const table = readFileSync(join(directory, 'README.md'), 'utf8');
+const rows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
+const commands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
+const symptoms: Readonly<Record<string, RegExp>> = {
+  'one-check': /books-client is missing/,
+  'unsaved-password': /\.data\.password differs from/,
+  'state-in-memory': /books-server was created 2 times/,
+  'count-from-cache': /books-till-\* .* was created \d+ times/,
+  'stale-deletion': /books-orders was created 3 times/,
+  'finalizer-first': /books-orders exists/,
+  'delete-event': /kube-public\/red exists/,
+  'name-for-uid': /uid of a deleted teams/,
+  'name-in-status': /red-token-\* .* exists 2 times/,
+  'status-first': /kube-public\/red is missing/,
+  'no-retry': /kube-public\/red is missing/,
+  'no-resync': /kube-public\/red is missing/,
+};
+
+function settingsOf(command: readonly string[], patienceMs: number): RunSettings {
+  return {
+    world,
+    signal: new AbortController().signal,
+    startCluster: () =>
+      startCluster({
+        crds: [join(directory, 'crds.yaml')],
+        controllers: ['garbage-collector'],
+        scheduler: false,
+      }),
+    operator: { command, env: process.env, directory },
+    identity: { user: 'operator', groups: ['system:masters'] },
+    ignores: builtInIgnores,
+    quietMs: 200,
+    patienceMs,
+    timeoutMs: 120_000,
+  };
+}
+
+t.setTimeout(450_000);
+t.jobs = 2;
+t.same(
+  rows.map(([, , mistake]) => mistake),
+  Object.keys(symptoms),
+  'the README has a plan for each mistake',
+);
+
+for (const [operator, command] of Object.entries(commands))
+  t.test(
+    `each mistake of ${operator} differs under its plan, and the correct operator does not`,
+    { timeout: 450_000 },
+    async (t) => {
+      const { scenario } = await readScenarioFile(world.disk, join(directory, `${operator}.yaml`), {
+        customKinds: true,
+      });
+      const stages = stagesOf(operator, scenario.steps);
+      // Without faults, all variants do the same.
+      let baseline = new Baseline(stages, [], builtInIgnores);
+      while (baseline.runs.length < 2) {
+        const run = await runInNewCluster(settingsOf(command, 2_000), { baseline });
+        baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
+      }
+      const derived = derivePlans(baseline).map(planText);
+      for (const [, , mistake = '', text = ''] of rows.filter((row) => row[1] === operator)) {
+        const plan = parsePlan(text);
+        assert(plan !== undefined, text);
+        t.ok(derived.includes(text), `${text} is derived`);
+        const [wrong, correct] = await Promise.all([
+          runInNewCluster(settingsOf([...command, mistake], 2_000), { baseline, plan }),
+          runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),
+        ]);
+        t.match(
+          wrong.differences.map((difference) => difference.text).join('\n'),
+          symptoms[mistake],
+          mistake,
+        );
+        t.same([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], text);
+      }
+    },
+  );

@@ -1,0 +1,21 @@
+import type { ObjectMeta } from '@kubelab/api';
+import type { ChangeType, Entry, Run, Stage } from '../src/shake/contract.js';
+
+/** A change of a ConfigMap. */
+export function change(
+  step: number,
+  metadata: ObjectMeta,
+  fields: object = {},
+  type: ChangeType = 'ADDED',
+): Entry & { is: 'change' } {
+  const { name, generateName = '' } = metadata;
+  const target = { resource: 'configmaps', namespace: 'default', name, generateName };
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, ...fields };
+  return { is: 'change', step, type, target, object, revision: 1 };
+}
+
+export function runOf(entries: readonly Entry[], rest: Partial<Run> = {}): Run {
+  return { entries, lastStep: 0, differences: [], hasFired: true, pausesMs: new Map(), output: [], ...rest };
+}
+
+export const stages: readonly Stage[] = [0, 1, 2, 3].map((step) => ({ step, text: '', steps: [] }));

@@ -1,0 +1,111 @@
+import t from 'tap';
+import { type Entry, planKinds, type Run } from '../src/shake/contract.js';
+import { parsePlan, planText } from '../src/shake/plan-text.js';
+import { exitCodeOf, junitXml, reportLines } from '../src/shake/report.js';
+import { type RunRequest, type SearchOptions, search } from '../src/shake/search.js';
+import { change, runOf, stages } from './shake-records.js';
+
+const missing = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
+
+function entriesOf(step: number): Entry[] {
+  if (step === 0) return [{ is: 'read', step, verb: 'list', resource: 'configmaps', allowsStale: true }];
+  const created = change(step, { name: `a${step}` });
+  const { target } = created;
+  return [
+    created,
+    { is: 'write', step, action: 'create', target, code: 201, hadEffect: true },
+    { is: 'event', step, action: 'ADDED', target },
+  ];
+}
+
+/** Each run takes a second. */
+function searchWith(result: (request: RunRequest) => Partial<Run>, options: Partial<SearchOptions> = {}) {
+  let nowMs = 0;
+  return search(
+    {
+      title: 'test',
+      stages,
+      ignores: [],
+      kinds: planKinds,
+      plans: undefined,
+      budgetMs: 1e6,
+      jobs: 1,
+      shrinks: true,
+      ...options,
+    },
+    {
+      run: async (request) => {
+        nowMs += 1_000;
+        return runOf(
+          request.baseline.stages.flatMap(({ step }) => entriesOf(step)),
+          { lastStep: 3, ...(request.plan && result(request)) },
+        );
+      },
+      signal: new AbortController().signal,
+      nowMs: () => nowMs,
+      progress: () => undefined,
+      commandFor: (_, steps) => steps.join(),
+    },
+  );
+}
+
+t.test('a short budget covers each kind of plan, and the report names the rest', async (t) => {
+  const report = await searchWith(() => ({}), { budgetMs: 10_000 });
+  t.same(
+    report.plans.filter(({ outcome }) => outcome === 'passed').map(({ kind }) => kind),
+    planKinds,
+  );
+  t.equal(report.plans.filter(({ outcome }) => outcome === 'notRun').length, 16);
+  t.match(
+    reportLines(report).join('\n'),
+    /Not run, because the time budget was used up:\n {2}step \d: restart/,
+  );
+  t.equal(exitCodeOf(report), 0);
+});
+
+t.test('--plan takes the name of each plan', async (t) => {
+  const { plans } = await searchWith(() => ({}));
+  for (const text of [...plans.map(({ plan }) => plan), 'step 1: miss ADDED roles/a:b #2 until step 3']) {
+    const plan = parsePlan(text);
+    t.equal(plan && planText(plan), text);
+  }
+  for (const text of ['', 'step 0: down', 'step 1: kill', 'step 2: miss ADDED a/b until step 1'])
+    t.equal(parsePlan(text), undefined, text);
+});
+
+t.test('a plan passes only if its fault fired, and differs only if it does so twice', async (t) => {
+  const rows: [string, (request: RunRequest) => Partial<Run>][] = [
+    ['notFired', () => ({ hasFired: false })],
+    ['inconclusive', () => ({ hasFired: false, differences: [missing] })],
+    [
+      'inconclusive',
+      ({ patienceFactor }) => ({ differences: patienceFactor === undefined ? [missing] : [] }),
+    ],
+  ];
+  for (const [outcome, result] of rows) {
+    const report = await searchWith(result, { plans: [{ kind: 'restart', step: 1 }] });
+    t.equal(report.plans[0]?.outcome, outcome);
+    t.equal(exitCodeOf(report), 3);
+    t.match(junitXml(report), 'tests="1" failures="0" errors="0" skipped="1"');
+  }
+});
+
+t.test(
+  'plans with one symptom are one finding, with the simplest fault and only the steps that it needs',
+  async (t) => {
+    const report = await searchWith(
+      ({ plan, baseline }) => {
+        const fails = plan?.step === 3 && 'trigger' in plan && baseline.stages.some(({ step }) => step === 1);
+        return { differences: fails ? [missing] : [] };
+      },
+      { jobs: 3 },
+    );
+    t.same(
+      report.findings.map(({ plan, plans, command }) => [plan, plans.length, command]),
+      [['step 3: kill after create configmaps/default/a3', 4, '0,1,3']],
+    );
+    t.equal(exitCodeOf(report), 1);
+    t.match(junitXml(report), 'tests="24" failures="4"');
+    t.match(junitXml(report), '<failure message="b is &#60;missing&#62; &#38; &#34;\\u0001\ufffd">');
+  },
+);

@@ -1,0 +1,121 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import t, { type Test } from 'tap';
+import { startProcessTree } from '../src/test-run/process-tree.adapter.js';
+
+const kubelab = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
+const light = [...kubelab, 'test', '--no-controllers', '--no-scheduler', '--ready-timeout', '5m'];
+
+/** `ended` resolves when no process holds the output open any more, so a leftover fails the test. */
+function run(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
+  const directory = t.testdir();
+  const child = spawn(program, args, { env: { ...process.env, TMPDIR: directory, ...env } });
+  t.teardown(() => void child.kill());
+  const output = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const)
+    child[stream].on('data', (bytes: Buffer) => {
+      output[stream] += bytes.toString();
+    });
+  const printed = async (stream: 'stdout' | 'stderr', pattern: RegExp) => {
+    while (!pattern.test(output[stream])) await once(child[stream], 'data');
+    return pattern.exec(output[stream])?.[0] ?? '';
+  };
+  const ended = once(child, 'close').then(([code]) => {
+    const files = readdirSync(directory).filter((name) => name.startsWith('kubelab-'));
+    return { code, files, ...output };
+  });
+  return { child, printed, ended };
+}
+
+t.test('the command gets the cluster, its arguments and the streams, and leaves nothing', async (t) => {
+  const script =
+    'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
+  const { child, ended } = run(t, [...light, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
+    KUBERNETES_SERVICE_HOST: '127.0.0.1',
+  });
+  child.stdin.end('input\n');
+  t.same(await ended, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
+});
+
+t.test('a signal reaches the command, and an interrupted run is not kept', async (t) => {
+  const { child, printed, ended } = run(t, [
+    ...light,
+    '--keep',
+    '--',
+    'sh',
+    '-c',
+    'echo runs; exec sleep 600',
+  ]);
+  await printed('stdout', /runs/);
+  child.stdout.destroy(); // Other commands of kubelab exit with 0 when their reader has left.
+  child.kill('SIGTERM');
+  t.same(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
+});
+
+t.test('in a terminal, the command can open it and gets Ctrl-C once', async (t) => {
+  // kubelab passes SIGTERM on after any second SIGINT.
+  const counter = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
+    process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
+    process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
+  const words = [...light, '--', process.execPath, '-e', counter];
+  const line = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const { child, printed, ended } = run(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
+    SHELL: '/bin/sh',
+  });
+  await printed('stdout', /runs/);
+  child.stdin.write('\x03');
+  t.equal((await ended).code, 41);
+});
+
+t.test('--keep prints a link that signs in to the page of the cluster', async (t) => {
+  const { child, printed, ended } = run(t, [...light, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
+  const login = await fetch(link, { redirect: 'manual' });
+  const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
+  const get = async (path: string) => (await fetch(link.origin + path, { headers })).text();
+  t.match(await get('/'), '<title>kubelab</title>');
+  t.match(await get('/api/v1/namespaces'), 'kube-system');
+  t.match(await get('/dashboard/components'), 'apiserver-0');
+  t.equal((await fetch(`${link.origin}/api/v1/namespaces`)).status, 401);
+  child.kill('SIGINT');
+  const { code, files, stdout } = await ended;
+  t.same([code, files, stdout], [3, [], '']);
+});
+
+t.test('a wrong flag is named, and leaves nothing', async (t) => {
+  const { code, files, stderr } = await run(t, [...light, '--crds', 'missing', '--', 'true']).ended;
+  t.same([code, files], [2, []]);
+  t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
+});
+
+t.test('the wrapper for Compose points to npx', async (t) => {
+  const { ended } = run(t, [...light, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
+  t.match(await ended, { code: 2, stderr: /use npx kubelab test/ });
+});
+
+t.test('a program that cannot start has the exit code that a shell gives it', async (t) => {
+  const directory = t.testdir({ text: '' });
+  await t.rejects(startProcessTree({ command: [`${directory}/none`], env: {} }), {
+    name: 'UsageError',
+    exitCode: 127,
+  });
+  await t.rejects(startProcessTree({ command: [`${directory}/text`], env: {} }), {
+    name: 'UsageError',
+    exitCode: 126,
+  });
+});
+
+t.test('a process that ignores SIGTERM is killed after the grace period', async (t) => {
+  const output = new EventTarget();
+  const runs = once(output, 'data');
+  const tree = await startProcessTree({
+    command: ['sh', '-c', 'trap "" TERM; echo runs; exec sleep 600'],
+    env: process.env,
+    onOutput: () => output.dispatchEvent(new Event('data')),
+  });
+  await runs;
+  await tree.end(50);
+  t.equal(await tree.exited, 137);
+});

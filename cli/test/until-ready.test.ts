@@ -1,0 +1,46 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { untilReady } from '../src/commands/until-ready.js';
+
+const ready = (name: string) => ({
+  name,
+  kind: name.replace(/-\d$/, ''),
+  ready: true,
+  role: '',
+  restarts: 0,
+});
+const broken = (name: string) => ({ ...ready(name), ready: false, restarts: 3, lastError: 'no disk' });
+
+/** Returns the warnings of `up`, or its error. */
+async function outcome(...components: object[]): Promise<string> {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('machine');
+  const lines: string[] = [];
+  const terminal = Object({ progress: (line: string) => lines.push(line) });
+  const progress = async () => Object({ ready: false, components });
+  const result = untilReady(world, terminal, progress, world.clock.monotonicMs()).then(
+    () => lines.filter((line) => line.startsWith('warning')).join('\n'),
+    (error: Error) => `error: ${error.message}`,
+  );
+  await simulation.run({ untilMs: simulation.nowMs + 200_000 });
+  return result;
+}
+
+t.test('up goes on without a minority of members, but not without a majority', async (t) => {
+  const [first, second, third] = [ready('etcd-raft-0'), ready('etcd-raft-1'), broken('etcd-raft-2')];
+  t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
+  t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
+});
+
+t.test("up goes on without the user's program and without a change that is stuck", async (t) => {
+  const api = ready('apiserver-0');
+  t.match(
+    await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),
+    /^warning: .*remove scheduler-2/,
+  );
+  t.match(
+    await outcome(api, { ...ready('node-3'), change: { phase: 'joining' } }),
+    /node-3 is still joining/,
+  );
+  t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
+});

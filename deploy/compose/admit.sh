@@ -1,0 +1,23 @@
+#!/bin/sh
+# Runs a component once the supervisor admits it. Both talk through files in the component's key volume
+# (cli/src/containers/hand-out.ts), so this also works for a component that cannot start.
+# usage: admit.sh NAME COMMAND...
+set -u
+name=$1
+shift
+keys=${KUBELAB_KEYS_DIRECTORY:-/pki}
+data=${KUBELAB_DATA_DIRECTORY:-/data}
+
+is_admitted() { [ -e "$keys/$name.peers.json" ] && [ ! -e "$keys/held" ]; }
+
+if ! is_admitted; then
+  echo "$name waits, because it is being added, removed or replaced; './kubelab finish' completes that" >&2
+  trap 'exit 0' TERM INT
+  until is_admitted; do sleep 0.25; done
+fi
+
+# Each request has a text of its own, so a restart does not erase again.
+if request=$(cat "$keys/erase" 2>/dev/null) && [ -d "$data" ] && [ "$request" != "$(cat "$data/.erased" 2>/dev/null)" ]; then
+  find "$data" -xdev -mindepth 1 -delete && echo "$request" >"$data/.erased" && sync "$data/.erased" "$data" || exit
+fi
+exec "$@"

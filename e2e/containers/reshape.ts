@@ -1,0 +1,142 @@
+import type { Test } from 'tap';
+import { namesOf } from '../src/load.js';
+import { until } from '../src/run.js';
+import { type ComposeCluster, docker, patienceMs, type Row } from './compose-cluster.js';
+import { startLoad } from './docker-faults.js';
+import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
+
+/** Runs `./kubelab`, and expects the last line of its output. */
+async function change(t: Test, cluster: ComposeCluster, words: string, result: string): Promise<void> {
+  t.match(await cluster.wrapper(words.split(' ')), { code: 0, stdout: `${result}\n` }, words);
+}
+
+/** Returns the times at which the containers of components have started, by their names. */
+async function startsOf({ compose }: ComposeCluster): Promise<Record<string, string>> {
+  const ids = (await compose('ps', '--quiet')).trim().split('\n');
+  const format = '--format={{index .Config.Labels "com.docker.compose.service"}} {{.State.StartedAt}}';
+  const lines = (await docker('inspect', format, ...ids)).trim().split('\n');
+  return Object.fromEntries(lines.filter((line) => /^\S+-\d+ /.test(line)).map((line) => line.split(' ')));
+}
+
+const membersIn = (status: string) => status.match(/^etcd-raft-\d+(?= +running)/gm);
+const volumeOf = ({ env }: ComposeCluster, name: string) => `${env.COMPOSE_PROJECT_NAME}_${name}`;
+
+const growsAndShrinks: Row = {
+  title: 'under load, 3 members become 5 and 3 again, and 2 nodes become 4 and 2',
+  run: async (t, cluster) => {
+    const { kubectl, kubelab, compose } = cluster;
+    const { writes, requests } = startLoad(cluster, 'reshape');
+    t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
+    const before = await startsOf(cluster);
+    await change(t, cluster, 'add member', 'etcd-raft-3 added');
+    t.match(await kubelab('add', 'member'), 'etcd-raft-4 added', 'also from the machine');
+    await change(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
+    await change(t, cluster, 'add node', 'node-4 added');
+    const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
+    t.same(
+      node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
+      [['node-3', '3']],
+    );
+    const grown = await startsOf(cluster);
+    t.has(grown, before, 'no container was started again');
+    t.hasProps(grown, ['etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
+    await compose('up', '--detach');
+    t.same(await startsOf(cluster), grown, 'neither does up');
+
+    await change(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
+    await change(t, cluster, 'remove node-1', 'node-1 removed');
+    await change(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
+    await change(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
+    await compose('kill', 'supervisor');
+    const namesRemedy = async () => {
+      const { stdout, stderr } = await cluster.wrapper(['status']);
+      if (stdout.includes("kubelab finish' completes")) return true;
+      throw new Error(`${stderr}${stdout}`);
+    };
+    await until('status names the remedy', namesRemedy, { timeoutMs: patienceMs });
+    await change(t, cluster, 'finish', 'all changes are complete');
+
+    const status = await kubelab('status');
+    t.same(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
+    t.same([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
+    t.notMatch(status, 'finish');
+    const { 'cloud-controller-manager-2': moved, ...others } = await startsOf(cluster);
+    t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
+    t.has(grown, others, 'the others have gone on');
+    t.notMatch(Object.keys(others).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
+    t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
+    await writes.stop();
+    const stored = await namesOf(kubectl, 'configmaps');
+    t.same(
+      writes.attempts.filter(({ ok, what }) => ok && !stored.has(what)),
+      [],
+      'no acknowledged write is lost',
+    );
+    await untilEchoRuns(cluster);
+    await untilClean(cluster);
+  },
+};
+
+const losesTwoDisks: Row = {
+  title: 'a backup brings the cluster back after two of three members have lost their volumes',
+  run: async (t, cluster) => {
+    const { kubectl, kubelab, compose } = cluster;
+    const { writes, requests } = startLoad(cluster, 'backup');
+    t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
+    const hasWritten = async () => writes.attempts.some(({ ok }) => ok);
+    await until('a write is acknowledged', hasWritten, { timeoutMs: patienceMs });
+    const acknowledged = writes.attempts.filter(({ ok }) => ok);
+    t.match(await cluster.wrapper(['backup', 'lab.tar']), { code: 0 });
+    await untilClean(cluster);
+    await kubelab('verdict', 'stop');
+    await kubectl('create', 'configmap', 'after-backup');
+
+    const lost = ['etcd-raft-2', 'etcd-raft-3'];
+    await compose('rm', '--stop', '--force', ...lost);
+    await docker('volume', 'rm', ...lost.map((name) => volumeOf(cluster, name)));
+    await compose('up', '--detach', '--no-deps', ...lost);
+    const { code, stderr } = await cluster.wrapper(['restore', 'lab.tar', '--yes']);
+    t.equal(code, 0, 'the restore succeeds', { stderr });
+    await cluster.untilReady();
+    const stored = await namesOf(kubectl, 'configmaps');
+    t.same(
+      acknowledged.filter(({ what }) => !stored.has(what)),
+      [],
+      'no write from before the backup is lost',
+    );
+    t.notOk(stored.has('after-backup'));
+    await kubelab('verdict', 'start');
+    await untilEchoRuns(cluster);
+    await untilClean(cluster);
+  },
+};
+
+/** They need examples/echo.yaml, and a verdict that has been started. They leave other names. */
+export const reshapeRows: readonly Row[] = [growsAndShrinks, losesTwoDisks];
+
+/** For a cluster whose COMPOSE_FILE is set in the shell. */
+export const replacesDamagedMember: Row = {
+  title: 'a member that cannot start is replaced',
+  run: async (t, cluster) => {
+    await cluster.compose('kill', 'etcd-raft-1');
+    const damage = 'find /data -type f -exec sh -c \'echo damaged >"$1"\' sh {} \\;';
+    const mount = `--volume=${volumeOf(cluster, 'etcd-raft-1')}:/data`;
+    await docker(
+      'run',
+      '--rm',
+      '--network=none',
+      mount,
+      '--entrypoint=sh',
+      cluster.env.KUBELAB_IMAGE ?? '',
+      '-c',
+      damage,
+    );
+    await cluster.compose('start', 'etcd-raft-1');
+    t.match(await cluster.wrapper(['replace', 'etcd-raft-1']), {
+      code: 0,
+      stdout: 'etcd-raft-1 replaced\n',
+      stderr: /now needs: COMPOSE_FILE=.*:\.compose\/shape2\.yml/,
+    });
+    await t.resolves(cluster.untilReady());
+  },
+};

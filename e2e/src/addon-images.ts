@@ -1,0 +1,38 @@
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { cached, fetchFromCondaForge } from './foreign-clients.js';
+import { writeLayout } from './machine-images.js';
+
+const programOf = async (name: string, version: string) =>
+  realpathSync(join(await fetchFromCondaForge(`${name}=${version}`), 'bin', name));
+
+/**
+ * Returns an OCI image layout with conda-forge's Prometheus and Traefik, under the names that the add-ons
+ * pin, and with the users and paths of the official images.
+ */
+export function addonImages(): Promise<string> {
+  return cached('addon-images-2.34.0-3.7.1', async (folder) => {
+    const prometheus = await programOf('prometheus', '2.34.0');
+    const traefik = await programOf('traefik', '3.7.1');
+    writeLayout(folder, {
+      'docker.io/prom/prometheus:v2.34.0': {
+        programs: [prometheus],
+        files: { 'etc/passwd': 'nobody:x:65534:65534::/:/bin/false\n' },
+        links: { 'bin/prometheus': prometheus },
+        config: {
+          User: 'nobody',
+          Entrypoint: ['/bin/prometheus'],
+          WorkingDir: '/prometheus',
+          Volumes: { '/prometheus': {} },
+        },
+      },
+      // The official entrypoint is a script that passes arguments which begin with a dash to this program.
+      'docker.io/library/traefik:v3.7.1': {
+        // This build needs the dynamic loader but no library, so ldd does not list the loader.
+        programs: [traefik, '/bin/sh'],
+        links: { 'usr/local/bin/traefik': traefik },
+        config: { Entrypoint: ['/usr/local/bin/traefik'] },
+      },
+    });
+  });
+}

@@ -1,0 +1,30 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './cluster.js';
+import type { GuideShell } from './guide-shell.js';
+import { until } from './run.js';
+import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
+
+const lookMsMax = 90_000;
+/** The guide tells readers to repeat the commands that only look. */
+const looking = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
+const failure = /^(problem: |command terminated with exit code)/;
+
+/** Returns the commands in the `console` blocks of docs/by-hand.md, with the output that it shows. */
+export function guideSteps(): Step[] {
+  const text = readFileSync(join(root, 'docs/by-hand.md'), 'utf8').replaceAll('\r\n', '\n');
+  return [...text.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) => parseTranscript(block));
+}
+
+/** Throws unless the command prints what the guide shows. It must fail exactly if that is a failure. */
+export async function takeStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
+  const expectedCode = step.expected.some((line) => failure.test(line)) ? 1 : 0;
+  const attempt = async () => {
+    const { output, code } = await shell.type(command);
+    const wrong = mismatch(step.expected, printedLines(output, 0), '');
+    if (wrong === undefined && code === expectedCode) return true;
+    throw new Error(`'${command}' ended with ${code}; ${wrong ?? 'its output is right'}:\n${output}`);
+  };
+  if (looking.test(step.command)) await until('the guide is right', attempt, { timeoutMs: lookMsMax });
+  else await attempt();
+}

@@ -1,0 +1,40 @@
+import { type SpawnOptions, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+
+export interface Printed {
+  /** Standard output and standard error, in their order. */
+  readonly output: string;
+  readonly code: number;
+}
+
+/** One shell for all commands of a guide, so that its aliases and variables stay. */
+export interface GuideShell {
+  type(command: string): Promise<Printed>;
+  /** Ends the shell's input, and waits for its end. */
+  close(): Promise<void>;
+}
+
+const endMark = 'the command has ended with ';
+
+export function guideShell(program: string, args: readonly string[], options: SpawnOptions): GuideShell {
+  const shell = spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
+  const exited = once(shell, 'exit');
+  const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();
+  return {
+    type: async (command) => {
+      shell.stdin.write(`{ ${command}\n} </dev/null 2>&1\necho "\n${endMark}$?"\n`);
+      const output: string[] = [];
+      for (let line = await lines.next(); line.done !== true; line = await lines.next()) {
+        if (line.value.startsWith(endMark))
+          return { output: output.join('\n'), code: Number(line.value.slice(endMark.length)) };
+        output.push(line.value);
+      }
+      throw new Error(`the shell has ended during '${command}':\n${output.join('\n')}`);
+    },
+    close: async () => {
+      shell.stdin.end();
+      await exited;
+    },
+  };
+}

@@ -1,0 +1,130 @@
+import { spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from '@kubelab/client';
+import { httpsTransport } from '@kubelab/client/https';
+import { ensurePki, kubeconfig } from '@kubelab/pki';
+import { createRealWorld } from '@kubelab/world';
+import { freePorts, requireEtcd, startEtcd } from './etcd.js';
+import { fetchFromCondaForge } from './foreign-clients.js';
+import { until } from './run.js';
+
+const version = '1.34.3';
+const users = ['admin', 'system:kube-scheduler', 'system:kube-controller-manager'] as const;
+type User = (typeof users)[number];
+type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
+
+/** Returns the path of one of Kubernetes' own servers. KUBERNETES_SERVERS may name their folder. */
+export async function kubernetesProgram(name: Server): Promise<string> {
+  const folder = process.env.KUBERNETES_SERVERS;
+  return join(folder ?? join(await fetchFromCondaForge(`kubernetes-server=${version}`), 'bin'), name);
+}
+
+/** Kubernetes' apiserver with Debian's etcd, on free ports of 127.0.0.1. It has no nodes. */
+export interface RealControlPlane {
+  readonly directory: string;
+  /** It has the rights of the administrator. */
+  readonly client: Client;
+  /** Returns the path of a kubeconfig with the user's certificate. */
+  kubeconfig(user: User): string;
+  /** Starts Kubernetes' scheduler and controller-manager, without ports and without waiting for them. */
+  startControllers(): Promise<void>;
+  /** Starts a program that ends with the control plane. The result returns its output so far. */
+  run(name: string, command: string, args: readonly string[]): () => string;
+  /** Kills all programs, and deletes their data. */
+  stop(): Promise<void>;
+}
+
+/** Resolves when the apiserver is ready. `flags` are further ones for it. */
+export async function startRealControlPlane(flags: readonly string[] = []): Promise<RealControlPlane> {
+  await requireEtcd();
+  const apiserver = await kubernetesProgram('kube-apiserver');
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
+  const file = (name: string) => join(directory, name);
+  const ports = await freePorts();
+  const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports });
+  const { client: port } = await freePorts();
+  const client = await writeCredentials(directory, `https://127.0.0.1:${port}`);
+  const { run, killAll } = programsIn(directory);
+  const kubeconfigOf = (user: User) => file(`${user}.conf`);
+  const stop = async () => {
+    await killAll();
+    await etcd.stop();
+    rmSync(directory, { recursive: true, force: true });
+  };
+  const output = run('kube-apiserver', apiserver, [
+    `--etcd-servers=http://127.0.0.1:${ports.client}`,
+    ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
+    // The Endpoints of the Service `kubernetes` may not have a loopback address.
+    '--endpoint-reconciler-type=none',
+    ...[`--tls-cert-file=${file('apiserver.crt')}`, `--tls-private-key-file=${file('apiserver.key')}`],
+    ...[`--client-ca-file=${file('ca.crt')}`, '--authorization-mode=Node,RBAC'],
+    '--service-account-issuer=https://kubernetes.default.svc',
+    `--service-account-key-file=${file('tokens.key')}`,
+    `--service-account-signing-key-file=${file('tokens.key')}`,
+    '--service-cluster-ip-range=10.96.0.0/16',
+    ...flags,
+  ]);
+  const isReady = async () =>
+    (await client.transport.request({ method: 'GET', path: '/readyz' })).code === 200;
+  await until('kube-apiserver is ready', isReady, { timeoutMs: 120_000 }).catch(async (error: Error) => {
+    const last = output().slice(-2_000);
+    await stop();
+    throw new Error(`${error.message}\n${last}`);
+  });
+  const startServer = async (name: Exclude<Server, 'kube-apiserver'>, more: readonly string[]) => {
+    const common = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
+    run(name, await kubernetesProgram(name), [...common, ...more]);
+  };
+  const startControllers = async () => {
+    await startServer('kube-scheduler', []);
+    await startServer('kube-controller-manager', [
+      '--use-service-account-credentials',
+      `--service-account-private-key-file=${file('tokens.key')}`,
+      `--flex-volume-plugin-dir=${file('volume-plugins')}`,
+    ]);
+  };
+  return { directory, client, kubeconfig: kubeconfigOf, startControllers, run, stop };
+}
+
+/** Writes certificates, kubeconfigs and the key for tokens. Returns the administrator's client. */
+async function writeCredentials(directory: string, server: string): Promise<Client> {
+  const read = (name: string) => readFileSync(join(directory, name), 'utf8');
+  const requests = [...users, 'apiserver'].map((name) => ({
+    name,
+    commonName: name,
+    organizations: name === 'admin' ? ['system:masters'] : [],
+    hosts: ['127.0.0.1'],
+  }));
+  await ensurePki(createRealWorld({ host: 'e2e' }), directory, requests);
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  writeFileSync(join(directory, 'tokens.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  for (const userName of users) {
+    const pems = { caPem: read('ca.crt'), certPem: read(`${userName}.crt`), keyPem: read(`${userName}.key`) };
+    const text = kubeconfig({ ...pems, server, clusterName: 'kubernetes', userName });
+    writeFileSync(join(directory, `${userName}.conf`), text);
+  }
+  const tls = { ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
+  return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', broken: (error) => error }));
+}
+
+function programsIn(directory: string) {
+  const kills: (() => Promise<unknown>)[] = [];
+  const run: RealControlPlane['run'] = (name, command, args) => {
+    const path = join(directory, `${name}.log`);
+    const log = openSync(path, 'a');
+    const child = spawn(command, args, { cwd: directory, stdio: ['ignore', log, log] });
+    closeSync(log);
+    const exited = once(child, 'exit');
+    process.once('exit', () => child.kill('SIGKILL'));
+    kills.push(() => {
+      child.kill('SIGKILL');
+      return exited;
+    });
+    return () => readFileSync(path, 'utf8');
+  };
+  return { run, killAll: () => Promise.all(kills.map((kill) => kill())) };
+}

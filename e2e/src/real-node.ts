@@ -1,0 +1,112 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { root } from './cluster.js';
+import { writeLayout } from './machine-images.js';
+import { type Background, mustRun, runInBackground, until } from './run.js';
+
+const timeoutMs = 120_000;
+const busybox = '/bin/busybox';
+const plugins = '/usr/lib/cni';
+/** Files that the node needs, with the Debian package or the feature that brings each. */
+const needed = {
+  '/usr/bin/containerd': 'containerd',
+  '/usr/sbin/runc': 'runc',
+  '/usr/sbin/iptables': 'iptables',
+  [`${plugins}/ptp`]: 'containernetworking-plugins',
+  [busybox]: 'busybox-static',
+  '/sys/fs/cgroup/memory/tasks': 'control groups of version 1',
+};
+
+/** The only image of the node. It also serves as the sandbox, because no registry is used. */
+export const nodeImage = 'kubelab.test/busybox:1';
+
+export function missingForRealNode(): string[] {
+  return Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+}
+
+/** A machine with containerd and Kubernetes' programs, which cannot change this one (e2e/real-node). */
+export interface RealNode {
+  /** A process in its network namespace. */
+  readonly pid: number;
+  /** Runs a line of the shell as root, and returns its output. */
+  shell(line: string): Promise<string>;
+  /** Starts a program that keeps running. Its output is in /var/log/NAME.log. */
+  daemon(name: string, line: string): void;
+  /** Does what the unit of systemd does: starts the kubelet as soon as kubeadm has configured it. */
+  startKubelet(): void;
+  /** Returns the last lines of all daemons. */
+  logs(): Promise<string>;
+  remove(): Promise<void>;
+}
+
+/** `programs` are the folders of Kubernetes' programs. The node has no network yet. */
+export async function startRealNode(name: string, programs: readonly string[]): Promise<RealNode> {
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-real-node-'));
+  const holder = spawn(join(root, 'e2e/real-node/start.sh'), [folder, name], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  const ended = once(holder, 'exit');
+  await Promise.race([once(holder.stdout, 'data'), ended]);
+  if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
+  const pid = childOf(childOf(holder.pid ?? 0));
+  const inside = (line: string) => [
+    ...['--target', String(pid), '--mount', '--net', '--uts', '--ipc', '--cgroup', '--pid', '--'],
+    ...['env', '-i', `PATH=${programs.join(':')}:/usr/sbin:/usr/bin:/sbin:/bin`, 'TMPDIR=/run', 'sh', '-ec'],
+    `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${line}`,
+  ];
+  const daemons: Background[] = [];
+  const shell = (line: string) => mustRun('nsenter', inside(line), { timeoutMs });
+  const daemon = (log: string, line: string) =>
+    void daemons.push(runInBackground('nsenter', inside(`exec >/var/log/${log}.log 2>&1; ${line}`)));
+  const node: RealNode = {
+    pid,
+    shell,
+    daemon,
+    startKubelet: () => daemon('kubelet', kubeletScript),
+    logs: () => shell('tail -n 30 /var/log/*.log'),
+    remove: async () => {
+      holder.stdin.end();
+      await ended;
+      await Promise.all(daemons.map((running) => running.stop()));
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+  await startContainerd(node, folder);
+  return node;
+}
+
+const childOf = (pid: number) => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+
+const kubeletScript = `
+  until [ -s /var/lib/kubelet/config.yaml ] && [ -s /var/lib/kubelet/kubeadm-flags.env ]; do sleep 0.2; done
+  . /var/lib/kubelet/kubeadm-flags.env
+  echo $$ >/run/kubelet.pid
+  exec kubelet $KUBELET_KUBEADM_ARGS --config /var/lib/kubelet/config.yaml \\
+    --bootstrap-kubeconfig /etc/kubernetes/bootstrap-kubelet.conf --kubeconfig /etc/kubernetes/kubelet.conf \\
+    --cgroup-driver cgroupfs --volume-plugin-dir /var/lib/kubelet/volume-plugins --fail-swap-on=false \\
+    --eviction-hard 'memory.available<1Mi' --image-gc-high-threshold 100`;
+
+async function startContainerd(node: RealNode, folder: string): Promise<void> {
+  const cri = 'plugins."io.containerd.grpc.v1.cri"';
+  const config = [
+    'version = 2\n[plugins."io.containerd.internal.v1.opt"]\npath = "/var/lib/containerd-opt"',
+    `[${cri}]\nsandbox_image = "${nodeImage}"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
+    `[${cri}.cni]\nbin_dir = "${plugins}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
+  ];
+  writeFileSync(join(folder, 'containerd.toml'), `${config.join('\n')}\n`);
+  node.daemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);
+  await writeBusybox(join(folder, 'image'));
+  await until('containerd answers', () => node.shell('ctr version'), { timeoutMs });
+  await node.shell(`tar -cC ${folder}/image . | ctr -n k8s.io images import -`);
+}
+
+/** Writes `nodeImage` as an OCI layout. */
+export async function writeBusybox(folder: string): Promise<void> {
+  const applets = (await mustRun(busybox, ['--list'])).trim().split('\n');
+  const links = Object.fromEntries(applets.map((applet) => [`sbin/${applet}`, busybox]));
+  const config = { Env: ['PATH=/sbin'], Cmd: ['sleep', '1000000'] };
+  writeLayout(folder, { [nodeImage]: { programs: [busybox], links, config } });
+}

@@ -1,0 +1,125 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { addonImages } from '../src/addon-images.js';
+import { root, testCluster } from '../src/cluster.js';
+import { curl } from '../src/http.js';
+import { until } from '../src/run.js';
+
+/** Add-ons as real pods, with conda-forge's Prometheus and Traefik under the names of the official images. */
+const cluster = testCluster({ port: 27_843, nodes: 1 });
+const kubectl = cluster.kubectl();
+const patience = { timeoutMs: 60_000, everyMs: 500 };
+const group = 'gateway.networking.k8s.io';
+
+t.before(async () => {
+  const images = await addonImages();
+  await cluster.up('--runtime', 'namespace');
+  await cluster.kubelab('image', 'load', images);
+});
+t.teardown(() => cluster.remove());
+
+function fileWith(name: string, items: readonly object[]): string {
+  const path = join(cluster.dataDirectory, name);
+  writeFileSync(path, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  return path;
+}
+
+/** Stands in for a definition of the Gateway API. It has no schema, and so no defaults. */
+function definitionOf(kind: string) {
+  const plural = kind.toLowerCase().replace(/s$/, 'se').replace(/cy$/, 'cie').concat('s');
+  const version = {
+    name: kind === 'ReferenceGrant' ? 'v1beta1' : 'v1',
+    served: true,
+    storage: true,
+    subresources: { status: {} },
+    schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+  };
+  const scope = kind === 'GatewayClass' ? 'Cluster' : 'Namespaced';
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
+    spec: { group, scope, names: { kind, plural }, versions: [version] },
+  };
+}
+
+const kinds = 'GatewayClass Gateway HTTPRoute GRPCRoute TLSRoute ReferenceGrant BackendTLSPolicy'.split(' ');
+const route = {
+  apiVersion: `${group}/v1`,
+  kind: 'HTTPRoute',
+  metadata: { name: 'shop' },
+  spec: {
+    parentRefs: [{ group, kind: 'Gateway', name: 'traefik', namespace: 'kube-system' }],
+    rules: [
+      {
+        matches: [{ path: { type: 'PathPrefix', value: '/shop' } }],
+        backendRefs: [{ group: '', kind: 'Service', name: 'web', port: 8080, weight: 1 }],
+      },
+    ],
+  },
+};
+
+const enable = async (...args: readonly string[]) =>
+  /is ready: (http\S+)/.exec(await cluster.kubelab('addons', 'enable', ...args, '--timeout=2m'))?.[1];
+const addons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
+const names = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
+
+t.test("enable and disable leave a user's object with the same name alone", async (t) => {
+  await kubectl('create', 'configmap', 'prometheus', '-n', 'kube-system');
+  const { code, stderr } = await cluster.kubelabResult('addons', 'enable', 'prometheus');
+  t.equal(code, 1);
+  t.match(stderr, 'ConfigMap kube-system/prometheus exists and is no part of the add-on');
+  t.match(await cluster.kubelab('addons', 'disable', 'prometheus'), 'disabled already');
+  await kubectl('delete', 'configmap', 'prometheus', '-n', 'kube-system');
+});
+
+t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster', async (t) => {
+  await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
+  await kubectl('expose', 'deployment', 'web', '--port=8080');
+  await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
+  const gateway = await enable('traefik', '--definitions', fileWith('gateway.json', kinds.map(definitionOf)));
+  const prometheus = await enable('prometheus');
+  await kubectl('apply', '-f', fileWith('route.json', [route]));
+  await until('the route works', async () => (await curl(`${gateway}/shop`)).body.includes('web-'), patience);
+  t.equal((await curl(`${gateway}/other`)).code, 404);
+
+  const query = async (text: string): Promise<unknown[]> =>
+    JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(text)}`)).body).data.result;
+  const boards = ['apiserver', 'nodes'].map((name) =>
+    readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
+  );
+  const panels = [...boards.join().matchAll(/"expr": (".*")/g)].map(([, text = '']) => JSON.parse(text));
+  t.ok(panels.length > 10);
+  for (const text of [...panels, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
+    await until(`${text} has a result`, async () => (await query(text)).length > 0, patience);
+  await until('no target is down', async () => (await query('up == 0')).length === 0, patience);
+});
+
+t.test('enable says why an add-on is not ready', async (t) => {
+  await cluster.kubelab('addons', 'enable', 'grafana', '--no-wait');
+  await until(
+    'the pull has failed',
+    async () => /failed to pull/.test((await addons())[1].reasons),
+    patience,
+  );
+  const { code, stderr } = await cluster.kubelabResult('addons', 'enable', 'grafana', '--timeout=0s');
+  t.equal(code, 1);
+  t.match(stderr, /grafana is not ready .* 0 of 1 pods ready: grafana-.*failed to pull.*grafana\/grafana/);
+  t.match(await addons(), [
+    { name: 'prometheus', state: 'ready', everRun: true },
+    { name: 'grafana', state: 'not ready', everRun: false },
+    { name: 'logs', state: 'disabled' },
+    { name: 'traefik', state: 'ready', images: ['traefik:v3.7.1'] },
+  ]);
+});
+
+t.test("disable removes the add-ons, and a user's routes only on request", async (t) => {
+  const disable = (name: string) => cluster.kubelab('addons', 'disable', name);
+  const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disable));
+  t.match(printed, 'definitions stay for HTTPRoute default/shop');
+  t.equal(await names('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
+  await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
+  const types = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
+  t.equal(await names(types, '-A', '-l', 'kubelab.dev/addon'), '');
+});

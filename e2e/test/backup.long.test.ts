@@ -1,0 +1,170 @@
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { root, type TestCluster, testCluster } from '../src/cluster.js';
+import { echoWithoutNodePort, patienceMs, untilPods } from '../src/echo.js';
+import { requireEtcd } from '../src/etcd.js';
+import { mustRun, run, until } from '../src/run.js';
+
+/** reshape.long.test.ts restores after the loss of two disks, under a verdict. */
+const cluster = testCluster({ port: 29_443 });
+const other = testCluster({ port: 29_643, nodes: 1 });
+const kubectl = cluster.kubectl();
+const patience = { timeoutMs: patienceMs };
+const timeout = 300_000;
+const lean = ['--without', 'dashboard,chaos'];
+const fileOf = (name: string) => join(cluster.dataDirectory, name);
+const backup = fileOf('lab.tar');
+const snapshot = fileOf('snapshot.db');
+
+t.teardown(() => Promise.all([cluster.remove(), other.remove()]));
+
+const claimAndPod = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: notes}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: disk}
+spec: {storageClassName: disk, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: notes}
+spec:
+  affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [
+    {key: kubernetes.io/hostname, operator: In, values: [node-2]}]}}]}}
+  containers:
+  - {name: notes, image: busybox, command: [sleep, '3600'], volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}
+  volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
+
+function noteIn({ dataDirectory }: TestCluster, folder = 'volumes'): string {
+  const volumes = join(dataDirectory, folder);
+  return join(volumes, readdirSync(volumes).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
+}
+
+const untilReady = (target: TestCluster, pod: string) =>
+  target.kubectl()('wait', '--for=condition=Ready', `pod/${pod}`, `--timeout=${patienceMs}ms`);
+
+const runs = async (marker: string) => (await run('pgrep', ['-f', `^sleep ${marker}$`])).code === 0;
+
+async function versionOf(configMap: string): Promise<number> {
+  return Number((await kubectl.json('get', 'configmap', configMap)).at('metadata.resourceVersion'));
+}
+
+const hasConfigMap = async (name: string) =>
+  (await kubectl('get', 'configmap', name, '--ignore-not-found')) !== '';
+
+/** Runs a block of the guide's section on etcdctl, with this cluster's folder and ports. */
+function runGuide(block: number): Promise<string> {
+  const [, section = ''] = readFileSync(join(root, 'docs/backup.md'), 'utf8').split('## With etcdctl');
+  const script = [...section.matchAll(/```sh\n(.*?)```/gs)][block]?.[1]
+    ?.replaceAll('.kubelab/', './')
+    .replaceAll(/:(64\d\d)/g, (_, port) => `:${Number(port) - 6443 + cluster.port}`)
+    .replaceAll('up --detach', `up --detach --until-exit-of ${process.pid}`)
+    .replaceAll('npx kubelab', `node dist/kubelab.mjs --data ${cluster.dataDirectory}`)
+    .replaceAll('node dist/', `${process.execPath} ${root}/dist/`);
+  return mustRun('sh', ['-ec', script ?? 'false'], { cwd: cluster.dataDirectory, timeoutMs: timeout });
+}
+
+t.test(
+  'a backup is taken; bad files, and a restore that nobody confirms, change nothing',
+  { timeout },
+  async (t) => {
+    await requireEtcd();
+    await cluster.up(...lean);
+    await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
+    t.equal((await kubectl.result(['apply', '-f', '-'], claimAndPod)).code, 0);
+    await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
+    await kubectl('create', 'configmap', 'kept');
+    await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);
+    writeFileSync(noteIn(cluster), 'saved', { mode: 0o640 });
+    writeFileSync(noteIn(cluster, 'volumes/disks'), 'on a disk');
+    t.match(await cluster.kubelab('backup', '--volumes', backup), /^saved revision \d+ and 2 volumes/);
+    t.equal(statSync(backup).mode & 0o777, 0o600);
+    await runGuide(0);
+    writeFileSync(noteIn(cluster), 'changed');
+    await kubectl('create', 'configmap', 'lost');
+
+    for (const whole of [backup, snapshot]) {
+      writeFileSync(fileOf('cut'), readFileSync(whole).subarray(0, -4_096));
+      t.match(await cluster.kubelabResult('restore', fileOf('cut'), '--yes'), {
+        code: 1,
+        stderr: /cut is damaged/,
+      });
+    }
+    t.match(await cluster.kubelabResult('restore', backup), { code: 1, stderr: /no terminal; add --yes/ });
+    t.ok(await hasConfigMap('lost'));
+  },
+);
+
+t.test('watches, controllers and kubelets follow a restore', { timeout }, async (t) => {
+  await kubectl('delete', 'pod', 'early', '--now');
+  await kubectl('run', 'late', '--image=busybox', '--', 'sleep', '36002');
+  const watch = kubectl.background('get', 'configmaps', '--watch', '-o', 'json');
+  t.teardown(() => watch.stop());
+  await untilReady(cluster, 'late');
+  await until('the watch has begun', async () => watch.output().stdout.includes('"lost"'), patience);
+  const highest = await versionOf('lost');
+  const pods = await untilPods(kubectl, 3);
+
+  await cluster.kubelab('restore', backup, '--no-volumes', '--yes');
+  t.notOk(await hasConfigMap('lost'));
+  t.ok((await versionOf('kept')) > highest, 'not even the version of an old object goes back');
+  await until(
+    'the watch is told to list again',
+    async () => /Expired|too old/.test(JSON.stringify(watch.output())),
+    patience,
+  );
+  await until('the kubelets follow', async () => (await runs('36001')) && !(await runs('36002')), patience);
+  t.same(await untilPods(kubectl, 3), pods, 'other pods go on');
+  t.equal(readFileSync(noteIn(cluster), 'utf8'), 'changed');
+  await kubectl('scale', 'deployment', 'echo', '--replicas=1');
+  await untilPods(kubectl, 1);
+  const incidents = (await cluster.kubelab('incidents')).split('\n').filter((line) => /^\d/.test(line));
+  t.match(incidents.join('\n'), /^.* restores the backup of .*$/, 'the restore is the only incident');
+});
+
+t.test('a restore that is killed is repaired by the next one', { timeout }, async (t) => {
+  const highest = await versionOf('kept');
+  const killed = cluster.kubelabInBackground('restore', backup, '--yes');
+  await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
+    ...patience,
+    everyMs: 5,
+  });
+  await killed.stop();
+  await cluster.kubelab('restore', backup, '--yes');
+  t.equal(readFileSync(noteIn(cluster), 'utf8'), 'saved');
+  t.ok((await versionOf('kept')) > highest);
+  await untilPods(kubectl, 3);
+  await cluster.untilReady();
+});
+
+t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
+  await kubectl('create', 'configmap', 'lost');
+  t.match(await runGuide(1), /restored revision 1000000\d{3} for etcd-raft-2/);
+  t.same([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+  await kubectl('create', 'configmap', 'lost');
+  await cluster.kubelab('restore', snapshot, '--yes');
+  t.same([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+  await cluster.down();
+});
+
+t.test('a new cluster with other addresses and fewer nodes runs the workloads', { timeout }, async (t) => {
+  await other.kubelab('restore', backup, '--yes');
+  await other.up(...lean);
+  const kubectl = other.kubectl();
+  await Promise.all([untilPods(kubectl, 3), untilReady(other, 'notes')]);
+  t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
+  const notes = [noteIn(other), noteIn(other, 'volumes/disks')];
+  t.equal(await kubectl('exec', 'notes', '--', 'cat', ...notes), 'savedon a disk');
+  t.equal(statSync(noteIn(other)).mode & 0o777, 0o640);
+  const { clusterIP, ports } = Object((await kubectl.json('get', 'service', 'echo')).at('spec'));
+  await until(
+    'the Service answers',
+    async () => (await fetch(`http://${clusterIP}:${ports[0].port}/`)).ok,
+    patience,
+  );
+});

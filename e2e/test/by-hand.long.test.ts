@@ -1,0 +1,109 @@
+import {
+  chownSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import { createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { subnetClaimAddress, subnetOf } from 'kubelab/topology';
+import t, { type Test } from 'tap';
+import { guideSteps, takeStep } from '../src/by-hand-guide.js';
+import { root } from '../src/cluster.js';
+import { guideShell } from '../src/guide-shell.js';
+import { findKubectls } from '../src/kubectl.js';
+import { mustRun, run } from '../src/run.js';
+import { untilSubnetIsFree } from '../src/turns.js';
+
+/** The guide's own. */
+const port = 10_443;
+const nobody = 65_534;
+const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
+
+/** A copy of the package, because the guide makes a folder in it, and because `nobody` must read it. */
+const copy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
+const { files }: { files: string[] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const folders = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
+for (const name of new Set(['package.json', ...folders]))
+  cpSync(join(root, name), join(copy, name), {
+    recursive: true,
+    filter: (path) => !/\.map$|\/node_modules$/.test(path),
+  });
+if (user.uid !== undefined) chownSync(copy, user.uid, user.gid);
+
+/** The machine's programs without kubectl, so that `kubelab kubectl` is the built-in one. */
+const [programs, stock] = [join(copy, 'programs'), join(copy, 'stock')];
+for (const folder of [programs, stock]) mkdirSync(folder);
+const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
+const paths = new Map(
+  searched
+    .reverse()
+    .flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
+);
+for (const [name, path] of paths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
+
+const shell = guideShell('/bin/sh', [], { cwd: copy, env: { PATH: programs, HOME: copy }, ...user });
+const servers: Server[] = [];
+const listen = (address: { host: string; port: number }) =>
+  new Promise<Server>((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy()).unref();
+    servers.push(server);
+    server.once('error', reject).listen(address, () => resolve(server));
+  });
+
+t.teardown(async () => {
+  await shell.close();
+  for (const server of servers) server.close();
+  rmSync(copy, { recursive: true, force: true });
+});
+
+async function refuses(t: Test, command: string, reason: RegExp): Promise<void> {
+  const { output, code } = await shell.type(command);
+  t.match(output, reason, `${command} is refused`);
+  t.not(code, 0);
+}
+
+/** Mistakes of a learner, each made after the first run of a command of the guide. */
+const detours = new Map<string, (t: Test) => Promise<void>>([
+  [
+    'kubelab by-hand certificates --port 10443',
+    async (t) => {
+      // No supervisor tells the clusters of other tests that these addresses are taken.
+      await listen(subnetClaimAddress(subnetOf(port)));
+      await refuses(t, 'kubelab by-hand start apiserver-0', /needs the store.*by-hand start etcd-raft-0/);
+      await refuses(t, 'kubelab up', /built by hand/);
+      const squatter = await listen({ host: '127.0.0.1', port: port + 21 });
+      await refuses(t, 'kubelab by-hand start etcd-raft-0', /port 10464, which etcd-raft-0 needs, is in use/);
+      await new Promise((closed) => squatter.close(closed));
+    },
+  ],
+  [
+    'kubelab by-hand static --all',
+    (t) => refuses(t, 'kubelab by-hand stop scheduler-0', /its kubelet would start it again/),
+  ],
+]);
+
+t.test('docs/by-hand.md works as written, for an ordinary user with either kubectl', async (t) => {
+  await mustRun('cp', ['-L', findKubectls().at(-1) ?? 'kubectl', join(stock, 'kubectl')]);
+  await untilSubnetIsFree(port);
+  // Also if this test is killed.
+  await shell.type("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
+  for (const step of guideSteps()) {
+    const startedMs = performance.now();
+    await takeStep(shell, step);
+    if (/^kubectl (get|logs|exec) /.test(step.command))
+      await takeStep(shell, step, `PATH=${stock}:$PATH ${step.command}`);
+    t.pass(`${step.command} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
+    await detours.get(step.command)?.(t);
+    detours.delete(step.command);
+  }
+  t.same([...detours.keys()], [], 'each detour has its place in the guide');
+  const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
+  t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
+});

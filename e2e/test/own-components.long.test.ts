@@ -1,0 +1,172 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SpanRecord } from '@kubelab/telemetry';
+import t from 'tap';
+import { root, testCluster } from '../src/cluster.js';
+import { kubernetesProgram } from '../src/kubernetes.js';
+import { mustRun, until } from '../src/run.js';
+
+/** Kubernetes' scheduler and controller-manager, and the examples, as members of a kubelab cluster. */
+const cluster = testCluster({ port: 11_443, nodes: 2 });
+const kubectl = cluster.kubectl();
+const patience = { timeoutMs: 90_000 };
+const kinds = ['scheduler', 'controller-manager'];
+const ours = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
+const theirs = kinds.map((kind) => `${kind}-2`);
+const example = (name: string) => join(root, 'examples/own', name);
+
+t.setTimeout(600_000);
+t.teardown(() => cluster.remove());
+
+const forEach = (names: readonly string[], ...command: readonly string[]) =>
+  Promise.all(names.map((name) => cluster.kubelab(...command, name)));
+const untilRole = (name: string, role: string) =>
+  until(`${name} is ${role}`, async () => (await cluster.component(name)).role === role, patience);
+const pidOf = (name: string) =>
+  until(`${name} runs`, async () => (await cluster.component(name)).pid ?? false, patience);
+const keptPods = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
+const untilActive = (kind: string, names: RegExp) =>
+  until(
+    `${names} is active`,
+    async () => names.test((await cluster.withRole(kind, 'active')).name),
+    patience,
+  );
+const rolledOut = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
+const childrenOf = async (name: string) =>
+  (await mustRun('pgrep', ['-P', String(await pidOf(name))])).trim().split('\n');
+/** The state in /proc: `T` is stopped, and `Z` has ended. */
+const stateOf = (pid: string) =>
+  existsSync(`/proc/${pid}`) ? /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] : 'Z';
+
+/** Its pods must outlast the changes of the controller-manager. */
+const keptWorkload = (kind: string) => `apiVersion: apps/v1
+kind: ${kind}
+metadata: { name: ${kind.toLowerCase()} }
+spec:
+  selector: { matchLabels: { kept: ${kind} } }
+  template:
+    metadata: { labels: { kept: ${kind} }, annotations: { escapedByGo: a && b } }
+    spec: { terminationGracePeriodSeconds: 1, containers: [{ name: echo, image: kubelab/echo }] }
+`;
+let podsBefore = '';
+
+const workload = (name: string) => `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: ${name} }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: ${name} }
+spec:
+  selector: { matchLabels: { app: ${name} } }
+  template:
+    metadata: { labels: { app: ${name} } }
+    spec:
+      terminationGracePeriodSeconds: 1
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: ${name} } }]
+      containers: [{ name: echo, image: kubelab/echo }]
+`;
+
+t.test("Kubernetes' programs join as standbys, and take over when ours are gone", async (t) => {
+  const programs = [
+    await kubernetesProgram('kube-scheduler'),
+    await kubernetesProgram('kube-controller-manager'),
+  ];
+  await cluster.up();
+  await kubectl.result(
+    ['apply', '-f', '-'],
+    ['Deployment', 'StatefulSet', 'DaemonSet'].map(keptWorkload).join('---\n'),
+  );
+  await Promise.all(kinds.map((kind, at) => cluster.kubelab('add', kind, '--program', programs[at] ?? '')));
+  for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
+  await until('four pods exist', async () => (await keptPods()).split(' ').length === 4, patience);
+  podsBefore = await keptPods();
+  // Paused first, so that they neither restart nor release their Leases, which then have their addresses.
+  await forEach(ours, 'pause');
+  await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
+  t.equal(
+    await until('which answers', () => cluster.kubelab('which', 'active', 'scheduler'), patience),
+    'scheduler-2\n',
+  );
+  await forEach(ours, 'kill', '--no-wait');
+  for (const name of ours) await untilRole(name, 'standby');
+});
+
+t.test('the examples work beside them, without a Lease', async (t) => {
+  const broken = cluster.kubelabResult(
+    'add',
+    'scheduler',
+    '--program',
+    await kubernetesProgram('kube-scheduler'),
+    '--',
+    '--no-such-flag',
+  );
+  await cluster.kubelab('add', 'controller-manager', '--program', example('controller.mjs'));
+  t.match(await broken, {
+    code: 1,
+    stderr: /removed again: .*kube-scheduler ended with exit code 1.*no-such-flag/s,
+  });
+  await cluster.kubelab('add', 'scheduler', '--program', example('scheduler.mjs'));
+  for (const kind of kinds) await untilRole(`${kind}-3`, 'serving');
+  await kubectl('apply', '-f', example('pods.yaml'));
+  await rolledOut('own');
+  const pods = (await kubectl.json('get', 'pods', '-l', 'app=own')).items();
+  t.same(pods.map((pod) => pod.at('spec.nodeName')).sort(), ['node-1', 'node-2']);
+  const logs = () => cluster.kubelab('logs', 'scheduler-3');
+  await until('its output is in the logs', async () => / goes to node-2/.test(await logs()), patience);
+  await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
+  await kubectl('label', 'configmap', 'counted', 'count-keys=');
+  const keys = async () =>
+    (await kubectl.json('get', 'configmap', 'counted')).at('metadata.annotations.keys');
+  t.equal(await until('the keys are counted', keys, patience), '2');
+});
+
+t.test('they roll out a Deployment with a local volume, in one trace', async (t) => {
+  const manifest = join(cluster.dataDirectory, 'web.yaml');
+  writeFileSync(manifest, workload('web'));
+  const spans: SpanRecord[] = JSON.parse(
+    await cluster.kubelab('trace', 'apply', '-f', manifest, '-o', 'json'),
+  );
+  await rolledOut('web');
+  const causeOf = (name: string) => {
+    const { parentSpanId, attributes } = spans.find((span) => span.name === name) ?? {};
+    return [spans.find(({ spanId }) => spanId === parentSpanId)?.instance, attributes?.['enduser.id']];
+  };
+  t.same(causeOf('POST pods'), [
+    'controller-manager-2',
+    'system:serviceaccount:kube-system:replicaset-controller',
+  ]);
+  t.same(causeOf('POST pods/binding'), ['scheduler-2', 'system:kube-scheduler']);
+  const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=web')).items();
+  t.match(
+    (await cluster.kubelabResult('why', String(pod?.at('metadata.name')))).stderr,
+    /by .*kube-scheduler/,
+  );
+  await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
+  await rolledOut('web');
+  await kubectl('delete', '-f', manifest, '--wait=false');
+  const volumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
+  await until('the volume is deleted', async () => (await volumes()) === 0, patience);
+  t.equal(await keptPods(), podsBefore, 'the takeover has replaced no pod');
+});
+
+t.test('a pause reaches the program, and it does not survive its host', async (t) => {
+  const children = await childrenOf('scheduler-3');
+  await cluster.kubelab('pause', 'scheduler-3');
+  t.match(children.map(stateOf).sort(), ['S', 'T'], 'the watchdog and the program');
+  process.kill(await pidOf('scheduler-3'), 'SIGKILL');
+  await until('both have ended', async () => children.every((pid) => stateOf(pid) === 'Z'), patience);
+});
+
+t.test('ours take over again', async (t) => {
+  await forEach(theirs, 'kill', '--no-wait');
+  // Otherwise they would compete for the Leases after their restart.
+  await forEach(theirs, 'stop');
+  await Promise.all(kinds.map((kind) => untilActive(kind, /-[01]$/)));
+  await kubectl('create', 'deployment', 'again', '--image=kubelab/echo');
+  await rolledOut('again');
+  const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=again')).items();
+  t.match(await cluster.kubelab('why', String(pod?.at('metadata.name'))), /node-\d/);
+  t.equal(await keptPods(), podsBefore);
+});

@@ -1,0 +1,133 @@
+import { join } from 'node:path';
+import {
+  type ClusterRole,
+  type ClusterRoleBinding,
+  findKind,
+  type KubeObject,
+  nodeKind,
+  type Pod,
+  podKind,
+} from '@kubelab/api';
+import * as defaults from '@kubelab/apiserver/default-roles';
+import type { Client } from '@kubelab/client';
+import t from 'tap';
+import { root } from '../src/cluster.js';
+import { createKubectl, findKubectls } from '../src/kubectl.js';
+import { startRealControlPlane } from '../src/kubernetes.js';
+import { mustRun, until } from '../src/run.js';
+
+/** kubelab's roles, scheduler and controllers beside Kubernetes' own apiserver, which lacks one kind. */
+t.setTimeout(400_000);
+const plane = await startRealControlPlane(['--runtime-config=autoscaling/v1=false,autoscaling/v2=false']);
+t.teardown(() => plane.stop());
+const patience = { timeoutMs: 60_000 };
+
+/** Returns a line for each single permission, subject and label, so that their grouping does not matter. */
+function factsOf(object: KubeObject): string[] {
+  const {
+    metadata,
+    rules,
+    aggregationRule,
+    subjects = [],
+    roleRef,
+  } = object as KubeObject &
+    Pick<ClusterRole, 'rules' | 'aggregationRule'> &
+    Partial<Pick<ClusterRoleBinding, 'subjects' | 'roleRef'>>;
+  const permissions = (aggregationRule === undefined ? (rules ?? []) : []).flatMap((rule) => {
+    const { verbs, apiGroups = [], resources = [], resourceNames = [''], nonResourceURLs = [] } = rule;
+    const named = apiGroups.flatMap((group) =>
+      resources.flatMap((resource) => resourceNames.map((name) => `${group}/${resource}/${name}`)),
+    );
+    return verbs.flatMap((verb) => [...named, ...nonResourceURLs].map((target) => `${verb} ${target}`));
+  });
+  return [
+    `exists ${roleRef?.name ?? ''} ${JSON.stringify(aggregationRule)}`,
+    ...Object.entries(metadata.labels ?? {}).map((label) => label.join('=')),
+    ...subjects.map(({ kind, namespace = '', name }) => `${kind} ${namespace}/${name}`),
+    ...permissions,
+  ].map((fact) => `${metadata.namespace ?? ''}/${metadata.name}: ${fact}`);
+}
+
+t.test('the default roles and bindings are those of Kubernetes, except kubelab:*', async (t) => {
+  const ours = {
+    ClusterRole: defaults.bootstrapRoles,
+    ClusterRoleBinding: defaults.bootstrapBindings,
+    Role: defaults.bootstrapNamespaceRoles,
+    RoleBinding: defaults.bootstrapNamespaceBindings,
+  };
+  for (const [name, objects] of Object.entries<readonly KubeObject[]>(ours)) {
+    const kind = findKind({ group: 'rbac.authorization.k8s.io', version: 'v1', kind: name });
+    if (kind === undefined) throw new Error(`no kind ${name}`);
+    const real = new Set((await plane.client.for(kind).list()).items.flatMap(factsOf));
+    const own = new Set(
+      objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(factsOf),
+    );
+    const lacks = (from: Set<string>, other: Set<string>) => [...other].filter((fact) => !from.has(fact));
+    t.ok(real.size > 0);
+    t.same({ missing: lacks(own, real), extra: lacks(real, own) }, { missing: [], extra: [] }, name);
+  }
+});
+
+/** Does a kubelet's part: pods on a node become ready, and deleted ones disappear. */
+async function actAsKubelet(client: Client): Promise<void> {
+  const pods = client.for<Pod>(podKind);
+  for (const { metadata, spec, status } of (await pods.list()).items) {
+    const { namespace, name, deletionTimestamp } = metadata;
+    const ready = { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } };
+    if (deletionTimestamp !== undefined) await pods.delete({ namespace, name }, { gracePeriodSeconds: 0 });
+    else if (spec?.nodeName !== undefined && status?.phase !== 'Running')
+      await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', ready);
+  }
+}
+
+t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (t) => {
+  const cacheDirectory = join(plane.directory, 'kubectl');
+  const kubectl = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
+    kubeconfig: plane.kubeconfig('admin'),
+    cacheDirectory,
+  });
+  const roles = await mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), 'roles']);
+  t.match(await kubectl.result(['apply', '-f', '-'], roles), {
+    code: 0,
+    stdout: /kubelab:controllers created/,
+  });
+  const start = (kind: 'scheduler' | 'controller-manager', ...flags: readonly string[]) =>
+    plane.run(kind, process.execPath, [
+      join(root, `dist/${kind}.mjs`),
+      '--kubeconfig',
+      plane.kubeconfig(`system:kube-${kind}`),
+      ...flags,
+    ]);
+  const scheduler = start('scheduler');
+  const controllers = start('controller-manager', '--node-monitor-grace-period-ms=600000');
+  const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
+  const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
+  await plane.client
+    .for(nodeKind)
+    .create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'one' }, status });
+  const rolledOut = async (revision: string) => {
+    await actAsKubelet(plane.client);
+    const { at } = await kubectl.json('get', 'deployment', 'web');
+    const counts = ['replicas', 'updatedReplicas', 'availableReplicas'].map((name) => at(`status.${name}`));
+    const annotations = Object(at('metadata.annotations'));
+    return (
+      annotations['deployment.kubernetes.io/revision'] === revision &&
+      at('status.observedGeneration') === at('metadata.generation') &&
+      counts.every((count) => count === 2)
+    );
+  };
+  await kubectl('create', 'deployment', 'web', '--image=kubelab/echo', '--replicas=2');
+  await until('the pods are ready', () => rolledOut('1'), patience);
+  await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
+  await until('the pods are replaced', () => rolledOut('2'), patience);
+  await kubectl('delete', 'deployment', 'web');
+  const isCollected = async () => {
+    await actAsKubelet(plane.client);
+    return (await kubectl.json('get', 'replicasets,pods')).items().length === 0;
+  };
+  await until('its ReplicaSets and pods are gone', isCollected, patience);
+  t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
+  t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
+  t.match(controllers(), /horizontalpodautoscalers.*does not serve this kind/);
+  t.notMatch(scheduler() + controllers(), /forbidden|"level":(50|"error")/);
+});

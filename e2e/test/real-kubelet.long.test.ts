@@ -1,0 +1,210 @@
+// Kubernetes' own kubelet joins with kubeadm. The cluster and the node each have a network of their own.
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { missingFor } from '@kubelab/kubelet';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { testCluster } from '../src/cluster.js';
+import { fetchFromCondaForge } from '../src/foreign-clients.js';
+import {
+  missingForRealNode,
+  nodeImage,
+  type RealNode,
+  startRealNode,
+  writeBusybox,
+} from '../src/real-node.js';
+import { mustRun, run, runInBackground, until } from '../src/run.js';
+
+const limit = { timeoutMs: 120_000 };
+const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
+const missing = [
+  ...(await missingFor(createRealWorld({ host: 'test' }), ['rights'])),
+  ...missingForRealNode(),
+];
+const isIsolated = process.argv[2] === 'isolated';
+if (missing.length > 0) {
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at without: ${missing.join('; ')}`);
+  process.exit();
+}
+const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
+const programs = [await programsOf('kubernetes-client'), await programsOf('kubernetes-node')] as const;
+if (!isIsolated) {
+  const command = ['--net', process.execPath, fileURLToPath(import.meta.url), 'isolated'];
+  process.exit(spawnSync('unshare', command, { stdio: 'inherit' }).status ?? 1);
+}
+
+const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** Sends the request that a kubelet sends before its certificate expires. */
+const renewal = `
+  key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /run/renewal.key'
+  request=$(openssl req -new $key -subj /O=system:nodes/CN=system:node:real-1 | base64 -w0)
+  kubectl --kubeconfig /etc/kubernetes/kubelet.conf --cache-dir /run/kubectl create --validate=false -f - <<END
+  apiVersion: certificates.k8s.io/v1
+  kind: CertificateSigningRequest
+  metadata: {name: renewal}
+  spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
+END`;
+const cluster = testCluster({ port: 12_443, nodes: 1 });
+const kubectl = cluster.kubectl(join(programs[0], 'kubectl'));
+const inPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
+const field = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
+const fetched = (pod: string, url: string) =>
+  until(`${pod} gets ${url}`, () => inPod(pod, `timeout 5 wget -qO- ${url}`), limit);
+
+async function connect(node: RealNode): Promise<void> {
+  const machine = [
+    'ip link set lo up',
+    'sysctl -w net.ipv4.ip_forward=1',
+    `ip link add lan type veth peer name eth0 netns ${node.pid}`,
+    `ip address add ${machineIp}/24 dev lan`,
+    'ip link set lan up',
+  ];
+  await mustRun('sh', ['-ec', machine.join('\n')]);
+  await node.shell(
+    `ip address add ${nodeIp}/24 dev eth0; ip link set eth0 up; ip route add default via ${machineIp}`,
+  );
+}
+
+/** Starts a pod that serves its name at port 8080, behind a Service of that name. */
+async function serve(name: string, nodeName: string): Promise<void> {
+  const script = `mkdir /www; echo ${name} >/www/index.html; httpd -p 8080 -h /www; echo started; cat`;
+  const container = { name: 'main', image: nodeImage, command: ['sh', '-c', script], stdin: true };
+  const nodeSelector = { 'kubernetes.io/hostname': nodeName };
+  const spec = { nodeSelector, terminationGracePeriodSeconds: 1, containers: [container] };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
+  await mustRun(kubectl.path, ['create', '-f', '-'], {
+    env: { KUBECONFIG: cluster.kubeconfig },
+    input: JSON.stringify(pod),
+  });
+  await kubectl('expose', 'pod', name, '--port', '80', '--target-port', '8080');
+}
+
+/** Returns the status of the API's answer to a client without credentials. */
+async function anonymous(path: string): Promise<string> {
+  const flags = ['-sk', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}'];
+  return mustRun('curl', [...flags, `https://${machineIp}:${cluster.port}/api/v1/namespaces/${path}`]);
+}
+
+const node = await startRealNode('real-1', programs);
+t.teardown(async () => {
+  if (!t.passing()) t.comment(await node.logs());
+  await node.remove();
+  await cluster.remove();
+});
+
+t.test('kubeadm joins with the printed commands', async (t) => {
+  await connect(node);
+  await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
+  await writeBusybox(join(cluster.dataDirectory, 'busybox'));
+  await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
+  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '403', 'nothing is prepared unasked');
+
+  const steps = JSON.parse(await cluster.kubelab('join-command', '-o', 'json'));
+  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '200');
+  t.equal(await anonymous('kube-public/configmaps/kube-root-ca.crt'), '403');
+  await node.shell(steps.network.join('\n'));
+  node.startKubelet();
+  t.match(await node.shell(`${steps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
+  // The limit of connections is a setting of the whole machine.
+  node.daemon('kube-proxy', `exec ${steps.kubeProxy} --conntrack-max-per-core 0`);
+  await Promise.all([serve('real', 'real-1'), serve('own', 'node-1')]);
+  await until(
+    'both pods are ready',
+    () => kubectl('wait', '--for=condition=Ready', 'pod/real', 'pod/own'),
+    limit,
+  );
+  t.match(await field('node/real-1', '.spec.podCIDR'), /^10\.\d+\.128\.0\/24$/);
+});
+
+t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', async (t) => {
+  const kubeadm = (...args: string[]) =>
+    node.shell(`kubeadm token ${args.join(' ')} --kubeconfig /run/admin.conf`);
+  await node.shell(`sed s/127.0.0.1/${machineIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
+  const [id] = (await kubeadm('create')).split('.');
+  t.match(await kubeadm('list'), new RegExp(`^(?=[^]*${id}\\.)(?=[^]*made by kubelab join-command)`));
+  const signatures = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
+  await until('it has signed', async () => (await signatures()).includes(`jws-kubeconfig-${id}`), limit);
+
+  await node.shell(renewal);
+  const isSigned = () => field('csr/renewal', '.status.certificate').then((text) => text !== '');
+  await until('the certificate is renewed', isSigned, limit);
+  t.match(await field('csr/renewal', '.status.conditions[0].message'), 'self kubelet client');
+});
+
+t.test('logs, exec and attach', async (t) => {
+  t.equal(await kubectl('logs', 'real'), 'started\n');
+  t.match((await kubectl.result(['logs', 'real', '--previous'])).stderr, 'previous terminated container');
+  const following = kubectl.background('logs', '--follow', '--tail=1', 'real');
+  t.teardown(() => following.stop());
+  await until('the log is followed', async () => following.output().stdout === 'started\n', limit);
+  const attach = ['--kubeconfig', cluster.kubeconfig, 'attach', '-i', 'real'];
+  await run(kubectl.path, attach, { input: 'attached\n' });
+  await until('the input is in the log', async () => following.output().stdout.includes('attached'), limit);
+
+  const input = 'x'.repeat(3_000_000);
+  for (const webSockets of ['true', 'false']) {
+    const env = { KUBECONFIG: cluster.kubeconfig, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: webSockets };
+    const command = ['exec', '-i', 'real', '--', 'sh', '-c', 'cat; echo failed >&2; exit 3'];
+    const { code, stdout, stderr } = await run(kubectl.path, command, { env, input });
+    t.same([code, stdout === input, stderr.split('\n')[0]], [3, true, 'failed'], `WebSocket: ${webSockets}`);
+  }
+  const inTerminal = `${kubectl.path} --kubeconfig ${cluster.kubeconfig} exec -it real -- sh -c 'until stty size | grep 31; do sleep 0.1; done'`;
+  t.match(await mustRun('script', ['-qec', `stty rows 31 cols 91; ${inTerminal}`, '/dev/null']), '31 91');
+  t.match((await kubectl.result(['exec', 'real', '--', 'absent'])).stderr, 'executable file not found');
+});
+
+t.test('port-forward and proxies', async (t) => {
+  for (const [port, webSockets] of Object.entries({ 18080: 'true', 18081: 'false' })) {
+    const env = { KUBECONFIG: cluster.kubeconfig, KUBECTL_PORT_FORWARD_WEBSOCKETS: webSockets };
+    const forward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
+    t.teardown(() => forward.stop());
+    const get = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
+    t.equal(await until('the port is forwarded', get, limit), 'real\n', `WebSocket: ${webSockets}`);
+  }
+  const raw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
+  t.equal(await raw('namespaces/default/pods/real:8080/proxy/'), 'real\n');
+  t.equal(await raw('namespaces/default/services/real/proxy/'), 'real\n');
+  t.equal(await raw('nodes/real-1/proxy/healthz'), 'ok');
+  await t.rejects(raw('namespaces/default/pods/real:81/proxy/'), /connection refused/);
+});
+
+t.test('pods reach the API, DNS, and the pods and Services of the other node', async (t) => {
+  t.equal(await fetched('real', 'http://own'), 'own\n');
+  t.equal(await fetched('own', 'http://real'), 'real\n');
+  t.equal(await fetched('real', `http://${await field('pod/own', '.status.podIP')}:8080`), 'own\n');
+  t.equal(await fetched('own', `http://${await field('pod/real', '.status.podIP')}:8080`), 'real\n');
+  // busybox has no usable TLS, so the node's curl runs in the network of the pod.
+  const [token, address] = (
+    await inPod('real', `cat ${account}/token; echo; echo $KUBERNETES_SERVICE_HOST`)
+  ).split('\n');
+  const curl = `curl -fsS --cacert /etc/kubernetes/pki/ca.crt -H 'Authorization: Bearer ${token}'`;
+  t.match(
+    await node.shell(`nsenter --net=$(ls -d /run/netns/*) ${curl} https://${address}/apis`),
+    'APIGroupList',
+  );
+});
+
+t.test('top', async (t) => {
+  t.match(
+    await until('the node is measured', () => kubectl('top', 'node', 'real-1'), limit),
+    /real-1 +\d+m /,
+  );
+  t.match(
+    await until('the pod is measured', () => kubectl('top', 'pod', 'real'), limit),
+    /real +\d+m +\d+Mi/,
+  );
+});
+
+t.test('drain; errors without a kubelet; delete', async (t) => {
+  await kubectl('drain', 'real-1', '--force');
+  t.equal(await kubectl('get', 'pods', '-o', 'name'), 'pod/own\n');
+  await node.shell('kill -9 $(cat /run/kubelet.pid)');
+  await kubectl('run', 'late', '--image', nodeImage, '--overrides', '{"spec":{"nodeName":"real-1"}}');
+  await t.rejects(kubectl('logs', 'late'), /10250: connect ECONNREFUSED/);
+  await t.rejects(kubectl('exec', 'late', '--', 'true'), /10250: connect ECONNREFUSED/);
+  const hasRoute = async () => (await mustRun('ip', ['route'])).includes(`via ${nodeIp}`);
+  t.ok(await hasRoute());
+  await kubectl('delete', 'node', 'real-1');
+  await until('the route is gone', async () => !(await hasRoute()), limit);
+});

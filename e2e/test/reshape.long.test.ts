@@ -1,0 +1,138 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { testCluster } from '../src/cluster.js';
+import { echoWithoutNodePort, untilPods } from '../src/echo.js';
+import { namesOf, writeLoad } from '../src/load.js';
+import { until } from '../src/run.js';
+
+const cluster = testCluster({ port: 29_043 });
+const kubectl = cluster.kubectl();
+const patience = { timeoutMs: 90_000, everyMs: 500 };
+const timeout = 240_000;
+const fileOf = (name: string) => join(cluster.dataDirectory, name);
+let acknowledged: string[] = [];
+
+t.teardown(() => cluster.remove());
+
+async function namesOfKind(kind: string): Promise<string[]> {
+  return (await cluster.components()).flatMap((component) =>
+    component.kind === kind ? [component.name] : [],
+  );
+}
+
+async function cleanVerdict(): Promise<string> {
+  const { state } = await until(
+    'the verdict has decided',
+    async () => {
+      const verdict = JSON.parse((await cluster.kubelabResult('verdict', '-o', 'json')).stdout);
+      return verdict.state !== 'watching' && verdict;
+    },
+    patience,
+  );
+  await cluster.kubelab('verdict', 'stop');
+  return state;
+}
+
+t.test(
+  'under load, the cluster grows to 5 members and 4 nodes, and shrinks again',
+  { timeout },
+  async (t) => {
+    await cluster.up('--without', 'dashboard,dns');
+    await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
+    await untilPods(kubectl, 3);
+    await cluster.kubelab('verdict', 'start');
+    const writes = writeLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
+    t.teardown(() => writes.stop());
+    const small = ['--cpu', '500m', '--zone', 'b', '--label', 'node-role.kubernetes.io/edge='];
+    for (const args of [
+      ['member'],
+      ['member'],
+      ['node', ...small],
+      ['node', '--taint', 'a:PreferNoSchedule'],
+    ])
+      await cluster.kubelab('add', ...args);
+    t.equal((await namesOfKind('etcd-raft')).length, 5);
+    const node = await kubectl.json('get', 'node', 'node-3');
+    t.equal(node.at('status.allocatable.cpu'), '500m');
+    t.match(node.at('metadata.labels'), {
+      'topology.kubernetes.io/zone': 'b',
+      'node-role.kubernetes.io/edge': '',
+    });
+
+    const leader = (await cluster.withRole('etcd-raft', 'leader')).name;
+    const leaving = [leader, leader === 'etcd-raft-0' ? 'etcd-raft-1' : 'etcd-raft-0'];
+    for (const name of [...leaving, 'node-1']) await cluster.kubelab('remove', name);
+    await untilPods(kubectl, 3);
+    await cluster.kubelab('remove', 'node-2');
+    const members = await namesOfKind('etcd-raft');
+    t.same([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
+    t.same([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
+    await untilPods(kubectl, 3);
+    t.equal(await cleanVerdict(), 'clean');
+
+    acknowledged = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
+    await cluster.kubelab('backup', fileOf('backup.tar'));
+    t.ok(acknowledged.length > 10, `${acknowledged.length} writes`);
+  },
+);
+
+t.test(
+  'after two members have lost their disks, the backup brings back every write',
+  { timeout },
+  async (t) => {
+    const lost = (await namesOfKind('etcd-raft')).slice(0, 2);
+    for (const name of lost) {
+      await cluster.kubelab('stop', name);
+      rmSync(fileOf(name), { recursive: true });
+    }
+    t.match((await cluster.kubelabResult('replace', `${lost[0]}`)).stderr, /kubelab .*restore FILE/);
+    await cluster.kubelab('restore', fileOf('backup.tar'), '--yes');
+    await cluster.untilReady();
+    const stored = await namesOf(kubectl, 'configmaps');
+    t.same(
+      acknowledged.filter((name) => !stored.has(name)),
+      [],
+    );
+    await cluster.kubelab('verdict', 'start');
+    t.equal(await cleanVerdict(), 'clean');
+  },
+);
+
+t.test('a drain waits for a budget, and the next start finishes it after kill -9', { timeout }, async (t) => {
+  await kubectl(
+    'run',
+    'alone',
+    '--image=kubelab/echo',
+    '--overrides={"apiVersion":"v1","spec":{"nodeName":"node-3"}}',
+  );
+  t.match(
+    (await cluster.kubelabResult('remove', 'node-3')).stderr,
+    /no controller would replace \(default\/alone\)/,
+  );
+  await kubectl('delete', 'pod', 'alone', '--now');
+  await kubectl('create', 'poddisruptionbudget', 'echo', '--selector=app=echo', '--min-available=3');
+  const node = (await untilPods(kubectl, 3))[0]?.node ?? '';
+  await cluster.kubelab('remove', node, '--no-wait');
+  const status = async () => (await cluster.kubelabResult('status')).stdout;
+  await until(
+    'the budget objects',
+    async () => /is leaving.*disruption budget/.test(await status()),
+    patience,
+  );
+
+  const [member = ''] = await namesOfKind('etcd-raft');
+  await cluster.kubelab('replace', member, '--no-wait');
+  process.kill(Number(readFileSync(fileOf('supervisor.pid'), 'utf8')), 'SIGKILL');
+  writeFileSync(fileOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
+  await cluster.up('--config', fileOf('cluster.yaml'));
+  await kubectl('delete', 'poddisruptionbudget', 'echo');
+  await until('no change is left', async () => !/ is (leaving|joining|being)/.test(await status()), patience);
+  t.same([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
+  const counts = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
+  t.same(
+    counts.map((names) => names.length),
+    [3, 1, 2],
+  );
+  await cluster.untilReady();
+});

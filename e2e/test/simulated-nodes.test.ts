@@ -1,0 +1,95 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { startCluster } from 'kubelab';
+import t from 'tap';
+import { createKubectl, findKubectls } from '../src/kubectl.js';
+import { until } from '../src/run.js';
+
+const labels = { app: 'db' };
+const database = {
+  name: 'main',
+  image: 'postgres:17',
+  ports: [{ name: 'sql', containerPort: 5432 }],
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
+};
+const claim = {
+  metadata: { name: 'data' },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+};
+const securityContext = { runAsNonRoot: true, fsGroup: 999, seccompProfile: { type: 'RuntimeDefault' } };
+const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace: 'shop' },
+  spec,
+});
+const job = (name: string) =>
+  object('batch/v1', 'Job', name, {
+    backoffLimit: 0,
+    template: { spec: { restartPolicy: 'Never', containers: [{ name, image: name }] } },
+  });
+
+const cluster = await startCluster({
+  simulatedNodes: 2,
+  readyTimeoutMs: 120_000,
+  podRules: [{ match: { image: 'restore' }, exitCode: 4, log: 'reading\nno such backup' }],
+  manifests: [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+    object('v1', 'Service', 'db', { selector: labels, ports: [{ port: 5432, targetPort: 'sql' }] }),
+    object('apps/v1', 'StatefulSet', 'db', {
+      replicas: 2,
+      serviceName: 'db',
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { securityContext, containers: [database] } },
+      volumeClaimTemplates: [claim],
+    }),
+    job('backup'),
+    job('restore'),
+  ],
+});
+t.teardown(() => cluster.stop());
+const directory = dirname(cluster.kubeconfig.path);
+const client = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
+  kubeconfig: cluster.kubeconfig.path,
+  cacheDirectory: join(directory, 'cache'),
+});
+const kubectl = (...args: string[]) => client.result(['-n', 'shop', ...args]);
+
+function shows(resource: string, path: string, expected: string): Promise<unknown> {
+  const holds = async () => {
+    const { code, stdout } = await kubectl('get', resource, '-o', `jsonpath={${path}}`);
+    return code === 0 && stdout.split(' ').sort().join(' ') === expected;
+  };
+  return until(`${path} of ${resource} is '${expected}'`, holds, { timeoutMs: 90_000, everyMs: 500 });
+}
+
+const readyEndpoints = (names: string) =>
+  shows('endpoints/db', '.subsets[*].addresses[*].targetRef.name', names);
+
+t.test('StatefulSets with claims, Services and Jobs work on simulated nodes', async (t) => {
+  await t.resolves(readyEndpoints('db-0 db-1'));
+  await t.resolves(shows('pvc', '.items[*].status.phase', 'Bound Bound'));
+  await t.resolves(shows('job/backup', '.status.succeeded', '1'));
+  await t.resolves(shows('job/restore', '.status.failed', '1'));
+});
+
+t.test('logs answer, and exec fails with the reason', async (t) => {
+  t.equal((await kubectl('logs', 'job/restore', '--follow', '--tail=1')).stdout, 'no such backup\n');
+  t.match(await kubectl('exec', 'db-0', '--', 'ls'), { code: 1, stderr: /its node is simulated/ });
+});
+
+t.test('the library and the API change the rules for running pods', async (t) => {
+  await cluster.setPodRules([{ match: { name: 'db-1' }, ready: false }]);
+  await t.resolves(readyEndpoints('db-0'));
+  const data = { rules: '[{ match: { name: db-0 }, ready: false }]' };
+  await client('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
+  await t.resolves(readyEndpoints('db-1'));
+  const file = join(directory, 'rules.yaml');
+  writeFileSync(file, '- ready: false\n- exitCode: -1\n');
+  await t.rejects(cluster.setPodRules(file), { name: 'ClusterOptionError', message: /rules.yaml, line 2: / });
+});
+
+t.test('the deletion of a namespace removes its pods, claims and volumes', async (t) => {
+  t.equal((await kubectl('delete', 'namespace', 'shop')).code, 0);
+  await t.resolves(shows('pods,pvc,pv', '.items[*].metadata.name', ''));
+});

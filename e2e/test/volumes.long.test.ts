@@ -1,0 +1,84 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { testCluster } from '../src/cluster.js';
+import { runLab } from '../src/labs.js';
+import { until } from '../src/run.js';
+
+/** Disks of the cloud provider, with real kubelets and the real driver. */
+const cluster = testCluster({ port: 14_843, nodes: 2 });
+const patience = { timeoutMs: 90_000 };
+
+t.teardown(() => cluster.remove());
+t.before(() => cluster.up());
+
+t.test('lab moving-disk', { timeout: 240_000 }, (t) => runLab(t, cluster, 'moving-disk'));
+
+/** It keeps its file open, so only its end stops it from writing. */
+const writer = (node: string) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: node },
+  spec: {
+    nodeName: node,
+    terminationGracePeriodSeconds: 0,
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+    containers: [
+      {
+        name: 'writer',
+        image: 'kubelab/node',
+        command: ['sh', '-c', `exec >>"$0"; while :; do echo ${node} $$$$; sleep 0.1; done`, '/data/log'],
+        volumeMounts: [{ name: 'data', mountPath: '/data' }],
+      },
+    ],
+  },
+});
+const claim = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name: 'data' },
+  spec: {
+    storageClassName: 'disk',
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: '1Gi' } },
+  },
+};
+
+t.test('the pod of a paused kubelet is ended before its disk moves', { timeout: 240_000 }, async (t) => {
+  const kubectl = cluster.kubectl();
+  const create = async (object: object) =>
+    t.equal((await kubectl.result(['create', '-f', '-'], JSON.stringify(object))).stderr, '');
+  await create(claim);
+  await create(writer('node-2'));
+  const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
+  const file = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
+  const writers = () => {
+    const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
+    return lines.filter((line, at) => line !== lines[at - 1]);
+  };
+  await until('the first pod writes', async () => writers().length === 1, patience);
+  await create(writer('node-1'));
+  const why = async () => (await cluster.kubelabResult('why', 'node-1')).stdout;
+  await until('the second pod waits', async () => /Multi-Attach/.test(await why()), patience);
+  t.match(await why(), /data +disk +still attached to node-2/);
+
+  await cluster.kubelab('pause', 'node-2');
+  await kubectl('taint', 'node', 'node-2', 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute');
+  // The pod garbage collector would wait for 40 s, until the node counts as not ready.
+  await kubectl('delete', 'pod', 'node-2', '--force', '--ignore-not-found');
+  await until('the second pod writes', async () => writers().length > 1, patience);
+  const [, oldPid] = writers()[0]?.split(' ') ?? [];
+  const state = existsSync(`/proc/${oldPid}`) ? readFileSync(`/proc/${oldPid}/stat`, 'utf8') : ') Z';
+  t.match(state, /\) Z/, 'the old writer has ended');
+
+  await cluster.kubelab('resume', 'node-2');
+  const isFree = async () =>
+    (await kubectl.json('get', 'node', 'node-2')).at('status.volumesInUse') === undefined;
+  await until('the old node has released the disk', isFree, patience);
+  t.same(
+    writers().map((line) => line.split(' ')[0]),
+    ['node-2', 'node-1'],
+  );
+  await kubectl('delete', 'pod/node-1', 'pvc/data');
+  await until('the disk is deleted', async () => !existsSync(file), patience);
+});

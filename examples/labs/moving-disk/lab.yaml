@@ -1,0 +1,64 @@
+title: A disk moves, a local volume does not
+goal: >-
+  Two StatefulSets lose their node. One has a disk of the cloud provider, and continues on another node with its data once the node is
+  declared out of service. The other has a local volume, and waits for its node.
+look:
+  - kubectl get pods -o wide -w -n moving-disk
+  - kubectl get volumeattachments -w
+  - kubectl logs -n moving-disk on-disk-0 -c diary
+steps:
+  - wait: ready
+  - apply: { apiVersion: v1, kind: Namespace, metadata: { name: moving-disk } }
+  - apply: diaries.yaml
+  - wait: pods moving-disk/on-disk ready 1 on node-2
+  - wait: pods moving-disk/on-node ready 1 on node-2
+  - fault: { kind: kill, target: node-2, wholeNode: true }
+    as: machine
+    lesson:
+      explain: >-
+        Both pods run on node-2, and each has written the name of its node into its volume. on-disk-0 has a disk that any node can attach.
+        on-node-0 has a folder of node-2. Next, node-2 disappears.
+      ask: A Deployment would replace its pods within seconds. Do the StatefulSets?
+      answer: >-
+        No, neither. A node that does not answer may only be cut off, and its pods may still write. A StatefulSet promises at most one pod
+        of each name, so it waits until somebody confirms that the old one has ended.
+  - expect: node node-2 NotReady within 30s
+  - expect: pods moving-disk/on-disk count 0 on node-1 for 7s
+  - outOfService: node-2
+    lesson:
+      explain: >-
+        Next, the lab gives that confirmation, as an administrator would:
+        kubectl taint node node-2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+      ask: Which of the two pods runs again, and with which data?
+      answer: >-
+        Both are deleted and created anew. The disk is detached from node-2 without its kubelet's consent and attached to node-1, where
+        on-disk-0 finds its file. on-node-0 stays Pending, because its volume exists on node-2 only.
+  - expect: pods moving-disk/on-disk ready 1 on node-1 within 60s
+  - expect:
+      object: pod/on-disk-0
+      namespace: moving-disk
+      path: .status.initContainerStatuses[0].state.terminated.message
+      equals: node-2;node-1;
+  - expect:
+      object: pod/on-node-0
+      namespace: moving-disk
+      path: .status.conditions[0].reason
+      equals: Unschedulable
+      within: 30s
+  - heal: machine
+    lesson:
+      explain: Next, node-2 comes back, and its taint is removed.
+      ask: Does on-disk-0 start on node-2 again? And what happens to on-node-0?
+      answer: >-
+        on-disk-0 stays on node-1. The kubelet of node-2 learns that its old pods are deleted, and it could not reach the disk anyway.
+        on-node-0 starts on node-2 with its old data. It was down for as long as its node.
+  - wait: node node-2 Ready
+  - inService: node-2
+  - expect: pods moving-disk/on-node ready 1 on node-2 within 60s
+  - expect:
+      object: pod/on-node-0
+      namespace: moving-disk
+      path: .status.initContainerStatuses[0].state.terminated.message
+      equals: node-2;node-2;
+  - expect: pods moving-disk/on-disk count 0 on node-2
+  - wait: verdict clean

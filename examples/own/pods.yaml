@@ -1,0 +1,17 @@
+# These pods stay Pending until scheduler.mjs runs (docs/own-components.md).
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: own
+spec:
+  replicas: 2
+  selector:
+    matchLabels: { app: own }
+  template:
+    metadata:
+      labels: { app: own }
+    spec:
+      schedulerName: fewest-pods
+      containers:
+        - name: echo
+          image: kubelab/echo

@@ -1,0 +1,8 @@
+// A client for pods without curl: `node get.mjs URL` prints the answer, or why there is none.
+try {
+  const response = await fetch(process.argv[2], { signal: AbortSignal.timeout(10_000) });
+  process.stdout.write(await response.text());
+} catch (error) {
+  console.error((error.cause ?? error).message);
+  process.exitCode = 1;
+}

@@ -1,0 +1,13 @@
+import type { Node } from './generated/types.js';
+
+/** Whether another kubelet than kubelab's has reported the node's status. It has no wire port. */
+export function hasForeignKubelet({ status }: Node): boolean {
+  const version = status?.nodeInfo?.kubeletVersion ?? '';
+  return version !== '' && !version.includes('kubelab');
+}
+
+/**
+ * `kubelab join-command` writes this ConfigMap. Nodes without a pod CIDR get a part of its `podRange`
+ * (docs/real-kubelet.md).
+ */
+export const joinConfig = { namespace: 'kube-system', name: 'kubelab-join' } as const;

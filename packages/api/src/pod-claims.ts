@@ -1,0 +1,71 @@
+import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttachment } from './generated/types.js';
+
+/** Returns the names of a pod's claims, with those of generic ephemeral volumes (KEP-1698). */
+export function claimNamesOf({ metadata, spec }: Pod): string[] {
+  return (spec?.volumes ?? []).flatMap(
+    ({ name, persistentVolumeClaim, ephemeral }) =>
+      persistentVolumeClaim?.claimName ?? (ephemeral === undefined ? [] : `${metadata.name}-${name}`),
+  );
+}
+
+/** The objects that lead from a pod to its data. */
+export interface ClaimChain {
+  readonly name: string;
+  readonly claim: PersistentVolumeClaim | undefined;
+  readonly volume: PersistentVolume | undefined;
+  /** Those of this volume, on any node. */
+  readonly attachments: readonly VolumeAttachment[];
+}
+
+export function chainsOf(
+  pod: Pod,
+  known: {
+    /** Those of the pod's namespace. */
+    readonly claims: readonly PersistentVolumeClaim[];
+    readonly volumes: readonly PersistentVolume[];
+    readonly attachments: readonly VolumeAttachment[];
+  },
+): ClaimChain[] {
+  return [...new Set(claimNamesOf(pod))].map((name) => {
+    const claim = known.claims.find(({ metadata }) => metadata.name === name);
+    const volumeName = claim?.status?.phase === 'Bound' ? claim.spec?.volumeName : undefined;
+    const volume = known.volumes.find(({ metadata }) => metadata.name === volumeName);
+    const attachments = known.attachments.filter(
+      ({ spec }) => volume !== undefined && spec.source.persistentVolumeName === volumeName,
+    );
+    return { name, claim, volume, attachments };
+  });
+}
+
+/** Tells people where a claim's data is, and what a pod on `node` still waits for. Pure. */
+export function claimState(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
+  const { claim, volume, attachments } = chain;
+  const waits = (text: string) => ({ text, isAwaited: true });
+  if (claim === undefined) return waits('the claim does not exist');
+  if (volume === undefined) return waits('the claim has no volume yet');
+  const own = attachments.find(({ spec }) => spec.nodeName === node);
+  const other = attachments.find(({ spec }) => spec.nodeName !== node);
+  const { attached, attachError, detachError } = (own ?? other)?.status ?? {};
+  const holder = (own ?? other)?.spec.nodeName;
+  if (holder === undefined) return { text: unattachedText(volume), isAwaited: false };
+  if ((own ?? other)?.metadata.deletionTimestamp !== undefined)
+    return waits(`being detached from ${holder}${detachError ? `: ${detachError.message}` : ''}`);
+  if (own !== undefined && attached === true) return { text: `attached to ${node}`, isAwaited: false };
+  if (own !== undefined)
+    return waits(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
+  if (node === '' || volume.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
+    return { text: `attached to ${holder}`, isAwaited: false };
+  const taint = `kubectl taint node ${holder} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
+  return waits(`still attached to ${holder}, until no pod there uses it. If that node is lost: ${taint}`);
+}
+
+function unattachedText({ spec }: PersistentVolume): string {
+  if (spec?.csi !== undefined) return 'not attached to any node';
+  const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const hosts = terms
+    .flatMap(({ matchExpressions = [] }) => matchExpressions)
+    .flatMap(({ key, operator, values = [] }) =>
+      key === 'kubernetes.io/hostname' && operator === 'In' ? values : [],
+    );
+  return hosts.length === 0 ? 'needs no attachment' : `local to ${hosts.join(', ')}; it cannot move`;
+}

@@ -1,0 +1,33 @@
+/** Words in the names of the IANA database that are not one capital followed by small letters. */
+const irregularWords = `
+  ACT CET CHAT CST6CDT EET EST EST5EDT GB GMT GMT0 HST IN LHI MET MST MST7MDT NSW NZ PRC PST8PDT ROC ROK SU
+  UCT US UTC WET BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo au es of
+`
+  .trim()
+  .split(/\s+/);
+
+/** Returns undefined for the name of a time zone. */
+export function timeZoneError(name: string): string | undefined {
+  if (name === '') return 'timeZone must be nil or non-empty string';
+  if (name.toLowerCase() === 'local')
+    return 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones';
+  return isTimeZone(name) ? undefined : `unknown time zone ${name}`;
+}
+
+/** Kubernetes opens a file of this name, so the case matters. Intl ignores it, and also accepts offsets. */
+function isTimeZone(name: string): boolean {
+  if (!/^[A-Z]/.test(name)) return false;
+  try {
+    const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
+    // Intl resolves an alias to another name, so it does not reveal the alias's spelling.
+    return timeZone === name || name.replace(/[a-z\d]+/gi, spelled) === name;
+  } catch {
+    return false; // Not in the database.
+  }
+}
+
+function spelled(word: string): string {
+  const small = word.toLowerCase();
+  const irregular = irregularWords.find((known) => known.toLowerCase() === small);
+  return irregular ?? small.charAt(0).toUpperCase() + small.slice(1);
+}

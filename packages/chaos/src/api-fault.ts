@@ -1,0 +1,105 @@
+/*
+ * Faults for clients of the API (docs/client-faults.md). They do only what Kubernetes itself may do, so a
+ * client that fails under them can fail in any cluster.
+ */
+
+/**
+ * - `fail`: the request is not applied, and gets the Status of `code`.
+ * - `loseAnswer`: the request is applied, and its connection or stream breaks before the answer.
+ * - `delay`: the request waits for `delayMs` before it is applied.
+ * - `holdWatch`: the watch reports no changes, and ends with 410 after `delayMs` or when the fault is healed.
+ * - `lagWatch`: the watch reports each change `delayMs` later, in order.
+ * - `staleList`: lists and initial states of watches that allow it show the objects of `revision`.
+ */
+export const apiEffects = ['fail', 'loseAnswer', 'delay', 'holdWatch', 'lagWatch', 'staleList'] as const;
+export type ApiEffect = (typeof apiEffects)[number];
+
+export const apiFaultCodes = [409, 429, 500] as const;
+
+const writeVerbs = ['create', 'update', 'patch', 'delete', 'deletecollection'] as const;
+export const apiVerbs = ['get', 'list', 'watch', ...writeVerbs] as const;
+export type ApiVerb = (typeof apiVerbs)[number];
+
+/** A request matches if it matches all fields that are present. */
+export interface ApiFault {
+  readonly kind: 'api';
+  readonly effect: ApiEffect;
+
+  /** The user, after impersonation. */
+  readonly user?: string;
+  /** A group of the user. */
+  readonly group?: string;
+  /** `NAMESPACE/NAME` */
+  readonly serviceAccount?: string;
+  /** The beginning of the header User-Agent. */
+  readonly userAgent?: string;
+
+  /** Some of possibleVerbs(fault). Absent: all of those. */
+  readonly verbs?: readonly ApiVerb[];
+  /**
+   * `PLURAL[.GROUP][/SUBRESOURCE]`: `pods`, `deployments.apps`, `widgets/status`. Without a group it matches
+   * in all groups. Like in RBAC, `pods` does not match `pods/status`; the subresource `*` matches both.
+   */
+  readonly resource?: string;
+  readonly namespace?: string;
+  /** The object's name; in a creation the name or generateName of the body. A final `*` matches any rest. */
+  readonly name?: string;
+
+  /** The first matches that pass unharmed. The apiservers of a cluster count together. */
+  readonly skip?: number;
+  /** The number of matches that are hit after those. Absent: all. For watches, a match is a whole watch. */
+  readonly count?: number;
+
+  /** Required for `fail`, and only for it. */
+  readonly code?: (typeof apiFaultCodes)[number];
+  /** Only with the code 429. Default: 1. */
+  readonly retryAfterSeconds?: number;
+  /** Required for `delay` and `lagWatch`, optional for `holdWatch`. */
+  readonly delayMs?: number;
+  /** Only for `staleList`: a resourceVersion. Default: the revision at the injection. */
+  readonly revision?: number;
+  /** The fault heals by itself after this time. */
+  readonly durationMs?: number;
+}
+
+/** Returns the verbs on which Kubernetes can have the fault's effect. */
+export function possibleVerbs({ effect, code }: Pick<ApiFault, 'effect' | 'code'>): readonly ApiVerb[] {
+  if (effect === 'holdWatch' || effect === 'lagWatch') return ['watch'];
+  if (effect === 'staleList') return ['list', 'watch'];
+  return code === 409 ? writeVerbs : apiVerbs;
+}
+
+/** Faults never hit these, nor paths without a resource (health, discovery), so they can always be healed. */
+export const apiFaultExemptions: { readonly users: readonly string[]; readonly apiGroup: string } = {
+  users: ['kubelab:chaos-0', 'dashboard-0', 'kubelab:history', 'system:apiserver'],
+  apiGroup: 'chaos.kubelab.dev',
+};
+
+/** A fault that a component should have. An id stands for the same fault as long as the cluster exists. */
+export interface DesiredFault<F> {
+  readonly id: string;
+  readonly fault: F;
+}
+
+/** A fault that a component has. */
+export interface FaultActivity {
+  readonly id: string;
+  /** Hits in this component since it got the fault. The sum over all components is the fault's total. */
+  readonly hits: number;
+  /** Sentences for the user about what the fault cannot affect at the moment, and why. */
+  readonly warnings: readonly string[];
+}
+
+/** Limit of the faults of one component. */
+export const desiredFaultsMax = 100;
+
+/** Wire methods of each apiserver, for members of `kubelab:operators`. */
+export const apiFaultMethods = {
+  /**
+   * { faults: DesiredFault<ApiFault>[] } -> { faults: FaultActivity[] }. Replaces the list: known ids keep
+   * their state, and missing ones are healed. The faults are in effect when the answer arrives.
+   */
+  set: 'debug.apiFaults.set',
+  /** {} -> { faults: FaultActivity[] } */
+  list: 'debug.apiFaults.list',
+} as const;

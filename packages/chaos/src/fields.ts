@@ -1,0 +1,201 @@
+import { isTarget, targetForms } from './components.js';
+import type { LinkFault } from './contract.js';
+import { parseBandwidth, parseDuration, parseRate } from './quantities.js';
+
+/** An error in the description of a fault: its location and the expected value. */
+export class FaultError extends Error {
+  override readonly name = 'FaultError';
+  readonly path: string;
+  constructor(path: string, problem: string) {
+    super(`${path}: ${problem}`);
+    this.path = path;
+  }
+}
+
+/** Limits for the description of a fault. */
+export const faultLimits = {
+  groupsMax: 16,
+  namesMax: 64,
+  messagesMax: 32,
+  /** Limit of delays and jitter of links and disks. A longer delay would have the effect of a block. */
+  delayMsMax: 10 * 60_000,
+  durationMsMax: 24 * 3_600_000,
+  skewMsMax: 10 * 365 * 24 * 3_600_000,
+  podsMax: 1_000,
+  /** Limit of the requests that a fault skips or hits by count. */
+  requestsMax: 1_000_000,
+  textLengthMax: 512,
+} as const;
+
+/** Reads the fields of an object and remembers the names that were read, in order to reject all others. */
+export class Fields {
+  readonly #value: Readonly<Record<string, unknown>>;
+  readonly #at: string;
+  readonly #kind: string;
+  readonly #known = new Set(['kind']);
+
+  constructor(value: Readonly<Record<string, unknown>>, at: string, kind: string) {
+    this.#value = value;
+    this.#at = at;
+    this.#kind = kind;
+  }
+
+  path(field: string): string {
+    return `${this.#at}.${field}`;
+  }
+
+  take(field: string): unknown {
+    this.#known.add(field);
+    return this.#value[field] ?? undefined;
+  }
+
+  requireNoOther(): void {
+    const other = Object.keys(this.#value).find((field) => !this.#known.has(field));
+    if (other === undefined) return;
+    const known = [...this.#known].sort().join(', ');
+    throw new FaultError(
+      this.path(other),
+      `a fault of kind ${this.#kind} has no such field; it has ${known}`,
+    );
+  }
+
+  text(field: string): string | undefined {
+    const value = this.take(field);
+    if (value === undefined || value === '') return undefined;
+    if (typeof value === 'string') return value;
+    throw new FaultError(this.path(field), `must be a text, not ${show(value)}`);
+  }
+
+  /** Reads a text that narrows a fault. An empty text is an error, because it would select everything. */
+  filter<F extends string>(field: F, wanted: string, form = /./): { readonly [name in F]?: string } {
+    const value = this.take(field);
+    if (value === undefined) return {};
+    if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
+      throw new FaultError(this.path(field), `must have at most ${faultLimits.textLengthMax} characters`);
+    if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !form.test(value))
+      throw new FaultError(this.path(field), `must be ${wanted}, not ${show(value)}`);
+    const read: { [name in F]?: string } = {};
+    read[field] = value;
+    return read;
+  }
+
+  whole<F extends string>(
+    field: F,
+    { least, most }: { readonly least: number; readonly most: number },
+  ): { readonly [name in F]?: number } {
+    const value = this.take(field);
+    if (value === undefined) return {};
+    if (!isWhole(value) || value < least || value > most)
+      throw new FaultError(
+        this.path(field),
+        `must be a whole number from ${least} to ${most}, not ${show(value)}`,
+      );
+    const read: { [name in F]?: number } = {};
+    read[field] = value;
+    return read;
+  }
+
+  /** Reads a required field that has one of these values. */
+  choice<T extends string | number>(field: string, choices: readonly T[]): T {
+    const value = this.take(field);
+    const chosen = choices.find((choice) => choice === value);
+    if (chosen !== undefined) return chosen;
+    throw new FaultError(this.path(field), `must be one of ${choices.join(', ')}, not ${show(value)}`);
+  }
+
+  flag(field: string): boolean {
+    const value = this.take(field);
+    if (value === undefined || typeof value === 'boolean') return value === true;
+    throw new FaultError(this.path(field), `must be true or false, not ${show(value)}`);
+  }
+
+  target(field: string): string {
+    return requireTarget(this.take(field), this.path(field));
+  }
+
+  /** Reads one end of a link: a target or `*`. */
+  end(field: string): string {
+    const value = this.take(field);
+    return value === '*' ? '*' : requireTarget(value, this.path(field), ", or '*' for every component");
+  }
+
+  names(
+    field: string,
+    most: number,
+    wanted = 'kinds of messages: [AppendEntries]',
+  ): readonly string[] | undefined {
+    const value = this.take(field);
+    if (value === undefined) return undefined;
+    const isList = Array.isArray(value) && value.length > 0 && value.length <= most;
+    const names: unknown[] = isList ? value : [];
+    const texts = names.filter((name) => typeof name === 'string' && name !== '').map(String);
+    if (texts.length > 0 && texts.length === names.length) return texts;
+    throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${wanted}`);
+  }
+
+  /** Reads a time from `NAMEMs` (a number) or `NAME` (text). */
+  duration<F extends string>(
+    field: F,
+    { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},
+  ): { readonly [name in `${F}Ms`]?: number } {
+    const inMs: `${F}Ms` = `${field}Ms`;
+    const number = this.take(inMs);
+    const text = this.take(field);
+    if (number === undefined && text === undefined) return {};
+    const ms =
+      typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
+    const given = number === undefined ? field : inMs;
+    const wanted = number === undefined ? 'a time like 500ms, 30s or 5m' : 'a number of milliseconds';
+    if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
+      throw new FaultError(this.path(given), `must be ${wanted}, not ${show(number ?? text)}`);
+    if (ms < least || ms > most)
+      throw new FaultError(this.path(given), `must be at least ${least} ms and at most ${most} ms`);
+    const read: { [name in `${F}Ms`]?: number } = {};
+    read[inMs] = ms;
+    return read;
+  }
+
+  rate<F extends string>(field: F): { readonly [name in F]?: number } {
+    const value = this.take(field);
+    if (value === undefined) return {};
+    const rate = typeof value === 'string' ? parseRate(value) : value;
+    if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
+      throw new FaultError(
+        this.path(field),
+        `must be a rate from 0 to 1, or from 0% to 100%, not ${show(value)}`,
+      );
+    const read: { [name in F]?: number } = {};
+    read[field] = rate;
+    return read;
+  }
+
+  bandwidth(): Pick<LinkFault, 'bandwidthBytesPerSecond'> {
+    const text = this.take('bandwidth');
+    const number = this.take('bandwidthBytesPerSecond');
+    if (text === undefined && number === undefined) return {};
+    const rate = typeof text === 'string' ? parseBandwidth(text) : number;
+    if (typeof rate === 'number' && rate >= 1 && Number.isFinite(rate))
+      return { bandwidthBytesPerSecond: rate };
+    const field = text === undefined ? 'bandwidthBytesPerSecond' : 'bandwidth';
+    throw new FaultError(this.path(field), `must be at least 1 byte per second, such as 64KB/s or 1MiB/s`);
+  }
+}
+
+export function requireTarget(value: unknown, path: string, orElse = ''): string {
+  if (typeof value === 'string' && isTarget(value)) return value;
+  throw new FaultError(path, `must be ${targetForms}${orElse}, not ${show(value)}`);
+}
+
+function isWhole(value: unknown): value is number {
+  return typeof value === 'number' && Number.isInteger(value);
+}
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function show(value: unknown): string {
+  return value === undefined ? 'nothing' : JSON.stringify(value);
+}
+
+export const namespaceForm = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;

@@ -1,0 +1,67 @@
+// The user's side of the kinds `podPartition` and `podDelay`: parser, description and rules of the schema.
+import { FaultError, Fields, faultLimits, isRecord, namespaceForm, show } from '../fields.js';
+import type { PodNetworkFault, PodSet } from '../pod-fault.js';
+import { formatDuration } from '../quantities.js';
+
+const podNameForm = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;
+
+export function parsePodNetworkFault(kind: PodNetworkFault['kind'], fields: Fields): PodNetworkFault {
+  const from = parsePodSet(fields.take('from'), fields.path('from'), kind);
+  const to = parsePodSet(fields.take('to'), fields.path('to'), kind);
+  if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
+    throw new FaultError(fields.path('to'), `must have other pods than ${describePodSet(from)}`);
+  const direction = fields.flag('oneWay') ? { oneWay: true } : {};
+  if (kind === 'podPartition') return { kind, from, to, ...direction };
+  const { delayMs } = fields.duration('delay', { least: 1, most: faultLimits.delayMsMax });
+  if (delayMs === undefined) throw new FaultError(fields.path('delay'), 'must be a time such as 200ms');
+  return { kind, from, to, delayMs, ...direction };
+}
+
+/** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
+function parsePodSet(given: unknown, path: string, kind: PodNetworkFault['kind']): PodSet {
+  const value = typeof given === 'string' && given !== '' ? expand(given) : given;
+  if (!isRecord(value))
+    throw new FaultError(
+      path,
+      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${show(given)}`,
+    );
+  const other = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
+  if (other !== undefined)
+    throw new FaultError(`${path}.${other}`, 'pods are chosen by namespace, and selector or name');
+  const fields = new Fields(value, path, kind);
+  const pods: PodSet = {
+    namespace: 'default',
+    ...fields.filter('namespace', 'the name of a namespace', namespaceForm),
+    ...fields.filter('selector', 'a label selector such as app=db', /\S/),
+    ...fields.filter('name', 'the name of a pod', podNameForm),
+  };
+  if (pods.name !== undefined && pods.selector !== undefined)
+    throw new FaultError(fields.path('selector'), 'set either a selector (app=db) or a name');
+  return pods;
+}
+
+/** A namespace has no dots, so the slash in `app.kubernetes.io/name=db` belongs to the label. */
+function expand(text: string): PodSet {
+  const [, namespace = 'default', pods = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
+  if (pods === '*') return { namespace };
+  return podNameForm.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
+}
+
+export function describePodSet({ namespace, name, selector }: PodSet): string {
+  return `${namespace}/${name ?? selector ?? '*'}`;
+}
+
+export function describePodNetworkFault(fault: PodNetworkFault): string {
+  const ends = [fault.from, fault.to].map(describePodSet);
+  const isOneWay = fault.oneWay === true;
+  if (fault.kind === 'podPartition') return `partition pods ${ends.join(isOneWay ? ' -x-> ' : ' | ')}`;
+  return `pods ${ends.join(isOneWay ? ' -> ' : ' <-> ')}: ${formatDuration(fault.delayMs)} late`;
+}
+
+export const podNetworkFaultRules = [
+  {
+    rule: "!(self.kind in ['podPartition', 'podDelay']) || (has(self.from) && has(self.to))",
+    message: 'a fault between pods needs from and to, such as db-0 and shop/app=db',
+  },
+  { rule: "self.kind != 'podDelay' || has(self.delay)", message: 'podDelay needs a delay, such as 200ms' },
+];

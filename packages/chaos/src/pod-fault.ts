@@ -1,0 +1,48 @@
+/*
+ * Faults of the network between pods (docs/client-faults.md). They affect each pair of a pod of `from` and
+ * another pod of `to`, also established connections and pods that are created later. The sets may overlap:
+ * the name `db-0` and the selector `app=db` separate db-0 from its peers.
+ */
+
+/** Pods of a namespace: those with these labels, the pod with this name, or without both all of them. */
+export interface PodSet {
+  readonly namespace: string;
+  /** A label selector as for kubectl: `app=db,role!=primary`. */
+  readonly selector?: string;
+  readonly name?: string;
+}
+
+interface BetweenPods {
+  readonly from: PodSet;
+  readonly to: PodSet;
+  /** The fault heals by itself after this time. */
+  readonly durationMs?: number;
+}
+
+/** Nothing arrives, and nothing is refused. Connections continue after the fault, unless they timed out. */
+export interface PodPartitionFault extends BetweenPods {
+  readonly kind: 'podPartition';
+  /** Blocks only the TCP connections that `from` opens or has opened, and the datagrams that it sends. */
+  readonly oneWay?: boolean;
+}
+
+/** Data arrives later in each direction, so a round trip takes twice `delayMs` longer. */
+export interface PodDelayFault extends BetweenPods {
+  readonly kind: 'podDelay';
+  readonly delayMs: number;
+  /** Delays only the data that `from` sends. */
+  readonly oneWay?: boolean;
+}
+
+export type PodNetworkFault = PodPartitionFault | PodDelayFault;
+
+/**
+ * Wire methods of each kube-proxy, for members of `kubelab:operators`. All kube-proxies need the same list,
+ * also those of nodes that are added later. Hits are packets, and connections through Services.
+ */
+export const podFaultMethods = {
+  /** { faults: DesiredFault<PodNetworkFault>[] } -> { faults: FaultActivity[] }, like apiFaultMethods.set. */
+  set: 'debug.podFaults.set',
+  /** {} -> { faults: FaultActivity[] } */
+  list: 'debug.podFaults.list',
+} as const;

@@ -1,0 +1,17 @@
+// Parts of the OpenAPI schema of Fault objects.
+
+export const text = (description: string) => ({ type: 'string', description });
+export const time = (description: string) => ({
+  ...text(`${description} 500ms, 30s, 5m`),
+  pattern: '^[+-]?([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$',
+});
+export const flag = (description: string) => ({ type: 'boolean', description });
+export const rate = (description: string) => ({ type: 'number', minimum: 0, maximum: 1, description });
+export const list = (items: object, maxItems: number, description: string) => ({
+  type: 'array',
+  items,
+  maxItems,
+  description,
+});
+
+export const whole = (minimum: number, description: string) => ({ type: 'integer', minimum, description });

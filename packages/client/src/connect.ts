@@ -1,0 +1,20 @@
+import type { WireContext } from '@kubelab/wire';
+import type { KubeconfigConnection } from './https/index.js';
+import { connectApiserver } from './wire-transport.js';
+
+type WireOptions = Parameters<typeof connectApiserver>[1];
+
+/** Connects over WebSocket, or over HTTPS if there is a kubeconfig. Rejects with UserFileError. */
+export async function connectCluster(
+  context: WireContext,
+  { kubeconfig, ...options }: WireOptions & { readonly kubeconfig: string | undefined },
+): Promise<KubeconfigConnection> {
+  if (kubeconfig === undefined)
+    return { transport: connectApiserver(context, options), caPem: options.tls.caPem };
+  const { connectKubeconfig } = await import('./https/index.js');
+  const { log, component } = context.telemetry;
+  return connectKubeconfig(
+    { world: context.world, log },
+    { path: kubeconfig, userAgent: `${component}/kubelab` },
+  );
+}

@@ -1,0 +1,93 @@
+import { createSecureContext } from 'node:tls';
+import { ApiError, statusErrors } from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import { readPemFile, UserFileError, type World } from '@kubelab/world';
+import type { ApiTransport } from '../transport.js';
+import { readKubeconfig } from './kubeconfig.js';
+import { httpsTransport } from './transport.adapter.js';
+
+/** As in client-go. */
+const tokenFileMs = 60_000;
+/** A lasting problem is logged this often. */
+const warningMs = 30_000;
+
+export interface KubeconfigConnection {
+  readonly transport: ApiTransport;
+  /** The authority of the server's certificate, if the kubeconfig names one. */
+  readonly caPem: string | undefined;
+}
+
+/** Returns the way to the apiserver of a kubeconfig, without connecting. Rejects with UserFileError. */
+export async function connectKubeconfig(
+  { world, log }: { readonly world: World; readonly log: Logger },
+  { path, userAgent }: { readonly path: string; readonly userAgent: string },
+): Promise<KubeconfigConnection> {
+  const context = await readKubeconfig(world.disk, path);
+  const { server, caPem, token, tokenFile } = context;
+  const tls = { ca: caPem, cert: context.certPem, key: context.keyPem };
+  let warnedMs = Number.NEGATIVE_INFINITY;
+  const warn = (problem: string) => {
+    if (world.clock.monotonicMs() - warnedMs < warningMs) return;
+    warnedMs = world.clock.monotonicMs();
+    log.warn({ server, kubeconfig: path }, problem);
+  };
+  let readToken: (() => Promise<string>) | undefined;
+  try {
+    createSecureContext(tls);
+    if (tokenFile !== undefined) readToken = await followToken(world, tokenFile, warn);
+    else if (token !== undefined) {
+      const word = checked(token);
+      readToken = async () => word;
+    }
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    throw new UserFileError({ file: path }, `the credentials cannot be used: ${error.message}`);
+  }
+  const transport = httpsTransport({
+    url: server,
+    userAgent,
+    tls: { ...tls, servername: context.serverName, rejectUnauthorized: !context.skipsVerification },
+    token: readToken,
+    broken: (error, wasSent) => {
+      const message = `the apiserver cannot be reached: ${error.message}`;
+      if (error.name !== 'AbortError') warn(message);
+      // 504 tells the caller that its write may have been executed.
+      const { status } = wasSent ? statusErrors.timeout(message) : statusErrors.serviceUnavailable(message);
+      return new ApiError({ ...status, details: { retryAfterSeconds: 1 } });
+    },
+  });
+  const request: ApiTransport['request'] = async (given) => {
+    const response = await transport.request(given);
+    if (response.code === 401) warn('the apiserver does not accept the credentials of the kubeconfig');
+    if (response.code === 403 && given.path.includes('/namespaces/kube-system/leases'))
+      warn(
+        "the user of the kubeconfig may not use the Lease, so this instance cannot lead; see 'kubelab roles --help'",
+      );
+    return response;
+  };
+  return { transport: { ...transport, request }, caPem };
+}
+
+function checked(text: string): string {
+  const token = text.trim();
+  if (!/^[!-~]+$/.test(token)) throw new Error('the token must be one word of ASCII characters');
+  return token;
+}
+
+/** Reads a token now. The result reads it again when it is old, and keeps the last one if that fails. */
+async function followToken({ disk, clock }: World, path: string, warn: (problem: string) => void) {
+  const read = async () => checked(await readPemFile(disk, path));
+  let token = await read();
+  let readMs = clock.monotonicMs();
+  return async () => {
+    if (clock.monotonicMs() - readMs < tokenFileMs) return token;
+    readMs = clock.monotonicMs();
+    try {
+      token = await read();
+    } catch (error) {
+      if (!(error instanceof Error)) throw error;
+      warn(`the token cannot be read again: ${error.message}`);
+    }
+    return token;
+  };
+}

@@ -1,0 +1,2 @@
+export { connectKubeconfig, type KubeconfigConnection } from './connect.adapter.js';
+export { httpsTransport, requestTimeoutMs } from './transport.adapter.js';

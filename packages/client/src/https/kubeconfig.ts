@@ -1,0 +1,96 @@
+import { dirname, resolve } from 'node:path';
+import { isObject, parseFirstDocument } from '@kubelab/api';
+import { type Disk, DiskError, readPemFile, readUserFile, UserFileError, withFileName } from '@kubelab/world';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The current context of a kubeconfig, with the contents of the files that it names. */
+export interface KubeconfigContext {
+  /** Without a slash at its end. */
+  readonly server: string;
+  readonly serverName: string | undefined;
+  readonly skipsVerification: boolean;
+  readonly caPem: string | undefined;
+  readonly certPem: string | undefined;
+  readonly keyPem: string | undefined;
+  readonly token: string | undefined;
+  /** An absolute path. It takes precedence over `token`. */
+  readonly tokenFile: string | undefined;
+}
+
+const credentials = 'give the user a client certificate, a token or a tokenFile instead';
+/** Fields that change who calls or on which way, so they must not be ignored. */
+const unsupported: Readonly<Record<string, string>> = {
+  exec: `plugins for credentials are not run; ${credentials}`,
+  'auth-provider': credentials,
+  username: credentials,
+  as: 'use the credentials of that user',
+  'proxy-url': 'name a server that can be reached without a proxy',
+};
+
+/** Reads https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/. Rejects with UserFileError. */
+export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
+  try {
+    return await contextOf(disk, path);
+  } catch (error) {
+    if (error instanceof DiskError) throw new UserFileError({ file: path }, error.message, { cause: error });
+    throw withFileName(path, error);
+  }
+}
+
+async function contextOf(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
+  const config = parseFirstDocument(await readUserFile(disk, path));
+  if (!isObject(config)) throw mistake('this is not a kubeconfig');
+  const current = textOf(config, 'current-context');
+  if (current === undefined) throw mistake("it has no current-context; 'kubectl config use-context' sets it");
+  const context = entryOf(config, 'context', current);
+  const cluster = entryOf(config, 'cluster', textOf(context, 'cluster') ?? '');
+  const userName = textOf(context, 'user');
+  const user = userName === undefined ? {} : entryOf(config, 'user', userName);
+  for (const [field, remedy] of Object.entries(unsupported))
+    if (user[field] || cluster[field]) throw mistake(`"${field}" is not supported: ${remedy}`);
+  const server = textOf(cluster, 'server') ?? '';
+  if (!server.startsWith('https://') || !URL.canParse(server))
+    throw mistake('the server of the cluster must be a URL like https://127.0.0.1:6443');
+  const pathOf = (fields: Fields, name: string) => {
+    const file = textOf(fields, name);
+    return file === undefined ? undefined : resolve(dirname(path), file);
+  };
+  const pemOf = async (fields: Fields, name: string) => {
+    const data = textOf(fields, `${name}-data`);
+    const file = pathOf(fields, name);
+    const pem = data === undefined ? file && (await readPemFile(disk, file)) : decoded(data);
+    if (pem !== undefined && !pem.includes('-----BEGIN ')) throw mistake(`"${name}" is not in PEM format`);
+    return pem;
+  };
+  const [certPem, keyPem] = [await pemOf(user, 'client-certificate'), await pemOf(user, 'client-key')];
+  if ((certPem === undefined) !== (keyPem === undefined))
+    throw mistake('the user needs both "client-certificate" and "client-key"');
+  return {
+    server: server.replace(/\/+$/, ''),
+    serverName: textOf(cluster, 'tls-server-name'),
+    skipsVerification: cluster['insecure-skip-tls-verify'] === true,
+    caPem: await pemOf(cluster, 'certificate-authority'),
+    certPem,
+    keyPem,
+    token: textOf(user, 'token'),
+    tokenFile: pathOf(user, 'tokenFile'),
+  };
+}
+
+const mistake = (reason: string) => new UserFileError({}, reason);
+const decoded = (base64: string) => Buffer.from(base64, 'base64').toString();
+
+function textOf(fields: Fields, name: string): string | undefined {
+  const value = fields[name] ?? '';
+  if (typeof value !== 'string') throw mistake(`"${name}" must be a text`);
+  return value === '' ? undefined : value;
+}
+
+function entryOf(config: Fields, kind: 'context' | 'cluster' | 'user', name: string): Fields {
+  const list: unknown = config[`${kind}s`];
+  const entry: unknown = Array.isArray(list) ? list.find((item) => item?.name === name) : undefined;
+  if (!isObject(entry)) throw mistake(`it has no ${kind} "${name}"`);
+  const fields = entry[kind];
+  return isObject(fields) ? fields : {};
+}

@@ -1,0 +1,94 @@
+import type { IncomingMessage } from 'node:http';
+import { type RequestOptions, request } from 'node:https';
+import { buffer } from 'node:stream/consumers';
+import type { ApiRequest, ApiTransport } from '../transport.js';
+
+export interface HttpsServer {
+  /** `https://HOST:PORT`, perhaps with a path that precedes all others. */
+  readonly url: string;
+  readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
+  readonly userAgent: string;
+  /** Returns the bearer token. It is called for each request, because tokens in files are renewed. */
+  readonly token?: (() => Promise<string>) | undefined;
+  /** Returns the error for a connection that failed. With `wasSent`, the server may have got the request. */
+  readonly broken: (error: NodeJS.ErrnoException, wasSent: boolean) => Error;
+}
+
+/** Longer than the apiserver's own limit of one minute, so that its answer arrives first. */
+export const requestTimeoutMs = 70_000;
+/** As in client-go. */
+const handshakeTimeoutMs = 10_000;
+/** As in client-go. A watch whose server has vanished ends when these probes fail. */
+const keepAliveMs = 30_000;
+
+/** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and repeats nothing. */
+export function httpsTransport(server: HttpsServer): ApiTransport {
+  const broken = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
+  return {
+    request: async (given) => {
+      const ending = new AbortController();
+      const abort = () => ending.abort();
+      const timer = setTimeout(abort, given.deadlineMs ?? requestTimeoutMs);
+      given.signal?.addEventListener('abort', abort);
+      if (given.signal?.aborted === true) abort();
+      try {
+        const response = await send(server, { ...given, signal: ending.signal });
+        const body = await buffer(response).catch((error: unknown) => Promise.reject(broken(error)));
+        return { ...headOf(response), body };
+      } finally {
+        clearTimeout(timer);
+        given.signal?.removeEventListener('abort', abort);
+      }
+    },
+    stream: async (given) => {
+      const response = await send(server, given);
+      response.socket.setKeepAlive(true, keepAliveMs);
+      const chunks = async function* () {
+        try {
+          for await (const bytes of response) yield { bytes, trace: undefined };
+        } catch (error) {
+          throw broken(error);
+        }
+      };
+      return { ...headOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
+    },
+    // Idle connections belong to the global agent of Node.js, and do not keep the process alive.
+    close: () => Promise.resolve(),
+  };
+}
+
+async function send(server: HttpsServer, { method, path, query = {}, body, signal, ...given }: ApiRequest) {
+  const url = new URL(`${server.url}${path}`);
+  for (const [name, value] of Object.entries(query))
+    if (value !== undefined) url.searchParams.set(name, value);
+  const token = await server.token?.();
+  const headers = {
+    'user-agent': server.userAgent,
+    'content-type': 'application/json',
+    'content-length': body?.byteLength ?? 0,
+    accept: 'application/json, */*',
+    ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+    ...(given.trace === undefined ? {} : { traceparent: given.trace }),
+    ...given.headers,
+  };
+  return new Promise<IncomingMessage>((resolve, reject) => {
+    let wasSent = false;
+    const sent = request(url, { ...server.tls, method, headers, signal }, resolve);
+    sent.on('socket', (socket) => {
+      wasSent = !socket.connecting;
+      if (wasSent) return;
+      const timer = setTimeout(() => sent.destroy(new Error('TLS handshake timeout')), handshakeTimeoutMs);
+      socket.once('close', () => clearTimeout(timer));
+      socket.once('secureConnect', () => {
+        clearTimeout(timer);
+        wasSent = true;
+      });
+    });
+    sent.on('error', (error) => reject(server.broken(error, wasSent))).end(body);
+  });
+}
+
+function headOf({ statusCode = 0, headers }: IncomingMessage) {
+  const texts = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
+  return { code: statusCode, headers: Object.fromEntries(texts) };
+}

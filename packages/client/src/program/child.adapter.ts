@@ -1,0 +1,113 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Longer lines of output are split. */
+const lineLengthMax = 8_192;
+/** The time for the last output of a program that has ended. Its children may keep the pipes open. */
+const drainMs = 200;
+/**
+ * The supervisor signals the whole process group, and Kubernetes' programs take a second SIGTERM as the
+ * order to exit without releasing their Lease. So a program gets this long before it is signalled here.
+ */
+const ownEndMs = 500;
+const stopGraceMs = 3_000;
+
+/**
+ * A shell that ends the program ($1) when the host ($2) has ended, even by SIGKILL: its input closes then. A
+ * line there says that the program has ended already. The program's children are in the host's process
+ * group, which exists under that number only if the host leads it.
+ */
+const watchdog = 'read _ || kill -s KILL "$1"; read _; kill -s KILL -- "-$2"';
+
+export interface Child {
+  /** 0 if it could not be started. */
+  readonly pid: number;
+  /** Resolves after its last output, with words such as `ended with exit code 1`. */
+  readonly ended: Promise<string>;
+  /** Its resident memory; 0 if the system does not report it. */
+  memoryBytes(): number;
+  stop(): Promise<void>;
+}
+
+export interface ChildOptions {
+  readonly path: string;
+  readonly args: readonly string[];
+  readonly directory: string;
+  /** Added to the variables of this process. */
+  readonly env: Readonly<Record<string, string>>;
+  /** Called for each line of stdout and stderr. */
+  readonly output: (line: string) => void;
+}
+
+/** This process's Node.js runs these files, so they need not be executable. */
+export const isNodeScript = (path: string): boolean => /\.[cm]?js$/.test(path);
+
+/** Starts a program in this process group, so that the signals for a component reach both. */
+export async function startChild({ path, args, directory, env, output }: ChildOptions): Promise<Child> {
+  const [command, first] = isNodeScript(path) ? [process.execPath, [path]] : [path, []];
+  const child = spawn(command, [...first, ...args], {
+    cwd: directory,
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const { pid } = child;
+  if (pid === undefined) return notStarted((await once(child, 'error'))[0]);
+  // In a session of its own, it also works while the component is paused.
+  const guard = spawn('/bin/sh', ['-c', watchdog, 'watchdog', String(pid), String(process.pid)], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  });
+  guard.unref();
+  if (guard.stdin instanceof Socket) guard.stdin.unref();
+  guard.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
+  for (const stream of [child.stdout, child.stderr]) readLines(stream, output);
+  const closed = once(child, 'close');
+  const ended = once(child, 'exit').then(async ([code, signal]) => {
+    guard.stdin.write('\n');
+    await Promise.race([closed, sleep(drainMs)]);
+    return signal === null ? `ended with exit code ${code}` : `ended by ${signal}`;
+  });
+  const stop = async () => {
+    const timers = [
+      setTimeout(() => child.kill('SIGTERM'), ownEndMs),
+      setTimeout(() => child.kill('SIGKILL'), stopGraceMs),
+    ];
+    await ended;
+    for (const timer of timers) clearTimeout(timer);
+  };
+  return { pid, ended, stop, memoryBytes: () => residentBytes(pid) };
+}
+
+function notStarted(error: NodeJS.ErrnoException): Child {
+  const reasons: Readonly<Record<string, string>> = {
+    ENOENT: 'it is missing, or so is the interpreter or the C library that it needs',
+    EACCES: 'it is not executable for this user',
+  };
+  const ended = Promise.resolve(`cannot be started: ${reasons[error.code ?? ''] ?? error.message}`);
+  return { pid: 0, ended, stop: async () => undefined, memoryBytes: () => 0 };
+}
+
+function readLines(stream: Readable, output: (line: string) => void): void {
+  let rest = '';
+  const emit = (line: string) => {
+    for (let at = 0; at < line.length; at += lineLengthMax) output(line.slice(at, at + lineLengthMax));
+  };
+  stream.setEncoding('utf8').on('data', (text: string) => {
+    const lines = `${rest}${text}`.split(/\r?\n/);
+    rest = (lines.at(-1)?.length ?? 0) < lineLengthMax ? (lines.pop() ?? '') : '';
+    for (const line of lines) emit(line);
+  });
+  stream.on('end', () => emit(rest));
+}
+
+function residentBytes(pid: number): number {
+  try {
+    return Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
+  } catch {
+    return 0; // The program has ended, or this is not Linux.
+  }
+}

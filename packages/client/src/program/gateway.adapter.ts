@@ -1,0 +1,125 @@
+import { timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer } from 'node:https';
+import { ApiError, statusErrors } from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import { refuseUpgrade, requestUrl, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
+import type { ApiRequest, ApiTransport } from '../transport.js';
+
+/** More than the apiserver accepts, so that its refusal is the usual one. */
+const bodyBytesMax = 4 * 2 ** 20;
+const connectionsMax = 2_000;
+/** Longer than Go keeps an idle connection (90 s), so that no request meets one that is closing. */
+const idleMs = 120_000;
+/** The apiserver's own limit. */
+const deadlineMs = 60_000;
+const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
+const forwardedHeaders = /^(accept|content-type|user-agent|if-none-match|impersonate-.+)$/;
+
+export interface GatewayOptions {
+  readonly transport: ApiTransport;
+  readonly tls: TlsMaterial;
+  readonly log: Logger;
+  /** A request with this bearer token has the identity of the transport. */
+  readonly token: string;
+}
+
+/**
+ * Serves the API over HTTPS on a free port of 127.0.0.1, and passes each request to the transport. Other
+ * tokens, such as those of service accounts, are passed on for the apiserver to check. Requests without a
+ * token are refused, because every user of the machine can connect.
+ */
+export async function serveGateway(options: GatewayOptions): Promise<{ url: string; close(): void }> {
+  const server = createServer({ cert: options.tls.certPem, key: options.tls.keyPem });
+  server.maxConnections = connectionsMax;
+  server.keepAliveTimeout = idleMs;
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  serveHttpSafely(server, {
+    request: (request, response) => serve(options, request, response),
+    upgrade: (_request, socket) => refuseUpgrade(socket, 501),
+    failed: (error) => options.log.warn({ error }, 'a request of the program could not be answered'),
+  });
+  const address = server.address();
+  if (address === null || typeof address === 'string') throw new Error('the gateway has no port');
+  return {
+    url: `https://127.0.0.1:${address.port}`,
+    close: () => server.close().closeAllConnections(),
+  };
+}
+
+async function serve(
+  { transport, token }: GatewayOptions,
+  incoming: IncomingMessage,
+  response: ServerResponse,
+) {
+  const gone = new AbortController();
+  response.on('close', () => gone.abort());
+  try {
+    const request = { signal: gone.signal, ...(await requestOf(incoming, token)) };
+    if (!isStream(request)) {
+      const { code, headers, body } = await transport.request(request);
+      response.writeHead(code, { ...headers, 'content-length': body.byteLength }).end(body);
+      return;
+    }
+    const stream = await transport.stream(request);
+    response.writeHead(stream.code, stream.headers).flushHeaders();
+    for await (const { bytes } of stream)
+      if (!response.write(bytes)) await once(response, 'drain', { signal: gone.signal });
+    response.end();
+  } catch (error) {
+    if (gone.signal.aborted) return;
+    if (!(error instanceof ApiError)) throw error;
+    // A watch that broke just ends, and the program opens the next one, at another apiserver.
+    if (response.headersSent) response.end();
+    else
+      response
+        .writeHead(error.code, { 'content-type': 'application/json' })
+        .end(JSON.stringify(error.status));
+  }
+}
+
+async function requestOf(incoming: IncomingMessage, token: string): Promise<ApiRequest> {
+  const { authorization = '', traceparent } = incoming.headers;
+  if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
+  const method = methods.find((known) => known === incoming.method);
+  if (method === undefined) throw statusErrors.badRequest(`the method ${incoming.method} is not passed on`);
+  const headers: Record<string, string | string[]> = {};
+  for (const [name, values = []] of Object.entries(incoming.headersDistinct))
+    if (forwardedHeaders.test(name))
+      headers[name] = name.startsWith('impersonate-') ? values : values.join(',');
+  if (!isSame(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
+  const url = requestUrl(incoming);
+  return {
+    method,
+    path: url.pathname,
+    query: Object.fromEntries(url.searchParams),
+    headers,
+    body: await bodyOf(incoming),
+    trace: typeof traceparent === 'string' ? traceparent : undefined,
+    deadlineMs,
+  };
+}
+
+function isSame(given: string, token: string): boolean {
+  const [left, right] = [Buffer.from(given), Buffer.from(token)];
+  return left.length === right.length && timingSafeEqual(left, right);
+}
+
+async function bodyOf(incoming: IncomingMessage): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of incoming) {
+    size += chunk.length;
+    if (size <= bodyBytesMax) chunks.push(chunk);
+  }
+  if (size > bodyBytesMax) throw statusErrors.tooLarge(bodyBytesMax);
+  return Buffer.concat(chunks);
+}
+
+function isStream({ method, path, query: { watch, follow } = {} }: ApiRequest): boolean {
+  const isSet = (value: string | undefined) => value !== undefined && !/^(false|0)$/i.test(value);
+  return (
+    method === 'GET' && (isSet(watch) || isSet(follow) || /^\/(api|apis\/[^/]+)\/[^/]+\/watch\//.test(path))
+  );
+}

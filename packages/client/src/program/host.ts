@@ -1,0 +1,190 @@
+import { basename } from 'node:path';
+import { printable } from '@kubelab/telemetry';
+import type { TlsMaterial } from '@kubelab/world';
+import type { ApiRequest, ApiTransport } from '../transport.js';
+import { startChild } from './child.adapter.js';
+import { serveGateway } from './gateway.adapter.js';
+import { InferredTraces } from './inferred-traces.js';
+import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
+
+/** A program that fails at its start usually does so within this time. */
+const settleMs = 1_000;
+/** A program of the user that makes no request counts as ready after this time. */
+const quietMs = 5_000;
+/** The lines of output that explain an end, and the length of each. */
+const lastLinesMax = 8;
+const lastLineLengthMax = 220;
+/** The time in which a signal to the process group reaches this process too. */
+const signalMs = 100;
+
+/** Another program that runs in the place of a scheduler or a controller-manager. */
+export interface ProgramConfig {
+  readonly path: string;
+  /** The user's arguments. `$(KUBECONFIG)` in them stands for the path of the kubeconfig. */
+  readonly args: readonly string[];
+  /** The working directory, which also gets the kubeconfig. An absolute path. */
+  readonly directory: string;
+  /** If the program ends before it was ready, `program.failure` can be read for this long. Default: 0. */
+  readonly failureMs?: number;
+}
+
+export interface HostOptions extends ObservedLeaseOptions {
+  readonly program: ProgramConfig;
+  readonly tls: TlsMaterial;
+  /** Further flags for Kubernetes' own program, unless the user gives them. */
+  readonly kubernetesFlags: Readonly<Record<string, string>>;
+}
+
+/** The parts of a running component that depend on the program. */
+export interface HostedProgram {
+  readonly program: {
+    readonly name: string;
+    readonly pid: number;
+    memoryBytes(): number;
+    failure(): string | undefined;
+  };
+  /** Resolves with the program's last output if it ends by itself. */
+  readonly failed: Promise<Error>;
+  role(): string;
+  ready(): boolean;
+  stop(): Promise<void>;
+}
+
+export const kubeconfigOf = ({ directory }: ProgramConfig): string => `${directory}/kubeconfig`;
+
+/** Kubernetes' programs have the names of their Leases. `kube-scheduler-1.34` counts, too. */
+export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boolean =>
+  basename(path).startsWith(lease);
+
+/** Returns the flags that Kubernetes' own program needs here, and then the user's arguments. */
+export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
+  const { program, lease, kubernetesFlags } = options;
+  const kubeconfig = kubeconfigOf(program);
+  const own = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
+  if (!isKubernetesProgram(program, lease)) return own;
+  const given = new Set(own.map((argument) => argument.split('=')[0]));
+  // By default they listen on all addresses, with a port that only one of them can have.
+  const flags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
+  const missing = Object.entries(flags).filter(([flag]) => !given.has(`--${flag}`));
+  return [...missing.map(([flag, value]) => `--${flag}=${value}`), ...own];
+}
+
+/** Runs a program with a kubeconfig that leads through `transport`, and logs its output. */
+export async function hostProgram(options: HostOptions): Promise<HostedProgram> {
+  const { world, telemetry, program, tls } = options;
+  const { log } = telemetry;
+  const name = basename(program.path);
+  const lease = new ObservedLease(options);
+  const traces = new InferredTraces(telemetry.tracer, world.clock, name);
+  const { transport, calls } = observed(options.transport, lease, traces);
+  const token = world.random.id(43);
+  const gateway = await serveGateway({ transport, tls, log, token });
+  await world.disk.makeDirectory(program.directory, { private: true });
+  const kubeconfig = kubeconfigText({ server: gateway.url, caPem: tls.caPem, token });
+  await world.disk.writeFileAtomic(kubeconfigOf(program), kubeconfig, { mode: 0o600 });
+  const lastLines: string[] = [];
+  const output = (line: string) => {
+    // The frames of a stack would push out the message of the error.
+    if (!/^\s+at /.test(line)) lastLines.push(printable(line.slice(0, lastLineLengthMax)));
+    if (lastLines.length > lastLinesMax) lastLines.shift();
+    log[levelOf(line)]({ program: name }, line);
+  };
+  const args = argumentsOf(options);
+  const child = await startChild({ ...program, args, env: { KUBECONFIG: kubeconfigOf(program) }, output });
+  if (child.pid > 0) log.info({ program: name, pid: child.pid }, 'the program has started');
+  const startedMs = world.clock.monotonicMs();
+  let [isStopping, wasReady] = [false, false];
+  let failure: string | undefined;
+  const failed = new Promise<Error>((resolve) => {
+    void child.ended.then(async (how) => {
+      const message = [`${program.path} ${how}`, ...lastLines].join('\n');
+      failure = message;
+      lease.stop();
+      await world.timers.sleep(signalMs + (wasReady ? 0 : (program.failureMs ?? 0)));
+      if (isStopping) return;
+      // The stack of this process says nothing about the program's error.
+      resolve(Object.assign(new Error(message), { stack: message }));
+    });
+  });
+  const mayBeQuiet = !isKubernetesProgram(program, options.lease);
+  return {
+    program: { name, pid: child.pid, memoryBytes: child.memoryBytes, failure: () => failure },
+    failed,
+    role: () => lease.role,
+    ready: () => {
+      const ageMs = world.clock.monotonicMs() - startedMs;
+      if (isStopping || failure !== undefined || ageMs < settleMs) return false;
+      wasReady = calls.answered || (mayBeQuiet && !calls.made && ageMs >= quietMs) || wasReady;
+      return wasReady;
+    },
+    stop: async () => {
+      isStopping = true;
+      await child.stop();
+      gateway.close();
+    },
+  };
+}
+
+/** Returns a transport that shows all traffic to `lease` and `traces`. */
+function observed(inner: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
+  const calls = { made: false, answered: false };
+  const prepared = (request: ApiRequest): ApiRequest => {
+    calls.made = true;
+    return { ...request, headers: preferJson(request), trace: request.trace ?? traces.of(request) };
+  };
+  const transport: ApiTransport = {
+    request: async (request) => {
+      const response = await inner.request(prepared(request));
+      calls.answered ||= response.code < 400;
+      return lease.observe(request, response);
+    },
+    stream: async (request) => {
+      const stream = await inner.stream(prepared(request));
+      calls.answered ||= stream.code < 400;
+      const isJson = stream.headers['content-type'] === 'application/json';
+      const chunks = async function* () {
+        for await (const chunk of stream) {
+          if (isJson) traces.received(request.path, chunk.bytes, chunk.trace);
+          yield chunk;
+        }
+      };
+      return { ...stream, [Symbol.asyncIterator]: chunks };
+    },
+    close: () => inner.close(),
+  };
+  return { transport, calls };
+}
+
+/**
+ * Drops protobuf from a choice of formats, so that Leases, events and messages can be read on their way. Only
+ * protobuf has the data of ControllerRevisions in Go's spelling, which kube-controller-manager needs.
+ */
+function preferJson({ path, headers = {} }: ApiRequest): NonNullable<ApiRequest['headers']> {
+  if (path.startsWith('/apis/apps/') && path.includes('/controllerrevisions')) return headers;
+  const others = String(headers.accept ?? '')
+    .split(',')
+    .filter((type) => type !== '' && !type.includes('vnd.kubernetes.protobuf'));
+  return others.length === 0 ? headers : { ...headers, accept: others.join(',') };
+}
+
+/** Lines of Kubernetes' programs begin with their level and the date: `E0102 15:04:05`. */
+function levelOf(line: string): 'info' | 'warn' | 'error' {
+  const level = /^([WEF])\d{4} /.exec(line)?.[1];
+  if (level === undefined) return 'info';
+  return level === 'W' ? 'warn' : 'error';
+}
+
+/** It is JSON, so that a script needs no parser of YAML. */
+function kubeconfigText({ server, caPem, token }: Readonly<Record<'server' | 'caPem' | 'token', string>>) {
+  const name = 'kubelab';
+  const cluster = { server, 'certificate-authority-data': Buffer.from(caPem).toString('base64') };
+  const config = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster }],
+    users: [{ name, user: { token } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  };
+  return `${JSON.stringify(config, null, 2)}\n`;
+}

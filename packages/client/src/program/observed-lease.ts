@@ -1,0 +1,139 @@
+import { ApiError, isKubeObject, type Lease } from '@kubelab/api';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { Address, Timer, World } from '@kubelab/world';
+import { electionTimes, holderAnnotations, holderNameOf } from '../leader-election.js';
+import { recordLeaseLost, recordTakeover } from '../lease-steps.js';
+import type { ApiRequest, ApiResponse, ApiTransport } from '../transport.js';
+
+const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+/** The program waits for the annotations, and must not miss its deadline for that. */
+const annotateMs = 2_000;
+
+export interface ObservedLeaseOptions {
+  readonly world: World;
+  readonly telemetry: Pick<Telemetry, 'log' | 'tracer'>;
+  readonly transport: ApiTransport;
+  /** The name of the Lease. */
+  readonly lease: string;
+  /** The name of the instance, and the address at which standbys watch it. */
+  readonly name: string;
+  readonly address: Address;
+  /** Work that accompanies each term of the program, until the signal aborts. */
+  readonly lead?: ((signal: AbortSignal) => Promise<void>) | undefined;
+}
+
+/**
+ * Learns from a program's requests whether it holds the Lease. The program chooses its own identity, but a
+ * write that succeeds and names a holder can only be its claim.
+ */
+export class ObservedLease {
+  readonly #options: ObservedLeaseOptions;
+  /** As the program last saw it. */
+  #lease: Lease | undefined;
+  #takesPart = false;
+  #hasLed = false;
+  #term: { readonly identity: string; readonly ending: AbortController } | undefined;
+  #expiry: Timer | undefined;
+
+  constructor(options: ObservedLeaseOptions) {
+    this.#options = options;
+  }
+
+  /** `serving`: the program has not asked for the Lease, so it works beside its holder. */
+  get role(): 'active' | 'standby' | 'serving' {
+    if (this.#term !== undefined) return 'active';
+    return this.#takesPart ? 'standby' : 'serving';
+  }
+
+  /** Looks at an exchange of the program, and returns the response that it gets. */
+  async observe({ method, path, query }: ApiRequest, response: ApiResponse): Promise<ApiResponse> {
+    const isOwnPath = path === `${leases}/${this.#options.lease}`;
+    if (isOwnPath) this.#takesPart = true;
+    const lease = isOwnPath || path === leases ? leaseIn(response) : undefined;
+    if (lease?.metadata.name !== this.#options.lease || query?.dryRun !== undefined) return response;
+    const before = this.#lease;
+    this.#lease = lease;
+    this.#takesPart = true;
+    const holder = lease.spec?.holderIdentity ?? '';
+    if (this.#term !== undefined && this.#term.identity !== holder) this.#lose(undefined);
+    if (holder === '' || method === 'GET' || method === 'DELETE') return response;
+    if (this.#term === undefined) this.#win(holder, before);
+    this.#expiry?.cancel();
+    const lastsMs = durationMsOf(lease);
+    this.#expiry = this.#options.world.timers.setTimeout(() => this.#lose(lastsMs), lastsMs);
+    if (holderNameOf(lease) === this.#options.name) return response;
+    return { ...response, body: (await this.#annotate(lease, holder)) ?? response.body };
+  }
+
+  /** Ends the term, because the program ends. */
+  stop(): void {
+    this.#expiry?.cancel();
+    this.#term?.ending.abort();
+    this.#term = undefined;
+  }
+
+  #win(identity: string, before: Lease | undefined): void {
+    const { telemetry, lease, name, lead } = this.#options;
+    telemetry.log.info({ lease, identity }, 'started leading');
+    recordTakeover(
+      { tracer: telemetry.tracer, name: lease, identity: name },
+      {
+        before: before && holderNameOf(before),
+        isReleased: !before?.spec?.holderIdentity,
+        expiredAfterMs: before && durationMsOf(before),
+        timeMs: undefined,
+        hasLed: this.#hasLed,
+      },
+    );
+    this.#hasLed = true;
+    this.#term = { identity, ending: new AbortController() };
+    void lead?.(this.#term.ending.signal);
+  }
+
+  #lose(afterMs: number | undefined): void {
+    const { telemetry, lease, name } = this.#options;
+    telemetry.log.info({ lease }, 'stopped leading');
+    // A program releases the Lease when it is told to stop.
+    if (this.#lease?.spec?.holderIdentity)
+      recordLeaseLost({ tracer: telemetry.tracer, name: lease, identity: name }, afterMs);
+    this.stop();
+  }
+
+  /**
+   * Adds this instance's address, so that kubelab's standbys take over as soon as it has ended. That is safe,
+   * because the program reaches the API only through it. Returns the new Lease, which the program must get:
+   * its next renewal names that resourceVersion. After a failure the next renewal tries again.
+   */
+  async #annotate({ metadata }: Lease, identity: string): Promise<Uint8Array | undefined> {
+    const { transport, telemetry, lease, name, address } = this.#options;
+    const annotations = { ...metadata.annotations, ...holderAnnotations(identity, address, name) };
+    const body = JSON.stringify({ ...this.#lease, metadata: { ...metadata, annotations } });
+    try {
+      const path = `${leases}/${lease}`;
+      const response = await transport.request({
+        method: 'PUT',
+        path,
+        body: Buffer.from(body),
+        deadlineMs: annotateMs,
+      });
+      return response.code === 200 ? response.body : undefined;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      telemetry.log.debug({ lease, error: error.message }, 'the Lease could not be annotated');
+      return undefined;
+    }
+  }
+}
+
+function durationMsOf({ spec }: Lease): number {
+  const dayMs = 86_400_000;
+  return Math.min(dayMs, (spec?.leaseDurationSeconds ?? 0) * 1000 || electionTimes.leaseDurationMs);
+}
+
+function leaseIn({ code, headers, body }: ApiResponse): Lease | undefined {
+  if (code >= 300 || !(headers['content-type'] ?? '').startsWith('application/json')) return undefined;
+  const value: unknown = JSON.parse(new TextDecoder().decode(body));
+  return isLease(value) ? value : undefined;
+}
+
+const isLease = (value: unknown): value is Lease => isKubeObject(value) && value.kind === 'Lease';

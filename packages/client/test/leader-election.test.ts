@@ -1,0 +1,61 @@
+import { silentTelemetry } from '@kubelab/telemetry';
+import { aborted, createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { Client } from '../src/client.js';
+import { holderAnnotations, LeaderElector } from '../src/leader-election.js';
+import { MemoryApi } from '../src/memory-api.js';
+
+/** A standby that finds nobody listening at any address. The Lease has the address of scheduler-0. */
+function standby() {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('scheduler-1');
+  const api = new MemoryApi();
+  const annotations = holderAnnotations('scheduler-0', { host: '127.0.0.1', port: 6484 });
+  const ended = { endedAtMs: 0, hasAnswered: false, isConnected: false };
+  const elector = new LeaderElector({
+    world,
+    log: silentTelemetry(world, 'scheduler', 'scheduler-1').log,
+    client: new Client(api),
+    name: 'kube-scheduler',
+    identity: 'scheduler-1',
+    watchable: {
+      address: { host: '127.0.0.1', port: 6485 },
+      watch: () => ({ ...ended, confirmEnded: async () => true, close: () => undefined }),
+    },
+    lead: (signal) => aborted(signal),
+  });
+  const renew = (holderIdentity: string) =>
+    api.put('leases', {
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { name: 'kube-scheduler', namespace: 'kube-system', annotations },
+      spec: { holderIdentity, leaseDurationSeconds: 15 },
+    });
+  const pass = (durationMs: number) => simulation.run({ untilMs: simulation.nowMs + durationMs });
+  return { elector, renew, pass };
+}
+
+t.test('a holder whose process has ended is replaced at once', async (t) => {
+  const { elector, renew, pass } = standby();
+  renew('scheduler-0');
+  elector.start();
+  await pass(100);
+  t.ok(elector.isLeader);
+});
+
+t.test(
+  "client-go keeps the Lease until it expires, although it has an earlier holder's address",
+  async (t) => {
+    const { elector, renew, pass } = standby();
+    renew('host_4f2a');
+    elector.start();
+    for (let renewal = 0; renewal < 20; renewal += 1) {
+      await pass(2_000);
+      renew('host_4f2a');
+    }
+    await pass(14_000);
+    t.notOk(elector.isLeader);
+    await pass(6_000);
+    t.ok(elector.isLeader);
+  },
+);

@@ -1,0 +1,52 @@
+import { FlagError, type FlagSpec, type Flags } from './flags.js';
+
+/** The flags of components that another program can replace, and that can work with any apiserver. */
+export const clientFlags = {
+  kubeconfig: {
+    kind: 'path',
+    description:
+      'use its apiserver over HTTPS; no other flag is needed then, and no port without --cert-file',
+    default: '',
+  },
+  program: { kind: 'path', description: 'run this program instead (docs/own-components.md)', default: '' },
+  'program-args': { kind: 'string', description: "the program's arguments, as a JSON list", default: '[]' },
+  'program-dir': { kind: 'path', description: "the program's working directory; absolute", default: '' },
+  'program-failure-ms': {
+    kind: 'int',
+    description: 'report the error of a program that was never ready for this long, and only then exit',
+    default: '0',
+  },
+} as const satisfies Readonly<Record<string, FlagSpec>>;
+
+/** Returns the program that the flags name, if any. Throws FlagError. */
+export function programOf(flags: Flags<typeof clientFlags>) {
+  const { program: path, 'program-dir': directory } = flags;
+  if (path === '') return undefined;
+  if (flags.kubeconfig !== '') throw new FlagError('--program cannot be combined with --kubeconfig');
+  if (!path.startsWith('/') || !directory.startsWith('/'))
+    throw new FlagError('--program and --program-dir must both be absolute paths');
+  return { path, directory, args: textsOf(flags['program-args']), failureMs: flags['program-failure-ms'] };
+}
+
+function textsOf(json: string): string[] {
+  try {
+    const list: unknown = JSON.parse(json);
+    if (Array.isArray(list) && list.every((item) => typeof item === 'string')) return list;
+  } catch {
+    // Not JSON: the message below applies.
+  }
+  throw new FlagError('--program-args must be a JSON list of texts, such as ["--v=2"]');
+}
+
+/**
+ * With --kubeconfig, the flags that place a component in a kubelab cluster are optional. Returns the
+ * arguments with defaults for them. `name` must be unique, because it names the holder of a Lease.
+ */
+export function withKubeconfigDefaults(args: readonly string[], name: () => string): readonly string[] {
+  const has = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
+  const isEmpty = (argument: string, at: number) =>
+    argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[at + 1] === '');
+  if (!has('kubeconfig') || args.some(isEmpty)) return args;
+  const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
+  return [`--name=${name()}`, '--apiserver=', ...(has('cert-file') ? [] : withoutPort), ...args];
+}

@@ -1,0 +1,19 @@
+import { decodeDocument } from '@kubelab/world';
+import { FlagError } from './flags.js';
+
+/**
+ * Returns the flags of a file `{ "format": 1, "flags": { "apiserver": "HOST:PORT,...", "has-standby": true } }`
+ * as texts. Throws FlagError if the file has another form, or a flag that is not in `known`.
+ */
+export function decodePeersFile(data: Uint8Array | string, known: readonly string[]): Record<string, string> {
+  const { flags } = decodeDocument('the file', data, 1);
+  if (typeof flags !== 'object' || flags === null || Array.isArray(flags))
+    throw new FlagError('"flags" must be an object, such as { "apiserver": "127.0.0.1:6454" }');
+  const texts = Object.entries(flags).map(([name, value]): [string, string] => {
+    if (!known.includes(name)) throw new FlagError(`this component has no flag --${name}`);
+    if (typeof value !== 'string' && typeof value !== 'boolean')
+      throw new FlagError(`the value of "${name}" must be a string, or true`);
+    return [name, String(value)];
+  });
+  return Object.fromEntries(texts);
+}

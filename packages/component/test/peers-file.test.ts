@@ -1,0 +1,66 @@
+import { renameSync, writeFileSync } from 'node:fs';
+import { createTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { parseFlags, updateFlags } from '../src/flags.js';
+import { followPeersFile, readPeersFile } from '../src/peers-file.adapter.js';
+
+const specs = {
+  apiserver: { kind: 'addresses', changes: true, description: '' },
+  'has-standby': { kind: 'boolean', changes: true, description: '' },
+  first: { kind: 'string', description: '', default: '' },
+} as const;
+const known = Object.keys(specs);
+
+t.test('the file replaces the command line, and a flag that it leaves out has its default', async (t) => {
+  const args = ['--apiserver', 'a:1', '--has-standby', '--first', 'x'];
+  t.match(parseFlags(specs, args), { 'has-standby': { current: true } });
+  const flags = parseFlags(specs, args, { apiserver: 'b:2' });
+  t.same([flags.apiserver.current, flags['has-standby'].current], [[{ host: 'b', port: 2 }], false]);
+  t.same(updateFlags(flags, parseFlags(specs, [], { apiserver: 'b:2', 'has-standby': 'true', first: 'y' })), [
+    'has-standby',
+  ]);
+  t.equal(flags.first, 'x', 'other flags are only read at the start');
+  t.throws(() => parseFlags(specs, [], {}), /--apiserver is required/);
+});
+
+t.test('a file that cannot be used is named, with the reason', async (t) => {
+  const files = {
+    cut: ['{"flags":', /JSON/],
+    list: ['{"flags":[]}', /"flags" must be an object/],
+    typo: ['{"flags":{"apiservers":"a:1"}}', /no flag --apiservers/],
+    number: ['{"flags":{"apiserver":1}}', /must be a string/],
+    newer: ['{"format":2,"flags":{}}', /format/],
+  } as const;
+  const folder = t.testdir(Object.fromEntries(Object.entries(files).map(([name, [text]]) => [name, text])));
+  for (const [name, [, reason]] of Object.entries(files))
+    t.throws(() => readPeersFile(`${folder}/${name}`, known), { name: 'FlagError', message: reason });
+  t.throws(() => readPeersFile(`${folder}/none`, known), /--peers-file .*none cannot be used/);
+});
+
+t.test('a replaced file is followed, and a damaged one leaves the last values', async (t) => {
+  const path = `${t.testdir()}/peers.json`;
+  const replace = (apiserver: string) => {
+    writeFileSync(`${path}.new`, JSON.stringify({ format: 1, flags: { apiserver } }));
+    renameSync(`${path}.new`, path);
+  };
+  // The watch does not keep a process alive.
+  const alive = setInterval(() => {}, 1_000);
+  t.teardown(() => clearInterval(alive));
+  let logged = (_line: string) => {};
+  const { log } = createTelemetry({
+    component: 'test',
+    instance: 'test-0',
+    world: createRealWorld({ host: 'test' }),
+    destination: { write: (line) => logged(line) },
+  });
+  replace('a:1');
+  const read = () => parseFlags(specs, [], readPeersFile(path, known));
+  const flags = read();
+  followPeersFile(path, log, () => updateFlags(flags, read()));
+  replace('no port');
+  t.match(await new Promise((resolve) => (logged = resolve)), /must be HOST:PORT.*the last values stay/);
+  t.same(flags.apiserver.current, [{ host: 'a', port: 1 }]);
+  replace('b:2');
+  t.same(await new Promise((resolve) => flags.apiserver.onChange(resolve)), [{ host: 'b', port: 2 }]);
+});

@@ -1,0 +1,17 @@
+import type { Flags, Program, Site } from './contract.js';
+
+/** Returns the path at which a container has the user's program. The name of the file stays. */
+export const mountedPathOf = ({ path }: Program): string => `/program/${path.split('/').at(-1)}`;
+
+/** Returns the flags with which an instance runs another program, if it has one. */
+export function programFlags({ own: { program }, shape, dataDirectory }: Site): Flags {
+  if (program === undefined) return {};
+  return {
+    program: shape.containers === true ? mountedPathOf(program) : program.path,
+    // docker compose would take a dollar sign for the beginning of a variable.
+    'program-args': JSON.stringify(program.args).replaceAll('$', '\\u0024'),
+    'program-dir': shape.containers === true ? '/run/kubelab/program' : dataDirectory,
+    // The supervisor of containers cannot read the output of one that has ended, so it has to ask in time.
+    'program-failure-ms': shape.containers === true ? '5000' : undefined,
+  };
+}

@@ -1,0 +1,93 @@
+/**
+ * A value that can be replaced while a component runs, such as the list of apiservers. It holds plain data,
+ * which is compared as JSON.
+ */
+export class Changing<T> {
+  #current: T;
+  readonly #listeners = new Set<(value: T) => void>();
+
+  constructor(first: T) {
+    this.#current = first;
+  }
+
+  get current(): T {
+    return this.#current;
+  }
+
+  /** Calls the listeners in the order in which they were added, unless the value is equal to the last one. */
+  set(value: T): void {
+    if (JSON.stringify(value) === JSON.stringify(this.#current)) return;
+    this.#current = value;
+    for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) listener(value);
+  }
+
+  /** Calls the listener with each later value, until the returned function is called. */
+  onChange(listener: (value: T) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}
+
+/** The type of an option that is either fixed or followed. */
+export type MayChange<T> = T | Changing<T>;
+
+export function currentOf<T>(value: MayChange<T>): T {
+  return value instanceof Changing ? value.current : value;
+}
+
+/** Like Changing.onChange(). A fixed value never calls the listener. */
+export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): () => void {
+  return value instanceof Changing ? value.onChange(listener) : () => {};
+}
+
+/**
+ * Returns a value that follows `source` for as long as that exists. If `convert` throws for a later value,
+ * the result stays as it was, and set() of the source throws.
+ */
+export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
+  if (!(source instanceof Changing)) return convert(source);
+  const result = new Changing(convert(source.current));
+  source.onChange((value) => result.set(convert(value)));
+  return result;
+}
+
+interface Ending {
+  /** Called when the entry has been removed, or has got another value. */
+  end(): void;
+}
+
+/** Keeps one object for each entry of a record that may change, such as a connection for each component. */
+export class PerEntry<V, T extends Ending> {
+  readonly #begin: (name: string, value: V) => T;
+  #kept = new Map<string, { readonly text: string; readonly made: T }>();
+  /** Stops following the record. The objects stay, for their owner to close. */
+  readonly stop: () => void;
+
+  constructor(entries: MayChange<Readonly<Record<string, V>>>, begin: (name: string, value: V) => T) {
+    this.#begin = begin;
+    this.#update(currentOf(entries));
+    this.stop = onChange(entries, (later) => this.#update(later));
+  }
+
+  get(name: string): T | undefined {
+    return this.#kept.get(name)?.made;
+  }
+
+  /** In the order of the record. */
+  values(): T[] {
+    return [...this.#kept.values()].map(({ made }) => made);
+  }
+
+  #update(entries: Readonly<Record<string, V>>): void {
+    for (const [name, { text, made }] of this.#kept) {
+      if (JSON.stringify(entries[name]) === text) continue;
+      this.#kept.delete(name);
+      made.end();
+    }
+    const all = Object.entries(entries).map(([name, value]) => {
+      const kept = this.#kept.get(name) ?? { text: JSON.stringify(value), made: this.#begin(name, value) };
+      return [name, kept] as const;
+    });
+    this.#kept = new Map(all);
+  }
+}

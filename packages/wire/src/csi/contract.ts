@@ -1,0 +1,257 @@
+import type { GrpcClient, GrpcHandlers } from '../grpc/index.js';
+import {
+  bool,
+  choice,
+  inner,
+  int,
+  type Message,
+  type MessageInput,
+  many,
+  manyTexts,
+  message,
+  text,
+  textMap,
+} from '../protobuf/index.js';
+
+/*
+ * The Container Storage Interface (container-storage-interface/spec, csi.v1) and the kubelet's plugin
+ * registration (k8s.io/kubelet, pluginregistration/v1), as tables of field numbers. Only the calls and fields
+ * that kubelab uses are listed; other fields are skipped when reading.
+ *
+ * A volume goes through these states, and back in reverse order:
+ *
+ *   createVolume -> controllerPublishVolume -> nodeStageVolume -> nodePublishVolume
+ *   once            once for each node         once for each node  once for each pod
+ *
+ * - Every call is idempotent. After an error or a timeout the caller does not know the state, so it repeats
+ *   the call or makes the opposite one.
+ * - The caller makes one call at a time for a volume.
+ * - The caller creates the staging folder and the parent of the target path. The driver creates the target
+ *   path, and removes it again.
+ * - Secrets are never logged.
+ */
+
+/** Capabilities are numbers, because drivers may have some that are newer than these tables. */
+export const pluginService = { controller: 1 };
+export const volumeExpansion = { online: 1 };
+export const controllerCapability = {
+  createDeleteVolume: 1,
+  publishUnpublishVolume: 2,
+  listVolumes: 3,
+  cloneVolume: 7,
+  expandVolume: 9,
+  listVolumesPublishedNodes: 10,
+};
+export const nodeCapability = {
+  stageUnstageVolume: 1,
+  expandVolume: 3,
+  singleNodeMultiWriter: 5,
+  volumeMountGroup: 6,
+};
+
+const empty = message({});
+const typed = message({ type: int(1) });
+const capability = message({ rpc: inner(1, () => typed) });
+const capabilities = message({ capabilities: many(1, () => capability) });
+const pluginCapability = message({ service: inner(1, () => typed), volumeExpansion: inner(2, () => typed) });
+
+const accessMode = message({
+  mode: choice(1, [
+    'UNKNOWN',
+    'SINGLE_NODE_WRITER',
+    'SINGLE_NODE_READER_ONLY',
+    'MULTI_NODE_READER_ONLY',
+    'MULTI_NODE_SINGLE_WRITER',
+    'MULTI_NODE_MULTI_WRITER',
+    'SINGLE_NODE_SINGLE_WRITER',
+    'SINGLE_NODE_MULTI_WRITER',
+  ]),
+});
+export type AccessMode = Message<typeof accessMode>['mode'];
+const mountVolume = message({ fsType: text(1), mountFlags: manyTexts(2), volumeMountGroup: text(3) });
+const volumeCapability = message({
+  block: inner(1, () => empty),
+  mount: inner(2, () => mountVolume),
+  accessMode: inner(3, () => accessMode),
+});
+export type VolumeCapability = Message<typeof volumeCapability>;
+export type VolumeCapabilityInput = MessageInput<typeof volumeCapability>;
+
+const capacityRange = message({ requiredBytes: int(1), limitBytes: int(2) });
+export type CapacityRange = Message<typeof capacityRange>;
+const topology = message({ segments: textMap(1) });
+const snapshotSource = message({ snapshotId: text(1) });
+const volumeSource = message({ volumeId: text(1) });
+const contentSource = message({
+  snapshot: inner(1, () => snapshotSource),
+  volume: inner(2, () => volumeSource),
+});
+const volume = message({
+  capacityBytes: int(1),
+  volumeId: text(2),
+  contentSource: inner(4, () => contentSource),
+});
+const volumeStatus = message({ publishedNodeIds: manyTexts(1) });
+const listEntry = message({ volume: inner(1, () => volume), status: inner(2, () => volumeStatus) });
+const confirmed = message({ volumeCapabilities: many(2, () => volumeCapability) });
+const optionalBool = message({ value: bool(1) });
+
+const call = <Request, Response>(method: string, request: Request, response: Response) => ({
+  path: `/csi.v1.${method}`,
+  request,
+  response,
+});
+
+/** Every socket of a driver serves these. */
+export const identityCalls = {
+  getPluginInfo: call('Identity/GetPluginInfo', empty, message({ name: text(1), vendorVersion: text(2) })),
+  getPluginCapabilities: call(
+    'Identity/GetPluginCapabilities',
+    empty,
+    message({ capabilities: many(1, () => pluginCapability) }),
+  ),
+  probe: call('Identity/Probe', empty, message({ ready: inner(1, () => optionalBool) })),
+};
+
+export const controllerCalls = {
+  ...identityCalls,
+  controllerGetCapabilities: call('Controller/ControllerGetCapabilities', empty, capabilities),
+  createVolume: call(
+    'Controller/CreateVolume',
+    message({
+      name: text(1),
+      capacityRange: inner(2, () => capacityRange),
+      volumeCapabilities: many(3, () => volumeCapability),
+      parameters: textMap(4),
+      volumeContentSource: inner(6, () => contentSource),
+      mutableParameters: textMap(8),
+    }),
+    message({ volume: inner(1, () => volume) }),
+  ),
+  deleteVolume: call('Controller/DeleteVolume', message({ volumeId: text(1) }), empty),
+  controllerPublishVolume: call(
+    'Controller/ControllerPublishVolume',
+    message({ volumeId: text(1), nodeId: text(2), volumeCapability: inner(3, () => volumeCapability) }),
+    message({ publishContext: textMap(1) }),
+  ),
+  controllerUnpublishVolume: call(
+    'Controller/ControllerUnpublishVolume',
+    message({ volumeId: text(1), nodeId: text(2) }),
+    empty,
+  ),
+  validateVolumeCapabilities: call(
+    'Controller/ValidateVolumeCapabilities',
+    message({ volumeId: text(1), volumeCapabilities: many(3, () => volumeCapability) }),
+    message({ confirmed: inner(1, () => confirmed), message: text(2) }),
+  ),
+  listVolumes: call(
+    'Controller/ListVolumes',
+    message({ maxEntries: int(1), startingToken: text(2) }),
+    message({ entries: many(1, () => listEntry), nextToken: text(2) }),
+  ),
+  controllerExpandVolume: call(
+    'Controller/ControllerExpandVolume',
+    message({ volumeId: text(1), capacityRange: inner(2, () => capacityRange) }),
+    message({ capacityBytes: int(1), nodeExpansionRequired: bool(2) }),
+  ),
+};
+
+/** The socket in `plugins_registry` serves these. It may be the same as that of the node service. */
+export const registrationCalls = {
+  getInfo: {
+    path: '/pluginregistration.Registration/GetInfo',
+    request: empty,
+    response: message({ type: text(1), name: text(2), endpoint: text(3), supportedVersions: manyTexts(4) }),
+  },
+  notifyRegistrationStatus: {
+    path: '/pluginregistration.Registration/NotifyRegistrationStatus',
+    request: message({ pluginRegistered: bool(1), error: text(2) }),
+    response: empty,
+  },
+};
+
+export const nodeCalls = {
+  ...identityCalls,
+  ...registrationCalls,
+  nodeGetCapabilities: call('Node/NodeGetCapabilities', empty, capabilities),
+  nodeGetInfo: call(
+    'Node/NodeGetInfo',
+    empty,
+    message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: inner(3, () => topology) }),
+  ),
+  nodeStageVolume: call(
+    'Node/NodeStageVolume',
+    message({
+      volumeId: text(1),
+      publishContext: textMap(2),
+      stagingTargetPath: text(3),
+      volumeCapability: inner(4, () => volumeCapability),
+      secrets: textMap(5),
+      volumeContext: textMap(6),
+    }),
+    empty,
+  ),
+  nodeUnstageVolume: call(
+    'Node/NodeUnstageVolume',
+    message({ volumeId: text(1), stagingTargetPath: text(2) }),
+    empty,
+  ),
+  nodePublishVolume: call(
+    'Node/NodePublishVolume',
+    message({
+      volumeId: text(1),
+      publishContext: textMap(2),
+      stagingTargetPath: text(3),
+      targetPath: text(4),
+      volumeCapability: inner(5, () => volumeCapability),
+      readonly: bool(6),
+      secrets: textMap(7),
+      volumeContext: textMap(8),
+    }),
+    empty,
+  ),
+  nodeUnpublishVolume: call(
+    'Node/NodeUnpublishVolume',
+    message({ volumeId: text(1), targetPath: text(2) }),
+    empty,
+  ),
+  nodeExpandVolume: call(
+    'Node/NodeExpandVolume',
+    message({
+      volumeId: text(1),
+      volumePath: text(2),
+      capacityRange: inner(3, () => capacityRange),
+      stagingTargetPath: text(4),
+      volumeCapability: inner(5, () => volumeCapability),
+      secrets: textMap(6),
+    }),
+    message({ capacityBytes: int(1) }),
+  ),
+};
+
+export type ControllerClient = GrpcClient<typeof controllerCalls>;
+export type ControllerPlugin = GrpcHandlers<typeof controllerCalls>;
+export type NodeClient = GrpcClient<typeof nodeCalls>;
+export type NodePlugin = GrpcHandlers<typeof nodeCalls>;
+
+/** Returns the mode for the access modes of a volume or claim, as Kubernetes does for old drivers. Pure. */
+export function accessModeOf(modes: readonly string[] = []): AccessMode {
+  if (modes.includes('ReadWriteMany')) return 'MULTI_NODE_MULTI_WRITER';
+  return modes.includes('ReadOnlyMany') ? 'MULTI_NODE_READER_ONLY' : 'SINGLE_NODE_WRITER';
+}
+
+/**
+ * Returns the identity service of a driver that has a controller, and expands volumes while they are used.
+ */
+export function identityOf(name: string): GrpcHandlers<typeof identityCalls> {
+  return {
+    getPluginInfo: () => ({ name, vendorVersion: '1' }),
+    getPluginCapabilities: () => ({
+      capabilities: [
+        { service: { type: pluginService.controller } },
+        { volumeExpansion: { type: volumeExpansion.online } },
+      ],
+    }),
+    probe: () => ({ ready: { value: true } }),
+  };
+}

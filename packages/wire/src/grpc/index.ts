@@ -1,0 +1,12 @@
+export { GrpcChannel, timeoutText } from './channel.adapter.js';
+export {
+  type Call,
+  type GrpcClient,
+  GrpcError,
+  type GrpcHandlers,
+  grpcCode,
+  grpcErrorText,
+  required,
+} from './contract.js';
+export { clientOf, type Exchange, exchangeOf } from './methods.js';
+export { serveGrpc } from './server.adapter.js';

@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { rm } from 'node:fs/promises';
+import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import { framed, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import type { Exchange } from './methods.js';
+import { shortSocketPath } from './socket-path.adapter.js';
+
+/** Listens at a Unix socket, and replaces a socket that an ended process left there. */
+export async function serveGrpc(path: string, exchange: Exchange): Promise<{ close(): Promise<void> }> {
+  const server = createServer();
+  const sessions = new Set<ServerHttp2Session>();
+  server.on('session', (session) => {
+    sessions.add(session);
+    session.once('close', () => sessions.delete(session));
+  });
+  server.on('stream', (stream, { ':path': method = '' }) => {
+    // A client that has gone needs no answer.
+    stream.on('error', () => stream.destroy());
+    const parts: Buffer[] = [];
+    let size = 0;
+    stream.on('data', (part: Buffer) => {
+      size += part.length;
+      if (size <= messageBytesMax) parts.push(part);
+    });
+    stream.on('end', () => {
+      const tooLarge = `the request has more than ${messageBytesMax} bytes`;
+      if (size > messageBytesMax) refuse(stream, new GrpcError(grpcCode.resourceExhausted, tooLarge));
+      else
+        exchange(method, Buffer.concat(parts).subarray(headBytes)).then(
+          (response) => answer(stream, response),
+          (error) => refuse(stream, error),
+        );
+    });
+  });
+  await rm(path, { force: true });
+  const short = shortSocketPath(path);
+  server.once('close', short.release);
+  try {
+    await once(server.listen(short.path), 'listening');
+  } catch (error) {
+    short.release();
+    throw error;
+  }
+  return {
+    close: async () => {
+      const closed = once(server.close(), 'close');
+      for (const session of sessions) session.destroy();
+      await closed;
+    },
+  };
+}
+
+const head = { ':status': 200, 'content-type': 'application/grpc' };
+
+function answer(stream: ServerHttp2Stream, response: Uint8Array): void {
+  if (stream.closed || stream.destroyed) return;
+  stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': grpcCode.ok }));
+  stream.respond(head, { waitForTrailers: true });
+  stream.end(framed(response));
+}
+
+function refuse(stream: ServerHttp2Stream, { code, message }: GrpcError): void {
+  if (stream.closed || stream.destroyed) return;
+  const status = { 'grpc-status': code, 'grpc-message': encodeURIComponent(message) };
+  stream.respond({ ...head, ...status }, { endStream: true });
+}

@@ -1,0 +1,20 @@
+import { closeSync, openSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+
+/** The limit of macOS; Linux allows 107. Node.js 20 cuts longer paths off without an error. */
+const pathBytesMax = 103;
+
+/**
+ * Returns a path of the same socket that is short enough for the system. It is valid until `release()`. On
+ * Linux a long path goes through a descriptor of its folder. Throws if there is no such path.
+ */
+export function shortSocketPath(path: string): { readonly path: string; release(): void } {
+  if (Buffer.byteLength(path) <= pathBytesMax) return { path, release: () => undefined };
+  const name = basename(path);
+  if (process.platform !== 'linux' || Buffer.byteLength(`/proc/self/fd/1000000/${name}`) > pathBytesMax)
+    throw new Error(
+      `the path of a Unix socket can have ${pathBytesMax} bytes; choose a shorter one than ${path}`,
+    );
+  const folder = openSync(dirname(path), 'r');
+  return { path: `/proc/self/fd/${folder}/${name}`, release: () => closeSync(folder) };
+}

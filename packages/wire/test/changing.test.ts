@@ -1,0 +1,77 @@
+import type { Address } from '@kubelab/world';
+import t from 'tap';
+import { Changing, currentOf, derived, noBytes, PerEntry, type WireService } from '../src/index.js';
+import { Hosts } from './two-hosts.js';
+
+const empty = { head: {}, payload: noBytes };
+const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
+
+t.test('listeners hear of different values only, also through a derived value', async (t) => {
+  const list = new Changing(['a']);
+  const length = derived(list, (names) => names.length);
+  const heard: string[][] = [];
+  const stop = list.onChange((names) => heard.push(names));
+  list.set(['a']);
+  list.set(['a', 'b']);
+  stop();
+  list.set([]);
+  t.same(heard, [['a', 'b']]);
+  t.equal(currentOf(length), 0);
+});
+
+t.test('an object lives as long as its entry stays the same', async (t) => {
+  const entries = new Changing<Record<string, number>>({ a: 1, b: 2, c: 3 });
+  const ended: string[] = [];
+  const objects = new PerEntry(entries, (name, value) => ({ name, end: () => ended.push(name + value) }));
+  const kept = objects.get('a');
+  entries.set({ d: 4, a: 1, b: 5 });
+  t.same(ended, ['b2', 'c3']);
+  t.equal(objects.get('a'), kept);
+  t.same(
+    objects.values().map(({ name }) => name),
+    ['d', 'a', 'b'],
+  );
+});
+
+async function serve(hosts: Hosts, name: string): Promise<void> {
+  const host = hosts.host(name);
+  const service: WireService = {
+    unary: { name: () => host.world.timers.sleep(100).then(() => ({ head: name, payload: noBytes })) },
+    stream: { endless: () => new Promise(() => {}) },
+  };
+  await hosts.serve(host, [service]);
+}
+
+t.test('a client leaves a server that is taken off its list, and loses no request', async (t) => {
+  const hosts = new Hosts();
+  await hosts.run(async () => {
+    for (const name of ['a', 'b', 'c']) await serve(hosts, name);
+    const addresses = new Changing(listOf('a'));
+    const client = hosts.dial(hosts.host('client'), [], { addresses, lost: () => t.fail('no loss') });
+    const ask = async () => (await client.request('name', empty)).head;
+    t.equal(await ask(), 'a');
+    addresses.set(listOf('b', 'a'));
+    t.equal(await ask(), 'a', 'it stays with a listed server');
+    const stream = client.openStream('endless', empty, { deadlineMs: Number.POSITIVE_INFINITY });
+    const inFlight = ask();
+    addresses.set(listOf('b'));
+    await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
+    t.same(await Promise.all([inFlight, ask()]), ['a', 'b']);
+    addresses.set([]);
+    const waiting = ask();
+    await hosts.host('client').world.timers.sleep(1_000);
+    addresses.set(listOf('c'));
+    t.equal(await waiting, 'c');
+  });
+});
+
+t.test('a connection that is being opened to a removed server is not used', async (t) => {
+  const hosts = new Hosts();
+  await hosts.run(async () => {
+    for (const name of ['a', 'b']) await serve(hosts, name);
+    const addresses = new Changing(listOf('a'));
+    const client = hosts.dial(hosts.host('client'), [], { addresses });
+    addresses.set(listOf('b'));
+    t.equal((await client.request('name', empty)).head, 'b');
+  });
+});

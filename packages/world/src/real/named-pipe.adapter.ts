@@ -1,0 +1,21 @@
+import { constants } from 'node:fs';
+import { open } from 'node:fs/promises';
+
+/** Writes a short text to a named pipe without waiting. Returns whether the pipe exists and has a reader. */
+export async function writeToPipe(path: string, text: string): Promise<boolean> {
+  const pipe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK).catch(ignoring('ENXIO', 'ENOENT'));
+  try {
+    // The reader may have ended just now, or may be stopped with a full pipe.
+    await pipe?.write(text).catch(ignoring('EPIPE', 'EAGAIN'));
+  } finally {
+    await pipe?.close();
+  }
+  return pipe !== undefined;
+}
+
+/** Returns a handler of rejections that throws all but the system's errors with these codes. */
+export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes(Reflect.get(Object(error), 'code'))) throw error;
+  };
+}

@@ -1,0 +1,59 @@
+import { deepEqual, type OwnerReference, podKind, statusErrors } from '@kubelab/api';
+import type { AdmissionPlugin, Attributes, PluginParts } from '../contract.js';
+
+/**
+ * An owner reference makes the garbage collector delete an object, and `blockOwnerDeletion` holds its owner
+ * back. So changing the references needs the right to delete the object, and blocking needs the right to
+ * update the owner's finalizers.
+ */
+export function ownerReferencesPermissionEnforcement(parts: PluginParts): AdmissionPlugin {
+  return {
+    name: 'OwnerReferencesPermissionEnforcement',
+    operations: ['CREATE', 'UPDATE'],
+    validate: (attributes) => {
+      const { scope, operation, kind, subresource, object, old } = attributes;
+      const { namespace = '', name, ownerReferences = [] } = object.metadata;
+      const before = old?.metadata.ownerReferences ?? [];
+      if ((kind === podKind && subresource === 'status') || deepEqual(before, ownerReferences)) return;
+      const deletion = {
+        verb: 'delete',
+        group: kind.group,
+        resource: kind.resource,
+        subresource,
+        namespace,
+        name,
+      };
+      if (operation === 'UPDATE' && !parts.authorizer.allows(scope.user, deletion))
+        throw statusErrors.forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete");
+      const blocked = new Set(before.filter(isBlocking).map(({ uid }) => uid));
+      for (const owner of ownerReferences)
+        if (isBlocking(owner) && !blocked.has(owner.uid)) checkBlocking(parts, attributes, owner);
+    },
+  };
+}
+
+function isBlocking({ blockOwnerDeletion }: OwnerReference): boolean {
+  return blockOwnerDeletion === true;
+}
+
+function checkBlocking(parts: PluginParts, { scope, kind, object }: Attributes, owner: OwnerReference): void {
+  const { namespace = '', name } = object.metadata;
+  const [version, group = ''] = owner.apiVersion.split('/').reverse();
+  const ownerKind = parts
+    .groupVersions()
+    .find((served) => served.group === group && served.version === version)
+    ?.kinds.find((served) => served.kind === owner.kind);
+  // An owner of an unknown kind needs the right for all kinds.
+  const isAllowed = parts.authorizer.allows(scope.user, {
+    verb: 'update',
+    group: ownerKind?.group ?? '*',
+    resource: ownerKind?.resource ?? '*',
+    subresource: 'finalizers',
+    namespace: ownerKind?.namespaced === true ? namespace : '',
+    name: owner.name,
+  });
+  if (isAllowed) return;
+  const why =
+    "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on";
+  throw statusErrors.forbidden(kind, name, why);
+}

@@ -1,0 +1,83 @@
+import type { ApiFault, DesiredFault } from '@kubelab/chaos';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { ApiCall } from '../request/contract.js';
+import type { ObservedRequest } from './contract.js';
+import type { SharedCount } from './shared-count.js';
+
+/** Later hits of a fault are logged at the level `debug`, because clients may retry without a pause. */
+const loggedHitsMax = 1_000;
+
+interface ActiveFaultOptions extends DesiredFault<ApiFault> {
+  readonly telemetry: Telemetry;
+  /** The store's revision at the injection. */
+  readonly revision: number;
+  /** Undefined: this apiserver counts alone. */
+  readonly shared: SharedCount | undefined;
+}
+
+/** A fault from its injection to its end. It decides which matches are hit, and records the hits. */
+export class ActiveFault {
+  readonly id: string;
+  readonly fault: ApiFault;
+  readonly staleRevision: number;
+  readonly shared: SharedCount | undefined;
+  readonly warnings = new Set<string>();
+  readonly #telemetry: Telemetry;
+  readonly #listeners = new Set<() => void>();
+  #matches = 0;
+  #hits = 0;
+  #isHealed = false;
+
+  constructor({ id, fault, telemetry, revision, shared }: ActiveFaultOptions) {
+    this.id = id;
+    this.fault = fault;
+    this.staleRevision = fault.revision ?? revision;
+    this.shared = shared;
+    this.#telemetry = telemetry;
+  }
+
+  get hits(): number {
+    return this.#hits;
+  }
+
+  /** Counts a match, and returns whether it is hit. Only a count in the store needs a promise. */
+  match(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
+    const { skip = 0, count } = this.fault;
+    const decide = (number: number | undefined) => {
+      if (number === undefined || this.#isHealed) return false;
+      this.#matches = Math.max(this.#matches, number);
+      const isHit = number > skip && (count === undefined || number <= skip + count);
+      if (isHit) this.#record(call, request);
+      return isHit;
+    };
+    // From here on, all matches have the same outcome.
+    const isSettled = this.#matches >= skip + (count ?? 0);
+    return this.shared === undefined || isSettled
+      ? decide(this.#matches + 1)
+      : this.shared.next().then(decide);
+  }
+
+  /** Calls `listener` when the fault is healed, or at once if it is. The returned function cancels that. */
+  onHeal(listener: () => void): () => void {
+    if (this.#isHealed) listener();
+    else this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  heal(): void {
+    this.#isHealed = true;
+    for (const listener of this.#listeners) listener();
+    this.#listeners.clear();
+  }
+
+  #record({ user, path, trace }: ApiCall, { verb }: ObservedRequest): void {
+    this.#hits += 1;
+    const { log, tracer } = this.#telemetry;
+    const { effect } = this.fault;
+    const level = this.#hits <= loggedHitsMax ? 'info' : 'debug';
+    log[level]({ fault: this.id, effect, user: user.name, verb, path, trace }, 'a fault hit a request');
+    const span = tracer.start(`fault ${effect}`, 'internal', trace);
+    span?.set('kubelab.fault', this.id);
+    span?.end();
+  }
+}

@@ -1,0 +1,170 @@
+import { type KindInfo, namespaceKind } from '@kubelab/api';
+import { type ApiFault, apiFaultMethods, type DesiredFault, type FaultActivity } from '@kubelab/chaos';
+import { type FaultList, faultService } from '@kubelab/component';
+import type { WireContext, WireService } from '@kubelab/wire';
+import type { Timer } from '@kubelab/world';
+import type { CustomResources } from '../crd/custom-resources.js';
+import type { WatchGate, WatchOutlet } from '../endpoints/watch-gate.js';
+import type { ApiCall } from '../request/contract.js';
+import type { RequestInfo, ResourceInfo } from '../request/request-info.js';
+import type { Storage } from '../storage/storage.js';
+import { ActiveFault } from './active-fault.js';
+import type { ApiFaultControl, ApiFaultHandle, ClientObserver, ObservedRequest } from './contract.js';
+import { FaultyRequest } from './faulty-request.js';
+import { FaultyWatch } from './faulty-watch.js';
+import { observedRequest } from './observed.js';
+import { selectsResource } from './selection.js';
+import { SharedCount } from './shared-count.js';
+
+/** A healed fault's count stays for this time, because other apiservers may still have the fault. */
+const countKeptMs = 30_000;
+
+/** The faults and observers of one apiserver, and the open watches on which they can act. */
+export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
+  readonly #context: WireContext;
+  readonly #storage: Storage;
+  readonly #custom: CustomResources;
+  readonly #faults = new Map<string, ActiveFault>();
+  readonly #observers = new Map<string, readonly ClientObserver[]>();
+  readonly #watches = new Set<FaultyWatch>();
+  readonly #delayed = new Set<FaultyRequest>();
+  /** The faults that set() manages. Those of add() have their handles. */
+  #desired: readonly ActiveFault[] = [];
+  readonly #removals = new Map<string, Timer>();
+
+  constructor(context: WireContext, storage: Storage, custom: CustomResources) {
+    this.#context = context;
+    this.#storage = storage;
+    this.#custom = custom;
+  }
+
+  add(id: string, fault: ApiFault): ApiFaultHandle {
+    if (this.#faults.has(id)) throw new Error(`expected a new id, but the fault ${id} is active`);
+    return this.#handleOf(this.#activate({ id, fault }, undefined));
+  }
+
+  observe(user: string, observer: ClientObserver): () => void {
+    this.#observers.set(user, [...(this.#observers.get(user) ?? []), observer]);
+    return () => {
+      const others = this.#observers.get(user)?.filter((known) => known !== observer) ?? [];
+      if (others.length === 0) this.#observers.delete(user);
+      else this.#observers.set(user, others);
+    };
+  }
+
+  set(faults: readonly DesiredFault<ApiFault>[]): void {
+    for (const active of this.#desired) if (!faults.some(({ id }) => id === active.id)) this.#heal(active);
+    const { log } = this.#context.telemetry;
+    this.#desired = faults.map((desired) => {
+      const known = this.#faults.get(desired.id);
+      if (known !== undefined) return known;
+      const isCounted = (desired.fault.skip ?? desired.fault.count) !== undefined;
+      return this.#activate(
+        desired,
+        isCounted ? new SharedCount(this.#storage.store, log, desired) : undefined,
+      );
+    });
+  }
+
+  list(): readonly FaultActivity[] {
+    return this.#desired.map((active) => this.#handleOf(active));
+  }
+
+  service(): WireService {
+    return faultService(apiFaultMethods, (fault) => fault.kind === 'api', this);
+  }
+
+  /** Delayed requests continue, so that the server can complete its responses. */
+  stop(): void {
+    for (const active of this.#faults.values()) this.#heal(active);
+    for (const timer of this.#removals.values()) timer.cancel();
+  }
+
+  /** Returns undefined if no fault and no observer can concern the request. */
+  request(call: ApiCall, info: RequestInfo): FaultyRequest | undefined {
+    if (!info.resource || (this.#faults.size === 0 && !this.#observers.has(call.user.name))) return undefined;
+    const { world } = this.#context;
+    const parts = { world, faults: this.#faults, observers: this.#observers, delayed: this.#delayed };
+    return new FaultyRequest(parts, call, observedRequest(call, info));
+  }
+
+  /** `known` is the description that observers got when the watch was requested. */
+  watch(
+    call: ApiCall,
+    info: ResourceInfo,
+    known: ObservedRequest | undefined,
+    outlet: WatchOutlet,
+  ): WatchGate {
+    let request = known;
+    const watch: FaultyWatch = new FaultyWatch({
+      world: this.#context.world,
+      call,
+      outlet,
+      request: () => {
+        request ??= observedRequest(call, info);
+        return request;
+      },
+      observers: () => this.#observers.get(call.user.name),
+      closed: () => this.#watches.delete(watch),
+    });
+    this.#watches.add(watch);
+    for (const active of this.#faults.values()) watch.offer(active);
+    return watch;
+  }
+
+  #activate({ id, fault }: DesiredFault<ApiFault>, shared: SharedCount | undefined): ActiveFault {
+    // Each loaded cache knows the latest revision of the whole store.
+    const { revision } = this.#storage.cache(namespaceKind);
+    const active = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
+    this.#removals.get(id)?.cancel();
+    this.#faults.set(id, active);
+    for (const watch of this.#watches) watch.offer(active);
+    return active;
+  }
+
+  #heal(active: ActiveFault): void {
+    const { id, shared } = active;
+    if (this.#faults.get(id) !== active) return;
+    this.#faults.delete(id);
+    active.heal();
+    if (shared === undefined) return;
+    const remove = () => {
+      this.#removals.delete(id);
+      void shared.remove();
+    };
+    this.#removals.set(id, this.#context.world.timers.setTimeout(remove, countKeptMs));
+  }
+
+  #handleOf(active: ActiveFault): ApiFaultHandle {
+    const kinds = () => this.#custom.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
+    const isAhead = () => active.staleRevision > this.#storage.cache(namespaceKind).revision;
+    return {
+      id: active.id,
+      get hits() {
+        return active.hits;
+      },
+      get warnings() {
+        if (isAhead())
+          return [`lists are current until the store has passed revision ${active.staleRevision}`];
+        return [...(active.hits === 0 ? resourceWarnings(active.fault, kinds()) : []), ...active.warnings];
+      },
+      heal: () => this.#heal(active),
+    };
+  }
+}
+
+/** An unknown resource is no error, because its definition may be created later. */
+function resourceWarnings(fault: ApiFault, kinds: readonly KindInfo[]): string[] {
+  const selected = kinds.filter(({ group, resource, subresources }) =>
+    ['', ...subresources.map(({ name }) => name)].some((subresource) =>
+      selectsResource(fault, { group, resource, subresource }),
+    ),
+  );
+  if (selected.length === 0)
+    return [
+      `${fault.resource} is no built-in or custom resource so far; 'kubectl api-resources' lists their plural names`,
+    ];
+  if (fault.namespace !== undefined && !selected.some(({ namespaced }) => namespaced))
+    return [`${fault.resource} have no namespace, so no request matches`];
+  return [];
+}

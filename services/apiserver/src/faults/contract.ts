@@ -1,0 +1,61 @@
+import type { KubeObject } from '@kubelab/api';
+import type { ApiFault, FaultActivity } from '@kubelab/chaos';
+
+/** An authorized request for a resource. Parts that it lacks are empty. */
+export interface ObservedRequest {
+  readonly verb: string;
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  readonly subresource: string;
+  readonly namespace: string;
+  /** From the path, the body of a creation, or a field selector for `metadata.name`. */
+  readonly name: string;
+  /** From the body of a creation. */
+  readonly generateName: string;
+  /** The parameter of the query. */
+  readonly resourceVersion: string;
+  /** A list or watch that a `staleList` fault may answer from an earlier revision. */
+  readonly allowsStale: boolean;
+  readonly dryRun: boolean;
+}
+
+export interface ObservedAnswer {
+  readonly code: number;
+  /** The object in the answer to a successful write. Undefined if the answer is a Status or a list. */
+  readonly object: KubeObject | undefined;
+}
+
+/** A change that a watch reports. The initial state and bookmarks are none. */
+export interface ObservedEvent {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
+  /** Shared with the server's cache: it must not be changed. */
+  readonly object: KubeObject;
+  readonly revision: number;
+}
+
+/** Follows one user. All calls about a request get the same ObservedRequest. The methods must not throw. */
+export interface ClientObserver {
+  /** Called before faults are chosen, so a fault that is added here can hit this request. */
+  request?(request: ObservedRequest): void;
+  /** Called after the request was applied or has failed. The answer waits for the result. */
+  answer?(request: ObservedRequest, answer: ObservedAnswer): Promise<'lose' | undefined> | 'lose' | undefined;
+  /** Called before faults act on the event, so a fault that is added here can hold it. */
+  event?(watch: ObservedRequest, event: ObservedEvent): void;
+  /** Called when the event has passed all faults and is queued for the client. */
+  delivered?(watch: ObservedRequest, event: ObservedEvent): void;
+}
+
+/** `hits` and `warnings` are always current. */
+export interface ApiFaultHandle extends FaultActivity {
+  /** Idempotent. */
+  heal(): void;
+}
+
+/** The faults of one apiserver, for code in its process. All changes take effect at once. */
+export interface ApiFaultControl {
+  /** The fault must be valid. Its `durationMs` is left to the caller. */
+  add(id: string, fault: ApiFault): ApiFaultHandle;
+  /** Follows the user's requests and watches until the returned function is called. */
+  observe(user: string, observer: ClientObserver): () => void;
+}

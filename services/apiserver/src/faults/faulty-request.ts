@@ -1,0 +1,139 @@
+import { type ApiError, statusErrors } from '@kubelab/api';
+import type { ApiEffect } from '@kubelab/chaos';
+import type { World } from '@kubelab/world';
+import { jsonForm, reply } from '../endpoints/negotiate.js';
+import type { ApiCall, ApiReply } from '../request/contract.js';
+import { discard } from '../request/gather.js';
+import { requestTimeout } from '../request/request-timeout.js';
+import type { WatchCache } from '../storage/watch-cache.js';
+import type { ActiveFault } from './active-fault.js';
+import type { ClientObserver, ObservedRequest } from './contract.js';
+import { observedAnswer } from './observed.js';
+import { selectsObject, selectsRequest } from './selection.js';
+
+/** Requests that wait because of `delay`. Further ones get 429. */
+const delayedMax = 2_000;
+
+export interface FaultyRequestParts {
+  readonly world: World;
+  /** In the order of their injection. */
+  readonly faults: ReadonlyMap<string, ActiveFault>;
+  readonly observers: ReadonlyMap<string, readonly ClientObserver[]>;
+  readonly delayed: Set<FaultyRequest>;
+}
+
+/** Applies `delay`, `fail`, `staleList` and `loseAnswer` to one request, in this order. */
+export class FaultyRequest {
+  readonly request: ObservedRequest;
+  readonly #parts: FaultyRequestParts;
+  readonly #call: ApiCall;
+  #stale: ActiveFault | undefined;
+
+  constructor(parts: FaultyRequestParts, call: ApiCall, request: ObservedRequest) {
+    this.#parts = parts;
+    this.#call = call;
+    this.request = request;
+  }
+
+  /** Called before the request is applied. Rejects with an ApiError if it must not be. */
+  async before(): Promise<void> {
+    for (const observer of this.#observers) observer.request?.(this.request);
+    for (const active of this.#matching('delay'))
+      if (await active.match(this.#call, this.request)) await this.#delay(active);
+    const failing = await this.#firstHit('fail');
+    if (failing !== undefined) throw failureOf(failing, this.request);
+    if (this.request.allowsStale) this.#stale = await this.#firstHit('staleList');
+    else if (this.request.resourceVersion === '')
+      for (const { warnings } of this.#matching('staleList'))
+        warnings.add(
+          'reads without a resourceVersion were not affected: Kubernetes answers them with the latest state',
+        );
+  }
+
+  /** Returns the earlier revision that a list shows, or undefined for the current one. */
+  staleRevision(cache: WatchCache): number | undefined {
+    if (this.#stale === undefined) return undefined;
+    const wanted = Math.max(this.#stale.staleRevision, Number(this.request.resourceVersion));
+    // The watch that follows the list needs all later events.
+    if (wanted < cache.earliestRevision)
+      this.#stale.warnings.add(
+        `lists of ${cache.kind.resource} showed a later revision than ${this.#stale.staleRevision}: the earliest in the watch cache`,
+      );
+    return Math.min(Math.max(wanted, cache.earliestRevision), cache.revision);
+  }
+
+  /** Called with the answer before it is sent. Returns the reply for the transport. */
+  async after(answer: ApiReply): Promise<ApiReply> {
+    let isLost = false;
+    for (const observer of this.#observers)
+      if ((await observer.answer?.(this.request, observedAnswer(this.#call, answer))) === 'lose')
+        isLost = true;
+    isLost ||= answer.code < 400 && (await this.#firstHit('loseAnswer')) !== undefined;
+    if (!isLost) return answer;
+    void discard(answer.body);
+    answer.upgrade?.close();
+    return { ...reply(this.#call, 504, timedOut().status, jsonForm), lost: true };
+  }
+
+  get #observers(): readonly ClientObserver[] {
+    return this.#parts.observers.get(this.#call.user.name) ?? [];
+  }
+
+  #matching(effect: ApiEffect): ActiveFault[] {
+    return [...this.#parts.faults.values()].filter(
+      ({ fault }) =>
+        fault.effect === effect &&
+        selectsRequest(fault, this.#call, this.request) &&
+        selectsObject(fault, this.request),
+    );
+  }
+
+  async #firstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
+    for (const active of this.#matching(effect))
+      if (await active.match(this.#call, this.request)) return active;
+    return undefined;
+  }
+
+  /** Healing ends the wait. Rejects with 504 if the request's time is up first, or if its client leaves. */
+  async #delay(active: ActiveFault): Promise<void> {
+    const { world, delayed } = this.#parts;
+    const { signal, query } = this.#call;
+    if (delayed.size >= delayedMax) throw tooManyRequests(1);
+    const { delayMs = 0 } = active.fault;
+    const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, requestTimeout(query));
+    const cleanups: (() => void)[] = [];
+    delayed.add(this);
+    const continues = await new Promise<boolean>((resolve) => {
+      const timer = world.timers.setTimeout(() => resolve(waitMs === delayMs), waitMs);
+      const leave = () => resolve(false);
+      if (signal.aborted) leave();
+      signal.addEventListener('abort', leave);
+      cleanups.push(
+        () => timer.cancel(),
+        () => signal.removeEventListener('abort', leave),
+        active.onHeal(() => resolve(true)),
+      );
+    });
+    delayed.delete(this);
+    for (const cleanup of cleanups) cleanup();
+    if (!continues) throw timedOut();
+  }
+}
+
+/**
+ * A creation also gets the reason Conflict, as after a race for a ResourceQuota. AlreadyExists would claim
+ * that the object exists.
+ */
+function failureOf({ id, fault }: ActiveFault, request: ObservedRequest): ApiError {
+  if (fault.code === 409) return statusErrors.modified(request, request.name || request.generateName);
+  if (fault.code === 429) return tooManyRequests(fault.retryAfterSeconds ?? 1);
+  return statusErrors.internal(`injected fault ${id}`);
+}
+
+function tooManyRequests(retryAfterSeconds: number): ApiError {
+  return statusErrors.tooManyRequests('Too many requests, please try again later.', retryAfterSeconds);
+}
+
+function timedOut(): ApiError {
+  return statusErrors.timeout('request did not complete within the allotted timeout', 0);
+}

@@ -1,0 +1,178 @@
+import type { Timer, World } from '@kubelab/world';
+import { queueBytesMax, queueMax } from '../endpoints/event-queue.js';
+import type { WatchChange, WatchGate, WatchOutlet } from '../endpoints/watch-gate.js';
+import type { ApiCall } from '../request/contract.js';
+import type { ActiveFault } from './active-fault.js';
+import type { ClientObserver, ObservedEvent, ObservedRequest } from './contract.js';
+import { selectsObject, selectsRequest } from './selection.js';
+
+export interface FaultyWatchOptions {
+  readonly world: World;
+  readonly call: ApiCall;
+  readonly request: () => ObservedRequest;
+  readonly observers: () => readonly ClientObserver[] | undefined;
+  readonly outlet: WatchOutlet;
+  readonly closed: () => void;
+}
+
+interface Waiting {
+  readonly arrivedMs: number;
+  readonly bytes: number;
+  readonly send: () => void;
+}
+
+/**
+ * Applies `holdWatch` and `lagWatch` to one watch. Changes, bookmarks and the end wait in one queue, so
+ * nothing overtakes a change. A held watch keeps nothing, because it never continues.
+ */
+export class FaultyWatch implements WatchGate {
+  readonly #options: FaultyWatchOptions;
+  /** Faults for a part of the watch's objects. They begin with the first change of such an object. */
+  #armed: ActiveFault[] = [];
+  readonly #holds: ActiveFault[] = [];
+  #lagMs = 0;
+  /** The number of faults that wait for their count from the store. */
+  #undecided = 0;
+  #waiting: Waiting[] = [];
+  #waitingBytes = 0;
+  #timer: Timer | undefined;
+  readonly #cleanups = new Set<() => void>();
+  #isClosed = false;
+
+  constructor(options: FaultyWatchOptions) {
+    this.#options = options;
+  }
+
+  /** Called once for each fault that is active during the watch. */
+  offer(active: ActiveFault): void {
+    const { fault } = active;
+    if (fault.effect !== 'holdWatch' && fault.effect !== 'lagWatch') return;
+    const request = this.#options.request();
+    if (!selectsRequest(fault, this.#options.call, request)) return;
+    if (selectsObject(fault, request)) {
+      this.#match(active);
+      return;
+    }
+    this.#armed.push(active);
+    this.#onHeal(active, () => this.#disarm(active));
+  }
+
+  change(change: WatchChange): void {
+    const { outlet, request } = this.#options;
+    const observers = this.#options.observers();
+    if (this.#isClosed) return;
+    if (observers === undefined && this.#armed.length === 0 && this.#isClear) {
+      outlet.send(change);
+      return;
+    }
+    const { type, stored, revision } = change;
+    const event: ObservedEvent = { type, object: stored.object, revision };
+    for (const observer of observers ?? []) observer.event?.(request(), event);
+    for (const active of this.#armed) {
+      if (!selectsObject(active.fault, event.object.metadata)) continue;
+      this.#disarm(active);
+      this.#match(active);
+    }
+    this.#enqueue(stored.bytes, () => {
+      outlet.send(change);
+      for (const observer of this.#options.observers() ?? []) observer.delivered?.(request(), event);
+    });
+  }
+
+  bookmark(send: () => void): void {
+    this.#enqueue(0, send);
+  }
+
+  end(last: Uint8Array | undefined): void {
+    const { outlet } = this.#options;
+    if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(last));
+    // The client's next watch continues the hold, unless the fault has a limit.
+    else if (this.#holds.some(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
+    else outlet.finish(undefined);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#drop();
+    for (const cleanup of this.#cleanups) cleanup();
+    this.#options.closed();
+  }
+
+  get #isClear(): boolean {
+    return this.#holds.length + this.#lagMs + this.#undecided + this.#waiting.length === 0;
+  }
+
+  #disarm(active: ActiveFault): void {
+    this.#armed = this.#armed.filter((armed) => armed !== active);
+  }
+
+  #onHeal(active: ActiveFault, listener: () => void): void {
+    this.#cleanups.add(active.onHeal(listener));
+  }
+
+  #match(active: ActiveFault): void {
+    const decision = active.match(this.#options.call, this.#options.request());
+    if (decision === true) this.#begin(active);
+    if (typeof decision === 'boolean') return;
+    this.#undecided += 1;
+    void decision.then((isHit) => {
+      this.#undecided -= 1;
+      if (isHit && !this.#isClosed) this.#begin(active);
+      this.#flush();
+    });
+  }
+
+  #begin(active: ActiveFault): void {
+    const { effect, delayMs } = active.fault;
+    if (effect === 'lagWatch') {
+      this.#lagMs += delayMs ?? 0;
+      this.#onHeal(active, () => {
+        this.#lagMs -= delayMs ?? 0;
+        this.#flush();
+      });
+      return;
+    }
+    this.#holds.push(active);
+    this.#drop();
+    if (delayMs !== undefined) {
+      const timer = this.#options.world.timers.setTimeout(() => this.#expire(), delayMs);
+      this.#cleanups.add(() => timer.cancel());
+    }
+    this.#onHeal(active, () => this.#expire());
+  }
+
+  #enqueue(bytes: number, send: () => void): void {
+    if (this.#isClosed || this.#holds.length > 0) return;
+    this.#waiting.push({ arrivedMs: this.#options.world.clock.monotonicMs(), bytes, send });
+    this.#waitingBytes += bytes;
+    if (this.#waiting.length > queueMax || this.#waitingBytes > queueBytesMax) this.#expire();
+    else if (this.#waiting.length === 1) this.#flush();
+  }
+
+  /** Sends everything that is due, and sets the timer for the rest. */
+  #flush(): void {
+    const { clock, timers } = this.#options.world;
+    for (let [next] = this.#waiting; next !== undefined && this.#undecided === 0; [next] = this.#waiting) {
+      this.#timer?.cancel();
+      const leftMs = next.arrivedMs + this.#lagMs - clock.monotonicMs();
+      if (leftMs > 0) {
+        this.#timer = timers.setTimeout(() => this.#flush(), Math.ceil(leftMs));
+        return;
+      }
+      this.#waiting.shift();
+      this.#waitingBytes -= next.bytes;
+      next.send();
+    }
+  }
+
+  #drop(): void {
+    this.#timer?.cancel();
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+  }
+
+  #expire(): void {
+    this.#options.outlet.expire();
+    this.close();
+  }
+}

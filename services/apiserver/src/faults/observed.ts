@@ -1,0 +1,61 @@
+import { ApiError, isObject, type KubeObject, parseFieldSelector } from '@kubelab/api';
+import { allowsStale, readListOptions } from '../endpoints/list-options.js';
+import { parseBody } from '../endpoints/negotiate.js';
+import type { ApiCall, ApiReply } from '../request/contract.js';
+import type { ResourceInfo } from '../request/request-info.js';
+import type { ObservedAnswer, ObservedRequest } from './contract.js';
+
+/** Describes a request whose body has been read. */
+export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
+  const { verb, group, version, subresource, namespace } = info;
+  const created = verb === 'create' && info.name === '' ? objectIn(call)?.metadata : undefined;
+  const isCollectionRead = verb === 'list' || verb === 'watch';
+  return {
+    verb,
+    group,
+    version,
+    resource: info.resourceName,
+    subresource,
+    namespace,
+    name: info.name || textOf(created?.name) || selectedName(call),
+    generateName: textOf(created?.generateName),
+    resourceVersion: call.query.resourceVersion?.[0] ?? '',
+    allowsStale:
+      isCollectionRead && ifValid(() => allowsStale(readListOptions(call.query, verb), verb)) === true,
+    dryRun: call.query.dryRun !== undefined,
+  };
+}
+
+export function observedAnswer(call: ApiCall, { code, headers, body }: ApiReply): ObservedAnswer {
+  const isWritten = code < 300 && call.method !== 'GET' && body instanceof Uint8Array;
+  const object = isWritten ? objectIn({ ...call, headers, body }) : undefined;
+  return { code, object: textOf(object?.metadata.name) === '' ? undefined : object };
+}
+
+function selectedName({ query }: ApiCall): string {
+  const fields = ifValid(() => parseFieldSelector(query.fieldSelector?.[0] ?? ''));
+  return fields?.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
+}
+
+function objectIn(call: ApiCall): KubeObject | undefined {
+  const value = ifValid(() => parseBody(call).value);
+  return hasMetadata(value) ? value : undefined;
+}
+
+function hasMetadata(value: unknown): value is KubeObject {
+  return isObject(value) && isObject(value.metadata);
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}
+
+/** The endpoint reads the same input again, and reports its errors to the client. */
+function ifValid<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}

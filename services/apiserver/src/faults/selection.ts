@@ -1,0 +1,52 @@
+import { type ApiFault, apiFaultExemptions, possibleVerbs } from '@kubelab/chaos';
+import type { ApiCall } from '../request/contract.js';
+import type { ObservedRequest } from './contract.js';
+
+/** Whether the fault selects the client, the verb and the resource. Pure, like all of this file. */
+export function selectsRequest(fault: ApiFault, call: ApiCall, request: ObservedRequest): boolean {
+  const verbs: readonly string[] = fault.verbs ?? possibleVerbs(fault);
+  return (
+    request.group !== apiFaultExemptions.apiGroup &&
+    verbs.includes(request.verb) &&
+    selectsClient(fault, call) &&
+    selectsResource(fault, request)
+  );
+}
+
+function selectsClient(fault: ApiFault, { user, headers }: ApiCall): boolean {
+  const account = fault.serviceAccount?.replace('/', ':');
+  return (
+    !apiFaultExemptions.users.includes(user.name) &&
+    (fault.user === undefined || fault.user === user.name) &&
+    (fault.group === undefined || user.groups.includes(fault.group)) &&
+    (account === undefined || user.name === `system:serviceaccount:${account}`) &&
+    (headers['user-agent'] ?? '').startsWith(fault.userAgent ?? '')
+  );
+}
+
+export function selectsResource(
+  fault: ApiFault,
+  { group, resource, subresource }: Pick<ObservedRequest, 'group' | 'resource' | 'subresource'>,
+): boolean {
+  if (fault.resource === undefined) return true;
+  const [wanted, wantedSubresource = ''] = fault.resource.split('/');
+  return (
+    (wanted === resource || wanted === `${resource}.${group}`) &&
+    (wantedSubresource === '*' || wantedSubresource === subresource)
+  );
+}
+
+interface Named {
+  readonly namespace?: string | undefined;
+  readonly name?: string | undefined;
+  readonly generateName?: string | undefined;
+}
+
+/** Whether the fault selects the namespace and the name of a request or of an object. */
+export function selectsObject({ namespace, name }: ApiFault, object: Named): boolean {
+  if (namespace !== undefined && namespace !== object.namespace) return false;
+  if (name === undefined) return true;
+  return [object.name ?? '', object.generateName ?? ''].some((given) =>
+    name.endsWith('*') ? given.startsWith(name.slice(0, -1)) : given === name,
+  );
+}

@@ -1,0 +1,57 @@
+import type { Traceparent } from '@kubelab/telemetry';
+import type { Message, WireContext, WireStream } from '@kubelab/wire';
+import type { Address, TlsMaterial } from '@kubelab/world';
+import type { CommandStreamsWanted } from '../request/contract.js';
+
+/**
+ * The apiserver's way to one kubelet: kubelab's own protocol (wire-link.ts), or the HTTPS API of Kubernetes'
+ * kubelet (https-link.ts). Each method fails with a WireError, also if the kubelet does not answer in time.
+ * The first message of each stream is empty, and confirms that the kubelet has accepted the request.
+ */
+export interface KubeletLink {
+  /** `options` are the query parameters of pods/NAME/log. */
+  logs(container: ContainerOfPod, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
+  /** Messages have their channel, in the format of streams.ts in packages/api. */
+  command(type: 'exec' | 'attach', request: CommandRequest): WireStream;
+  /** Opens one TCP connection to a port of the pod. */
+  port(pod: PodOfNode, port: number): WireStream;
+  /** Reads a page of the kubelet itself. `path` may have a query. */
+  page(path: string): Promise<KubeletPage>;
+  /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
+  usage(deadlineMs: number): Promise<unknown>;
+  /** Ends all streams. */
+  close(): void;
+}
+
+export interface LinkOptions {
+  readonly context: WireContext;
+  /** The apiserver's own certificate. */
+  readonly tls: TlsMaterial;
+  readonly nodeName: string;
+  readonly address: Address;
+  /** The request for which the link is opened. Its end cancels the link's calls. */
+  readonly call?: { readonly signal: AbortSignal; readonly trace: Traceparent } | undefined;
+}
+
+export interface PodOfNode {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly uid: string;
+}
+
+export interface ContainerOfPod extends PodOfNode {
+  readonly container: string;
+}
+
+export interface CommandRequest extends ContainerOfPod, CommandStreamsWanted {
+  readonly command: readonly string[];
+}
+
+export interface KubeletPage {
+  readonly code: number;
+  readonly contentType: string;
+  readonly body: Uint8Array;
+}
+
+/** Time that a kubelet has for an answer that is no endless stream. */
+export const answerDeadlineMs = 30_000;

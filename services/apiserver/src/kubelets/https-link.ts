@@ -1,0 +1,54 @@
+import { type Message, noBytes, WireError } from '@kubelab/wire';
+import {
+  answerDeadlineMs,
+  type CommandRequest,
+  type KubeletLink,
+  type LinkOptions,
+  type PodOfNode,
+} from './contract.js';
+import { KubeletHttps } from './https.adapter.js';
+import { commandStream, portStream } from './spdy-streams.adapter.js';
+import { usageOfSummary } from './summary.js';
+
+/** Pages such as /metrics/cadvisor have a few MiB on a full node. */
+const pageBytesMax = 32 * 2 ** 20;
+
+/**
+ * Connects to Kubernetes' own kubelet. Commands and ports use SPDY, which every container runtime serves.
+ * The apiserver speaks with the client itself, so that may use WebSocket all the same.
+ */
+export function httpsLink(options: LinkOptions): KubeletLink {
+  const kubelet = new KubeletHttps(options);
+  const pathOf = (verb: string, { namespace, pod }: PodOfNode, ...rest: readonly string[]) =>
+    ['', verb, namespace, pod, ...rest].map(encodeURIComponent).join('/');
+  return {
+    logs: async function* (container, query): AsyncGenerator<Message> {
+      const path = `${pathOf('containerLogs', container, container.container)}?${new URLSearchParams(query)}`;
+      const body = await kubelet.stream(path, { endless: query.follow !== undefined });
+      yield { head: null, payload: noBytes };
+      for await (const payload of body) yield { head: null, payload };
+    },
+    command: (type, request) => {
+      const path = `${pathOf(type, request, request.uid, request.container)}?${commandQuery(request)}`;
+      return commandStream(kubelet.upgrade(path, 'v4.channel.k8s.io'), request);
+    },
+    port: (pod, port) =>
+      portStream(kubelet.upgrade(pathOf('portForward', pod, pod.uid), 'portforward.k8s.io'), port),
+    page: (path) => kubelet.read(path, { bytesMax: pageBytesMax, deadlineMs: answerDeadlineMs }),
+    usage: async (deadlineMs) => {
+      const path = '/stats/summary?only_cpu_and_memory=true';
+      const { code, body } = await kubelet.read(path, { bytesMax: pageBytesMax, deadlineMs });
+      if (code !== 200) throw new WireError('unavailable', `the kubelet answered with status ${code}`);
+      return usageOfSummary(options.nodeName, new TextDecoder().decode(body));
+    },
+    close: () => kubelet.close(),
+  };
+}
+
+/** The kubelet has other names for the streams than the API. */
+function commandQuery({ command, stdin, stdout, stderr, tty }: CommandRequest): URLSearchParams {
+  const query = new URLSearchParams(command.map((word): [string, string] => ['command', word]));
+  for (const [name, isWanted] of Object.entries({ input: stdin, output: stdout, error: stderr, tty }))
+    if (isWanted) query.append(name, '1');
+  return query;
+}

@@ -1,0 +1,163 @@
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
+import { connect, type TLSSocket } from 'node:tls';
+import { WireError, type WireErrorCode } from '@kubelab/wire';
+import type { ByteTransport } from '@kubelab/wire/spdy';
+import { socketTransport } from '../streaming/upgrade.adapter.js';
+import { answerDeadlineMs, type KubeletPage, type LinkOptions } from './contract.js';
+
+const connectTimeoutMs = 10_000;
+/** After this silence, the system checks whether the node still exists. */
+const keepAliveMs = 15_000;
+const refusalBytesMax = 64 * 1024;
+const errorCodes: Readonly<Record<number, WireErrorCode>> = { 400: 'invalidArgument', 404: 'notFound' };
+
+interface Exchange {
+  readonly response: IncomingMessage;
+  readonly socket: TLSSocket;
+  /** The bytes after the head of the response, if the kubelet has upgraded the connection. */
+  readonly upgraded?: Buffer;
+  /** Removes the deadline. */
+  keep(): void;
+}
+
+/** Sends requests to Kubernetes' kubelet, each on a connection of its own. Redirects are not followed. */
+export class KubeletHttps {
+  readonly #options: LinkOptions;
+  readonly #sockets = new Set<TLSSocket>();
+  readonly #close = () => this.close();
+  #isClosed = false;
+
+  constructor(options: LinkOptions) {
+    this.#options = options;
+    options.call?.signal.addEventListener('abort', this.#close, { once: true });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#options.call?.signal.removeEventListener('abort', this.#close);
+    for (const socket of this.#sockets) socket.destroy(new Error('the client has gone'));
+  }
+
+  /** Returns a whole response, whatever its status. */
+  async read(
+    path: string,
+    { bytesMax, deadlineMs }: { readonly bytesMax: number; readonly deadlineMs: number },
+  ): Promise<KubeletPage> {
+    const { response } = await this.#send({ method: 'GET', path }, deadlineMs);
+    const { statusCode: code = 502, headers } = response;
+    const body = await this.#whole(response, bytesMax);
+    return { code, contentType: headers['content-type'] ?? 'text/plain', body };
+  }
+
+  /** Returns the body of a response with the status 200. */
+  async stream(path: string, { endless }: { readonly endless: boolean }): Promise<AsyncIterable<Uint8Array>> {
+    const { response, keep } = await this.#send({ method: 'GET', path }, answerDeadlineMs);
+    if (response.statusCode !== 200) throw await this.#refusal(response);
+    if (endless) keep();
+    return this.#chunks(response);
+  }
+
+  /** Returns a connection for SPDY. */
+  async upgrade(path: string, protocol: string): Promise<ByteTransport> {
+    const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
+    const sent = { method: 'POST', path, headers };
+    const { response, socket, upgraded, keep } = await this.#send(sent, answerDeadlineMs);
+    if (upgraded === undefined) throw await this.#refusal(response);
+    keep();
+    return socketTransport(this.#options.context.world, socket, upgraded);
+  }
+
+  async #send(
+    sent: { readonly method: string; readonly path: string; readonly headers?: Record<string, string> },
+    deadlineMs: number,
+  ): Promise<Exchange> {
+    try {
+      const { socket, keep } = await this.#connect(deadlineMs);
+      return await new Promise<Exchange>((resolve, reject) => {
+        request({ ...sent, ...this.#options.address, createConnection: () => socket })
+          .on('error', reject)
+          .on('response', (response) => resolve({ response, socket, keep }))
+          .on('upgrade', (response, _socket, upgraded) => resolve({ response, socket, upgraded, keep }))
+          .end();
+      });
+    } catch (error) {
+      throw this.#unavailable(error);
+    }
+  }
+
+  /** The connection breaks after `deadlineMs`, unless keep() is called. */
+  async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'keep'>> {
+    const { context, address, tls, call } = this.#options;
+    if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has gone');
+    // A kubelet of kubeadm signs its own certificate. Kubernetes does not verify it by default, either.
+    const socket = connect({ ...address, cert: tls.certPem, key: tls.keyPem, rejectUnauthorized: false });
+    const limit = (limitMs: number, what: string) =>
+      context.world.timers.setTimeout(
+        () => socket.destroy(new Error(`no ${what} within ${limitMs / 1000} s`)),
+        limitMs,
+      );
+    const connecting = limit(connectTimeoutMs, 'connection');
+    const deadline = limit(deadlineMs, 'answer');
+    this.#sockets.add(socket);
+    socket.on('error', () => socket.destroy());
+    socket.once('close', () => {
+      connecting.cancel();
+      deadline.cancel();
+      this.#sockets.delete(socket);
+    });
+    await once(socket, 'secureConnect');
+    connecting.cancel();
+    socket.setKeepAlive(true, keepAliveMs);
+    this.#requireKubelet(socket);
+    return { socket, keep: () => deadline.cancel() };
+  }
+
+  /**
+   * A node reports its own address. If it named that of another component, that would get requests with the
+   * rights of the apiserver. All components have a certificate of the cluster's CA.
+   */
+  #requireKubelet(socket: TLSSocket): void {
+    const { tls, nodeName } = this.#options;
+    const certificate = socket.getPeerX509Certificate();
+    if (certificate === undefined || !certificate.verify(new X509Certificate(tls.caPem).publicKey)) return;
+    if (certificate.subject.split('\n').includes(`CN=system:node:${nodeName}`)) return;
+    socket.destroy();
+    throw new Error(`this address belongs to another component of the cluster than ${nodeName}`);
+  }
+
+  async *#chunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+    try {
+      yield* response;
+    } catch (error) {
+      throw this.#unavailable(error);
+    }
+  }
+
+  async #whole(response: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const part of this.#chunks(response)) {
+      bytes += part.length;
+      if (bytes > bytesMax) throw this.#unavailable(`an answer of more than ${bytesMax} bytes`);
+      parts.push(part);
+    }
+    return Buffer.concat(parts);
+  }
+
+  async #refusal(response: IncomingMessage): Promise<WireError> {
+    const { statusCode = 502 } = response;
+    const text = new TextDecoder().decode(await this.#whole(response, refusalBytesMax)).trim();
+    const code = errorCodes[statusCode];
+    if (code !== undefined) return new WireError(code, text);
+    const remedy = statusCode === 403 ? "; 'kubelab join-command' gives the apiservers this right" : '';
+    return new WireError('internal', `status ${statusCode}: ${text}${remedy}`);
+  }
+
+  #unavailable(error: unknown): WireError {
+    const { host, port } = this.#options.address;
+    const why = error instanceof Error ? error.message : String(error);
+    return new WireError('unavailable', `https://${host}:${port}: ${why}`);
+  }
+}

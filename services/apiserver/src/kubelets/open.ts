@@ -1,0 +1,33 @@
+import { hasForeignKubelet, type Node, type Pod, statusErrors } from '@kubelab/api';
+import type { Address } from '@kubelab/world';
+import type { KubeletLink, LinkOptions, PodOfNode } from './contract.js';
+import { wireLink } from './wire-link.js';
+
+/** Returns a link to the node's kubelet, in the protocol that it speaks. The caller must close() it. */
+export async function openKubelet(
+  node: Node,
+  parts: Omit<LinkOptions, 'nodeName' | 'address'>,
+): Promise<KubeletLink> {
+  const options = { nodeName: node.metadata.name, address: kubeletAddress(node), ...parts };
+  if (!hasForeignKubelet(node)) return wireLink(options);
+  const { httpsLink } = await import('./https-link.js');
+  return httpsLink(options);
+}
+
+/** Returns undefined if the node has not reported the address yet. */
+export function reportedAddress({ status }: Node): Address | undefined {
+  const host = status?.addresses?.find((address) => address.type === 'InternalIP')?.address;
+  const port = status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
+  return host === undefined || port === 0 ? undefined : { host, port };
+}
+
+export function kubeletAddress(node: Node): Address {
+  const address = reportedAddress(node);
+  if (address === undefined)
+    throw statusErrors.serviceUnavailable(`node ${node.metadata.name} has not said where its kubelet is`);
+  return address;
+}
+
+export function podOfNode({ metadata: { namespace = '', name, uid = '' } }: Pod): PodOfNode {
+  return { namespace, pod: name, uid };
+}

@@ -1,0 +1,157 @@
+import { PassThrough } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { channelHead, channels } from '@kubelab/api';
+import { type Message, noBytes, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
+import { type ByteTransport, type ClientStream, SpdyClient } from '@kubelab/wire/spdy';
+import type { CommandStreamsWanted } from '../request/contract.js';
+
+const errorBytesMax = 64 * 1024;
+
+/** The SPDY streams of one command or one forwarded connection. */
+interface Session {
+  readonly received: AsyncIterable<Message>;
+  send(message: Message): Promise<void>;
+  end(): Promise<void>;
+}
+
+/** Runs exec or attach with the protocol v4.channel.k8s.io: one SPDY stream for each channel. */
+export function commandStream(transport: Promise<ByteTransport>, wanted: CommandStreamsWanted): WireStream {
+  return new SessionStream(transport, async (connection) => {
+    const streams = new Map<number, ClientStream>();
+    const isOpened = { error: true, resize: wanted.tty, ...wanted };
+    for (const name of ['error', 'stdin', 'stdout', 'stderr', 'resize'] as const)
+      if (isOpened[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
+    const received = async function* (): AsyncGenerator<Message> {
+      const outputs = [channels.stdout, channels.stderr].map((channel) =>
+        labelled(channel, streams.get(channel)),
+      );
+      yield* merged(outputs);
+      const status = await errorOf(streams.get(channels.error));
+      if (status.length === 0) throw new WireError('unavailable', 'the connection ended before the command');
+      yield { head: { channel: channels.error }, payload: status };
+    };
+    return {
+      received: received(),
+      send: async ({ head, payload }) => {
+        const { channel, end } = channelHead(head) ?? {};
+        if (channel !== channels.stdin && channel !== channels.resize) return;
+        await (end === true ? streams.get(channel)?.end() : streams.get(channel)?.write(payload));
+      },
+      end: async () => streams.get(channels.stdin)?.end(),
+    };
+  });
+}
+
+/** Forwards one connection with the protocol portforward.k8s.io. A refused one fails after its start. */
+export function portStream(transport: Promise<ByteTransport>, port: number): WireStream {
+  return new SessionStream(transport, async (connection) => {
+    const open = (streamtype: string) =>
+      connection.open(new Map(Object.entries({ streamtype, port: String(port), requestid: '0' })));
+    const error = await open('error');
+    await error.end();
+    const data = await open('data');
+    const received = async function* (): AsyncGenerator<Message> {
+      for await (const payload of data.data) yield { head: null, payload };
+      const why = await errorOf(error);
+      if (why.length > 0) throw new WireError('unavailable', new TextDecoder().decode(why));
+    };
+    return { received: received(), send: ({ payload }) => data.write(payload), end: () => data.end() };
+  });
+}
+
+async function* labelled(channel: number, stream: ClientStream | undefined): AsyncGenerator<Message> {
+  for await (const payload of stream?.data ?? []) yield { head: { channel }, payload };
+}
+
+/** Yields the messages of all sources as they arrive. A slow reader slows down the sources. */
+function merged(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Message> {
+  const all = new PassThrough({ objectMode: true, highWaterMark: 1 });
+  Promise.all(sources.map((source) => pipeline(source, all, { end: false }))).then(
+    () => all.end(),
+    (error: Error) => all.destroy(error),
+  );
+  return all;
+}
+
+async function errorOf(stream: ClientStream | undefined): Promise<Uint8Array> {
+  let text: Uint8Array = noBytes;
+  for await (const part of stream?.data ?? []) {
+    text = Buffer.concat([text, part]);
+    if (text.length > errorBytesMax) break;
+  }
+  return text;
+}
+
+/** Presents a session like a stream to one of kubelab's kubelets. Messages wait until the session is open. */
+class SessionStream implements WireStream {
+  readonly #over = new AbortController();
+  readonly #session: Promise<Session>;
+  readonly #received = this.#receive();
+  #sent: Promise<void> = Promise.resolve();
+  queuedBytes = 0;
+
+  constructor(transport: Promise<ByteTransport>, open: (connection: SpdyClient) => Promise<Session>) {
+    this.#session = transport.then((opened) => {
+      const connection = new SpdyClient(opened);
+      connection.run().catch((error: unknown) => this.fail(asWireError(error)));
+      if (this.signal.aborted) connection.close();
+      else this.signal.addEventListener('abort', () => connection.close(), { once: true });
+      return open(connection);
+    });
+    this.#session.catch((error: unknown) => this.fail(asWireError(error)));
+  }
+
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<StreamMessage> {
+    return this.#received;
+  }
+
+  send(message: Message): boolean {
+    if (this.signal.aborted) return false;
+    this.#queue(message.payload.length, (session) => session.send(message));
+    return true;
+  }
+
+  writable(): Promise<void> {
+    return this.#sent;
+  }
+
+  end(): void {
+    this.#queue(0, (session) => session.end());
+  }
+
+  fail(error: WireError): void {
+    this.#over.abort(error);
+  }
+
+  #queue(bytes: number, step: (session: Session) => Promise<void>): void {
+    this.queuedBytes += bytes;
+    this.#sent = this.#sent
+      .then(async () => step(await this.#session))
+      .catch((error: unknown) => this.fail(asWireError(error)))
+      .finally(() => {
+        this.queuedBytes -= bytes;
+      });
+  }
+
+  async *#receive(): AsyncGenerator<StreamMessage> {
+    try {
+      const { received } = await this.#session;
+      yield { head: null, payload: noBytes, trace: undefined };
+      for await (const message of received) yield { trace: undefined, ...message };
+      this.signal.throwIfAborted();
+    } catch (error) {
+      throw asWireError(error);
+    } finally {
+      this.#over.abort();
+    }
+  }
+}
+
+function asWireError(error: unknown): WireError {
+  if (error instanceof WireError) return error;
+  return new WireError('unavailable', error instanceof Error ? error.message : String(error));
+}

@@ -1,0 +1,41 @@
+import { isObject } from '@kubelab/api';
+import { WireError } from '@kubelab/wire';
+
+/** The kubelet of Kubernetes measures containers about this often. Its summary does not name the interval. */
+const windowMs = 10_000;
+
+/**
+ * Translates the Summary API of Kubernetes' kubelet (k8s.io/kubelet, stats/v1alpha1) to the report of
+ * kubelab's. The node has the given name, whatever the summary says.
+ */
+export function usageOfSummary(nodeName: string, text: string): object {
+  const { node, pods } = fieldsOf(parsed(text));
+  const timeMs = Date.parse(String(fieldsOf(fieldsOf(node).cpu).time));
+  if (Number.isNaN(timeMs)) throw new WireError('unavailable', 'the kubelet has not measured its node yet');
+  return {
+    timeMs,
+    windowMs,
+    nodes: [usageOf(nodeName, node)],
+    pods: listOf(pods).map(({ podRef, containers }) => ({
+      namespace: fieldsOf(podRef).namespace,
+      name: fieldsOf(podRef).name,
+      containers: listOf(containers).map((container) => usageOf(container.name, container)),
+    })),
+  };
+}
+
+function usageOf(name: unknown, stats: unknown) {
+  const { cpu, memory } = fieldsOf(stats);
+  return { name, cpuNanoCores: fieldsOf(cpu).usageNanoCores, memoryBytes: fieldsOf(memory).workingSetBytes };
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new WireError('unavailable', "the kubelet's summary is no JSON");
+  }
+}
+
+const fieldsOf = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
+const listOf = (value: unknown) => (Array.isArray(value) ? value.map(fieldsOf) : []);

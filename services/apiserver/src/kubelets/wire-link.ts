@@ -1,0 +1,32 @@
+import { dialWire, noBytes } from '@kubelab/wire';
+import { answerDeadlineMs, type KubeletLink, type LinkOptions } from './contract.js';
+
+/** Connects to one of kubelab's kubelets. */
+export function wireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
+  const client = dialWire(context, { addresses: [address], tls, to: nodeName });
+  const ofCall = call === undefined ? {} : { signal: call.signal, trace: call.trace };
+  const open = (method: string, head: object, deadlineMs = Number.POSITIVE_INFINITY) =>
+    client.openStream(method, { head, payload: noBytes }, { deadlineMs, ...ofCall });
+  return {
+    logs: (container, options) =>
+      open(
+        'kubelet.containerLogs',
+        { ...container, ...options },
+        options.follow === undefined ? answerDeadlineMs : Number.POSITIVE_INFINITY,
+      ),
+    command: (type, request) => open(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
+    port: ({ uid }, port) => open('kubelet.portForward', { uid, port }),
+    page: async (path) => {
+      const { head, payload } = await client.request(
+        'kubelet.page',
+        { head: { path }, payload: noBytes },
+        ofCall,
+      );
+      const field = (name: string): unknown => Reflect.get(Object(head), name);
+      return { code: Number(field('code')), contentType: String(field('contentType')), body: payload };
+    },
+    usage: async (deadlineMs) =>
+      (await client.request('kubelet.stats', { head: {}, payload: noBytes }, { deadlineMs })).head,
+    close: () => void client.close(),
+  };
+}

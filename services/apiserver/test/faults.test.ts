@@ -1,0 +1,246 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:http2';
+import { type ApiFault, apiFaultMethods } from '@kubelab/chaos';
+import { connectApiserver } from '@kubelab/client';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, dialWire, noBytes } from '@kubelab/wire';
+import t, { type Test } from 'tap';
+import { admin, eventually, pick, readyServer, type TestServer } from './harness.js';
+import { configMaps, watching } from './watching.js';
+
+/** Longer than any test, so that only healing ends a wait. */
+const delayMs = 600_000;
+let server: TestServer;
+let injections = 0;
+
+function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
+  injections += 1;
+  const handle = server.apiserver.faults.add(`t${injections}`, { kind: 'api', ...fault });
+  t.teardown(handle.heal);
+  return handle;
+}
+
+const create = (name: string, at = server) => at.call('POST', configMaps, { body: { metadata: { name } } });
+const exists = async (name: string) => (await server.call('GET', `${configMaps}/${name}`)).code === 200;
+/** A consistent list also waits until all watches have got the earlier changes. */
+const revision = async () => String((await server.call('GET', configMaps)).at('metadata.resourceVersion'));
+
+function wireOf({ world, identities, apiserver }: TestServer, user = 'admin') {
+  const tls = identities[user];
+  assert.ok(tls);
+  const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
+  return [context, { addresses: [apiserver.address], tls, to: 'apiserver' }] as const;
+}
+
+async function setFaults(at: TestServer, faults: unknown, user?: string): Promise<unknown> {
+  const client = dialWire(...wireOf(at, user));
+  const request = client.request(
+    apiFaultMethods.set,
+    { head: { faults }, payload: noBytes },
+    { deadlineMs: 30_000 },
+  );
+  return (await request.finally(() => client.close())).head;
+}
+
+t.test('faults for API clients', async (t) => {
+  server = await readyServer();
+  t.teardown(() => server.stop());
+  await t.test('requests', testRequests);
+  await t.test('transports', testTransports);
+  await t.test('watches', testWatches);
+  await t.test('stale lists', testStaleLists);
+});
+
+async function testRequests(t: Test): Promise<void> {
+  await t.test('each field selects', async (t) => {
+    const user = { ...admin, name: 'system:serviceaccount:shop:robot' };
+    const request = {
+      user,
+      headers: { 'user-agent': 'robot/1.0' },
+      query: { dryRun: 'All' },
+      body: { metadata: { generateName: 'web-' } },
+    };
+    const cases: readonly [hits: Partial<ApiFault>, misses: Partial<ApiFault>][] = [
+      [{ user: user.name }, { user: 'robot' }],
+      [{ group: 'system:masters' }, { group: 'others' }],
+      [{ serviceAccount: 'shop/robot' }, { serviceAccount: 'default/robot' }],
+      [{ userAgent: 'robot' }, { userAgent: '1.0' }],
+      [{ verbs: ['create'] }, { verbs: ['update'] }],
+      [{ resource: 'configmaps' }, { resource: 'configmaps.apps' }],
+      [{ resource: 'configmaps/*' }, { resource: 'configmaps/status' }],
+      [{ namespace: 'default' }, { namespace: 'shop' }],
+      [{ name: 'web-' }, { name: 'web' }],
+      [{ name: 'w*' }, { name: 'x*' }],
+    ];
+    for (const [index, selection] of cases.flat().entries()) {
+      const fault = inject(t, { effect: 'fail', code: 500, ...selection });
+      t.equal(
+        (await server.call('POST', configMaps, request)).code,
+        index % 2 === 0 ? 500 : 201,
+        JSON.stringify(selection),
+      );
+      fault.heal();
+    }
+  });
+
+  await t.test('409 fails writes before they are applied, and no reads', async (t) => {
+    inject(t, { effect: 'fail', code: 409 });
+    t.match((await create('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
+    t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
+  });
+
+  await t.test('a fault for everything spares the ways to heal it', async (t) => {
+    inject(t, { effect: 'fail', code: 429, retryAfterSeconds: 7 });
+    t.match(await server.call('GET', configMaps), { code: 429, headers: { 'retry-after': '7' } });
+    for (const path of ['/livez', '/apis']) t.equal((await server.call('GET', path)).code, 200);
+    t.equal((await server.call('DELETE', '/apis/chaos.kubelab.dev/v1/faults/all')).code, 404);
+    t.equal(
+      (await server.call('GET', configMaps, { user: { ...admin, name: 'kubelab:chaos-0' } })).code,
+      200,
+    );
+  });
+
+  await t.test('a delayed request is applied when the fault is healed, unless its time is up', async (t) => {
+    const fault = inject(t, { effect: 'delay', delayMs, verbs: ['create'] });
+    const late = create('late');
+    const body = { metadata: { name: 'too-late' } };
+    t.equal((await server.call('POST', configMaps, { body, query: { timeout: '10ms' } })).code, 504);
+    t.notOk(await exists('late'));
+    fault.heal();
+    t.equal((await late).code, 201);
+    t.notOk(await exists('too-late'));
+  });
+
+  await t.test('an observer acts between a write and its answer', async (t) => {
+    let wasApplied = false;
+    const user = { ...admin, name: 'observed' };
+    const stop = server.apiserver.faults.observe(user.name, {
+      answer: async (_request, { object }) => {
+        wasApplied = await exists(object?.metadata.name ?? 'none');
+        return 'lose' as const;
+      },
+    });
+    t.teardown(stop);
+    const body = { metadata: { generateName: 'seen-' } };
+    const headers = { accept: 'application/vnd.kubernetes.protobuf' };
+    t.equal((await server.call('POST', configMaps, { body, user, headers })).code, 504);
+    t.ok(wasApplied);
+  });
+}
+
+async function testTransports(t: Test): Promise<void> {
+  await t.test('a lost answer breaks the stream of HTTP/2 and the request of the wire', async (t) => {
+    inject(t, { effect: 'loseAnswer', verbs: ['create'] });
+    const [context, options] = wireOf(server);
+    const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
+    const session = connect(`https://127.0.0.1:${server.apiserver.secureAddress.port}`, { ca, cert, key });
+    const transport = connectApiserver(context, options);
+    t.teardown(() => Promise.all([session.destroy(), transport.close()]));
+    const bodyOf = (name: string) => Buffer.from(JSON.stringify({ metadata: { name } }));
+    const stream = session.request({ ':method': 'POST', ':path': configMaps }).end(bodyOf('http2'));
+    await t.rejects(once(stream, 'response'), /NGHTTP2_INTERNAL_ERROR/);
+    await t.rejects(transport.request({ method: 'POST', path: configMaps, body: bodyOf('wire') }), {
+      cause: { mayHaveExecuted: true },
+    });
+    t.same([await exists('http2'), await exists('wire')], [true, true]);
+  });
+
+  await t.test('two apiservers count together', async (t) => {
+    const second = await readyServer(server.store, 'apiserver-1');
+    t.teardown(() => second.stop());
+    const faults = [
+      { id: 'f1', fault: { kind: 'api', effect: 'fail', code: 500, name: 'nth-*', skip: 1, count: 2 } },
+      { id: 'f2', fault: { kind: 'api', effect: 'holdWatch', resource: 'configmaps', count: 1, delayMs: 1 } },
+    ];
+    for (const at of [server, second]) await setFaults(at, faults);
+    // Loads the second cache, so that it keeps the following events.
+    await second.call('GET', configMaps);
+    const query = { resourceVersion: await revision() };
+    const codes: number[] = [];
+    for (const at of [server, second, server, second, server])
+      codes.push((await create(`nth-${codes.length}`, at)).code);
+    t.same(codes, [201, 500, 500, 201, 201]);
+    const held = await watching(server, query);
+    await held.ended;
+    t.same(held.text(), ['ERROR undefined']);
+    const spared = await watching(second, query);
+    await eventually('the events', () => spared.events.length === 3);
+    spared.stop();
+    t.match(await setFaults(server, faults), { faults: [{ hits: 1 }, { hits: 1 }] });
+    t.same(await setFaults(server, []), { faults: [] });
+  });
+
+  await t.rejects(setFaults(server, [], 'reader'), { code: 'permissionDenied' });
+  await t.rejects(setFaults(server, [{ id: 'f1', fault: { kind: 'api' } }]), { code: 'invalidArgument' });
+}
+
+async function testWatches(t: Test): Promise<void> {
+  await t.test('an open watch is held from the named object on, and ends with 410', async (t) => {
+    const watch = await watching(server, { resourceVersion: await revision() });
+    const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
+    for (const name of ['h1', 'h2', 'h3']) await create(name);
+    await revision();
+    fault.heal();
+    await watch.ended;
+    t.same(watch.text(), ['ADDED h1', 'ERROR undefined']);
+    t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
+  });
+
+  await t.test('no bookmark passes events that are held or late', async (t) => {
+    const query = { resourceVersion: await revision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
+    for (const name of ['l1', 'l2']) await create(name);
+    await revision();
+    const lag = inject(t, { effect: 'lagWatch', delayMs, count: 1 });
+    inject(t, { effect: 'holdWatch', skip: 1 });
+    const late = await watching(server, query);
+    const held = await watching(server, query);
+    await held.ended;
+    t.same([late.text(), held.text()], [[], []]);
+    lag.heal();
+    await late.ended;
+    t.same(late.text(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
+  });
+
+  await t.test('a late event arrives by itself, and other kinds do not lag', async (t) => {
+    const watch = await watching(server, { resourceVersion: await revision() });
+    t.teardown(watch.stop);
+    inject(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
+    inject(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
+    const startedMs = performance.now();
+    await create('l3');
+    await eventually('the event', () => watch.events.length === 1);
+    t.ok(performance.now() - startedMs >= 199);
+  });
+}
+
+async function testStaleLists(t: Test): Promise<void> {
+  await create('old');
+  const before = await revision();
+  const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
+  await server.call('DELETE', `${configMaps}/old`);
+  const after = await revision();
+  const fieldSelector = 'metadata.name=old';
+  const count = async (query: Record<string, string>) =>
+    (await server.call('GET', configMaps, { query: { ...query, fieldSelector } })).at('items.length');
+  const resourceVersionMatch = 'NotOlderThan';
+  t.equal(await count({ resourceVersion: '0', limit: '500' }), 1);
+  t.equal(await count({ resourceVersion: before, resourceVersionMatch }), 1);
+  t.equal(await count({ resourceVersion: after, resourceVersionMatch }), 0, 'never older than requested');
+  t.equal(await count({}), 0, 'a consistent list is current');
+  t.match(fault.warnings, [/without a resourceVersion/]);
+  t.match(inject(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
+  const watchList = {
+    fieldSelector,
+    resourceVersionMatch,
+    sendInitialEvents: 'true',
+    allowWatchBookmarks: 'true',
+  };
+  const stale = await watching(server, { ...watchList, resourceVersion: '0' });
+  const consistent = await watching(server, watchList);
+  await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
+  for (const watch of [stale, consistent]) watch.stop();
+  t.same(stale.text(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
+  t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(after));
+  t.same(consistent.text(), ['BOOKMARK undefined']);
+}

@@ -1,0 +1,106 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { namespaceKind } from '@kubelab/api';
+import { Client, connectApiserver } from '@kubelab/client';
+import { connectKubeconfig } from '@kubelab/client/https';
+import { hostProgram } from '@kubelab/client/program';
+import { loadTls } from '@kubelab/pki';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import t from 'tap';
+import { pick, readyServer } from './harness.js';
+
+// Own process: the watchdog of a program ends the process group of its host.
+const server = await readyServer();
+t.teardown(() => server.stop());
+const { world, directory, apiserver } = server;
+const telemetry = silentTelemetry(world, 'test', 'test');
+const accounts = '/api/v1/namespaces/default/serviceaccounts';
+await server.call('POST', accounts, { body: { metadata: { name: 'robot' } } });
+const token = String(
+  (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at('status.token'),
+);
+const robot = 'system:serviceaccount:default:robot';
+const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
+
+const connect = async (path: string) =>
+  (await connectKubeconfig({ world, log: telemetry.log }, { path, userAgent: 'test' })).transport;
+
+function kubeconfigWith(user: object, cluster: object = {}): string {
+  const path = join(directory, 'test.conf');
+  const config = {
+    clusters: [{ name: 'c', cluster: { server: url, 'certificate-authority': 'ca.crt', ...cluster } }],
+    users: [{ name: 'u', user }],
+    contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
+    'current-context': 'x',
+  };
+  writeFileSync(path, JSON.stringify(config));
+  return path;
+}
+
+/** Returns the user's name, or the code of the refusal. */
+async function userOf(kubeconfig: string): Promise<unknown> {
+  const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+  const { code, body } = await (await connect(kubeconfig)).request({
+    method: 'POST',
+    path,
+    body: Buffer.from('{}'),
+  });
+  return code < 300 ? pick(JSON.parse(Buffer.from(body).toString()), 'status.userInfo.username') : code;
+}
+
+t.test('a kubeconfig gives certificates and tokens, also in files beside it', async (t) => {
+  writeFileSync(join(directory, 'token'), `${token}\n`);
+  t.equal(
+    await userOf(kubeconfigWith({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
+    'kubernetes-admin',
+  );
+  t.equal(await userOf(kubeconfigWith({ token })), robot);
+  t.equal(await userOf(kubeconfigWith({ tokenFile: 'token' })), robot);
+  const misnamed = new Client(await connect(kubeconfigWith({ token }, { 'tls-server-name': 'other' })));
+  await t.rejects(misnamed.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
+});
+
+t.test('a kubeconfig that cannot be used is refused, with its name and the reason', async (t) => {
+  const rows: readonly [object, object, RegExp][] = [
+    [{ exec: { command: 'aws' } }, {}, /test\.conf: "exec" is not supported: .*a token/],
+    [{ 'client-certificate': 'admin.crt' }, {}, /needs both/],
+    [{ 'client-certificate': 'admin.crt', 'client-key': 'ca.key' }, {}, /credentials cannot be used/],
+    [{ tokenFile: 'none' }, {}, /credentials cannot be used: .*none/],
+    [{ token: 'two\nlines' }, {}, /token/],
+    [{ token: 7 }, {}, /"token" must be a text/],
+    [{}, { server: 'http://127.0.0.1:1' }, /must be a URL like https/],
+    [{}, { 'certificate-authority-data': 'AAAA' }, /not in PEM format/],
+  ];
+  for (const [user, cluster, message] of rows)
+    await t.rejects(connect(kubeconfigWith(user, cluster)), message);
+});
+
+t.test("only the token of a program's kubeconfig has the identity of its host", async (t) => {
+  const file = (name: string) => join(directory, name);
+  const tls = await loadTls(world, {
+    caFile: file('ca.crt'),
+    certFile: file('admin.crt'),
+    keyFile: file('admin.key'),
+  });
+  const context = { world, telemetry, links: createLinks() };
+  const transport = connectApiserver(context, { addresses: [apiserver.address], tls });
+  const hosted = await hostProgram({
+    world,
+    telemetry,
+    transport,
+    tls,
+    name: 'scheduler-2',
+    address: apiserver.address,
+    lease: 'kube-scheduler',
+    kubernetesFlags: {},
+    program: { path: '/bin/sleep', args: ['60'], directory: file('program') },
+  });
+  t.teardown(() => hosted.stop().then(() => transport.close()));
+  const own = file('program/kubeconfig');
+  t.equal(await userOf(own), 'kubernetes-admin');
+  const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(own)).toString()).clusters[0];
+  t.equal(await userOf(kubeconfigWith({ token }, cluster)), robot);
+  t.equal(await userOf(kubeconfigWith({ token: 'wrong' }, cluster)), 401);
+  t.equal(await userOf(kubeconfigWith({}, cluster)), 401);
+});

@@ -1,0 +1,45 @@
+import { createInProcessTransport } from '../src/index.js';
+import { admin, pick, type TestServer } from './harness.js';
+
+export const configMaps = '/api/v1/namespaces/default/configmaps';
+
+interface Seen {
+  readonly type: string;
+  readonly name: string;
+  readonly object: unknown;
+}
+
+/** Starts a watch and collects its events in `events` until it ends or is stopped. */
+export async function watching(
+  server: TestServer,
+  query: Record<string, string>,
+  accept = 'application/json',
+) {
+  const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
+  const stop = new AbortController();
+  const stream = await transport.stream({
+    method: 'GET',
+    path: configMaps,
+    query: { watch: 'True', ...query },
+    headers: { accept },
+    signal: stop.signal,
+  });
+  const events: Seen[] = [];
+  const traces: (string | undefined)[] = [];
+  const ended = (async () => {
+    for await (const { bytes, trace } of stream) {
+      for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
+        const value: unknown = JSON.parse(line);
+        const object = pick(value, 'object');
+        events.push({
+          type: String(pick(value, 'type')),
+          name: String(pick(object, 'metadata.name')),
+          object,
+        });
+        traces.push(trace);
+      }
+    }
+  })();
+  const text = () => events.map((event) => `${event.type} ${event.name}`);
+  return { code: stream.code, events, traces, text, ended, stop: () => stop.abort() };
+}

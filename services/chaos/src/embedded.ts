@@ -1,0 +1,107 @@
+// Fault objects in a cluster of startCluster(), which has no chaos-0.
+import { deepEqual } from '@kubelab/api';
+import {
+  describeFault,
+  type FaultRecord,
+  type HealAnswer,
+  isTrafficFault,
+  parseFault,
+  type TrafficFault,
+  trafficCarriers,
+} from '@kubelab/chaos';
+import { WireError } from '@kubelab/wire';
+import type { Timer, World } from '@kubelab/world';
+import type { InjectOptions } from './engine.js';
+import type { FaultEngine } from './fault-controller.js';
+
+export { FaultController, type FaultObject, faultKind } from './fault-controller.js';
+
+/** The interval at which hits are copied to the record of an active fault. */
+const lookMs = 100;
+/** The number of past faults that are kept. */
+const endedMax = 200;
+
+export interface AppliedFault {
+  readonly hits: number;
+  readonly warnings: readonly string[];
+  heal(): Promise<void>;
+}
+
+/** Resolves when the fault is in effect. Rejects with WireError if it is impossible, or one too many. */
+export type ApplyFault = (fault: TrafficFault) => Promise<AppliedFault>;
+
+/** The engine for components in this process. They never restart, so it saves and repeats nothing. */
+export class EmbeddedEngine implements FaultEngine {
+  readonly #world: World;
+  readonly #apply: ApplyFault;
+  readonly #records = new Map<string, FaultRecord>();
+  readonly #active = new Map<string, { readonly applied: AppliedFault; readonly timers: readonly Timer[] }>();
+  readonly #listeners = new Set<(record: FaultRecord) => void>();
+  #injections = 0;
+
+  constructor(world: World, apply: ApplyFault) {
+    this.#world = world;
+    this.#apply = apply;
+  }
+
+  list(): FaultRecord[] {
+    return [...this.#records.values()];
+  }
+
+  follow(listener: (record: FaultRecord) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  async inject(value: unknown, options: InjectOptions): Promise<FaultRecord> {
+    const fault = parseFault(value);
+    if (!isTrafficFault(fault))
+      throw new WireError(
+        'unimplemented',
+        `${fault.kind} needs a cluster of 'kubelab up'; a test cluster has the kinds ${Object.keys(trafficCarriers).join(', ')}`,
+      );
+    const { clock, timers } = this.#world;
+    const { durationMs, ...lasting } = fault;
+    const applied = await this.#apply(lasting);
+    this.#injections += 1;
+    const id = `f${this.#injections}`;
+    const record: FaultRecord = {
+      ...options,
+      id,
+      fault,
+      text: describeFault(fault),
+      state: 'active',
+      targets: [],
+      injectedAtMs: clock.nowMs(),
+      hits: applied.hits,
+      warnings: applied.warnings,
+    };
+    const own = [timers.setInterval(() => this.#update(id, applied), lookMs)];
+    if (durationMs !== undefined) own.push(timers.setTimeout(() => void this.heal(id), durationMs));
+    this.#records.set(id, record);
+    this.#active.set(id, { applied, timers: own });
+    const ended = this.list().filter(({ state }) => state === 'healed');
+    for (const old of ended.slice(0, -endedMax)) this.#records.delete(old.id);
+    return record;
+  }
+
+  async heal(only?: string): Promise<HealAnswer> {
+    const chosen = [...this.#active].filter(([id]) => only === undefined || id === only);
+    for (const [id, { applied, timers }] of chosen) {
+      for (const timer of timers) timer.cancel();
+      await applied.heal();
+      if (this.#active.delete(id))
+        this.#update(id, applied, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
+    }
+    return { healed: chosen.map(([id]) => id), notHealed: [] };
+  }
+
+  #update(id: string, { hits, warnings }: AppliedFault, change: Partial<FaultRecord> = {}): void {
+    const before = this.#records.get(id);
+    if (before === undefined) return;
+    const record = { ...before, hits, warnings, ...change };
+    if (deepEqual(record, before)) return;
+    this.#records.set(id, record);
+    for (const listener of this.#listeners) listener(record);
+  }
+}

@@ -1,0 +1,22 @@
+import { isTrafficFault } from '@kubelab/chaos';
+import { type Effect, trafficEffects } from './effects.js';
+import type { Entry } from './state-file.js';
+
+/**
+ * Fits a fault to the current components, and returns undefined if it fits already. Effects on removed
+ * components, and on links to them, are dropped, so that they never reach a later component with the same
+ * name. Only faults of traffic extend to new components. Pure.
+ */
+export function reshaped(entry: Entry, names: readonly string[]): Entry | undefined {
+  const { record, effects, ending } = entry;
+  if (isTrafficFault(record.fault) && !ending) {
+    const current = trafficEffects(record.fault, names);
+    const targets = current.map(({ at }) => at);
+    if (targets.join() === record.targets.join()) return undefined;
+    return { ...entry, effects: current, record: { ...record, targets } };
+  }
+  const remains = (effect: Effect) =>
+    effect.kind === 'pods' ||
+    (names.includes(effect.at) && (effect.kind !== 'link' || names.includes(effect.to)));
+  return effects.every(remains) ? undefined : { ...entry, effects: effects.filter(remains) };
+}

@@ -1,0 +1,26 @@
+import { type Node, nodeKind } from '@kubelab/api';
+import { type Client, isConflict } from '@kubelab/client';
+
+const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
+const triesMax = 10;
+
+/** Sets or removes the taint by which an administrator confirms that a node is off. Rejects with ApiError. */
+export async function setOutOfService(client: Client, name: string, isOut: boolean): Promise<void> {
+  const nodes = client.for<Node>(nodeKind);
+  for (let attempt = 1; ; attempt += 1) {
+    const { metadata, spec } = await nodes.get(undefined, name);
+    const taints = [
+      ...(spec?.taints ?? []).filter(({ key }) => key !== taint.key),
+      ...(isOut ? [taint] : []),
+    ];
+    try {
+      await nodes.patch({ name }, 'merge', {
+        metadata: { resourceVersion: metadata.resourceVersion },
+        spec: { taints },
+      });
+      return;
+    } catch (error) {
+      if (!isConflict(error) || attempt === triesMax) throw error;
+    }
+  }
+}

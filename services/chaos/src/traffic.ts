@@ -1,0 +1,61 @@
+// Faults of API clients and between pods: how they are set on a component, and how their hits add up.
+import {
+  type DesiredFault,
+  type Fault,
+  type FaultActivity,
+  isTrafficFault,
+  kindOf,
+  trafficCarriers,
+} from '@kubelab/chaos';
+import { WireError } from '@kubelab/wire';
+import { type ComponentCalls, isRecord } from './component-calls.js';
+import type { Entry } from './state-file.js';
+
+/** For its first fault, a kube-proxy has to list the pods and to write rules for the kernel. */
+const setDeadlineMs = 20_000;
+
+/** Returns the faults of these entries that the component should have. Pure. */
+export function trafficAt(name: string, entries: readonly Entry[]): DesiredFault<Fault>[] {
+  return entries
+    .filter(({ effects }) => effects.some(({ kind, at }) => kind === 'traffic' && at === name))
+    .map(({ record: { id, fault } }) => ({ id, fault }));
+}
+
+/**
+ * Gives a component exactly these faults. It is asked for its hits first, because it forgets those of a fault
+ * that is removed, and because a missing fault shows that it has restarted. Rejects with WireError.
+ */
+export async function keepTraffic(
+  calls: ComponentCalls,
+  name: string,
+  faults: readonly DesiredFault<Fault>[],
+  report: (activities: readonly FaultActivity[]) => Promise<void>,
+): Promise<void> {
+  const carrier = Object.values(trafficCarriers).find(({ component }) => component === kindOf(name));
+  if (carrier === undefined) throw new Error(`${name} cannot have faults of traffic`);
+  const call = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
+    const answer = await calls.call(name, method, head, withinMs);
+    if (isRecord(answer) && Array.isArray(answer.faults)) return answer.faults;
+    throw new WireError('internal', `the answer to ${method} has no list of faults`);
+  };
+  await report(await call(carrier.methods.list, {}));
+  await report(await call(carrier.methods.set, { faults }, setDeadlineMs));
+}
+
+/** Adds a component's report to an entry's hits and warnings. Returns undefined if it is known. Pure. */
+export function withActivity(
+  entry: Entry,
+  name: string,
+  reported: readonly FaultActivity[],
+): Entry | undefined {
+  const { record } = entry;
+  if (!isTrafficFault(record.fault)) return undefined;
+  const { [name]: before, ...others } = entry.activities ?? {};
+  const current = reported.find(({ id }) => id === record.id);
+  if (JSON.stringify(current) === JSON.stringify(before)) return undefined;
+  if (current === undefined) return { ...entry, activities: others };
+  const activities = { ...entry.activities, [name]: current };
+  const hits = (record.hits ?? 0) + Math.max(0, current.hits - (before?.hits ?? 0));
+  const warnings = [...new Set(entry.effects.flatMap(({ at }) => activities[at]?.warnings ?? []))].sort();
+  return { ...entry, activities, record: { ...record, hits, warnings } };
+}

@@ -1,0 +1,162 @@
+import { debugService } from '@kubelab/component';
+import { startEtcdRaft } from '@kubelab/etcd-raft';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { Changing, createLinks, WireError } from '@kubelab/wire';
+import type { Address, Simulation, TlsMaterial } from '@kubelab/world';
+import t from 'tap';
+import { ComponentCalls } from '../src/component-calls.js';
+import { leaderOf } from '../src/report/raft-log.js';
+import { missingFor } from '../src/scenario/needs.js';
+import { parseScenario } from '../src/scenario/parse.js';
+import { LiveVerdict } from '../src/verdict/live-verdict.js';
+import { WatchLedger } from '../src/verdict/watch-ledger.js';
+import { SimulatedCluster } from './cluster.js';
+
+const byPerson = { origin: 'command' } as const;
+const addressesOf = (names: readonly string[]): Record<string, Address> =>
+  Object.fromEntries(names.map((host) => [host, { host, port: 2_380 }]));
+const tlsOf = (commonName: string, group: string): TlsMaterial => ({
+  caPem: '',
+  certPem: '',
+  keyPem: '',
+  identity: { commonName, organizations: [group] },
+});
+
+t.test('faults end with their targets, and do not reach a new component with the same name', async (t) => {
+  const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+  const cluster = new SimulatedCluster(1, names);
+  await cluster.run(async () => {
+    await cluster.startAll();
+    const faults = [
+      { kind: 'stop', target: 'etcd-raft-2' },
+      { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-2', delayMs: 10 },
+      { kind: 'clock', target: 'etcd-raft', skewMs: 500 },
+    ];
+    for (const fault of faults) await cluster.engine.inject(fault, byPerson);
+    cluster.setNames(names.slice(0, 2));
+    await cluster.wait(2_000);
+    t.same(
+      cluster.engine.list().map(({ state }) => state),
+      ['healed', 'healed', 'active'],
+    );
+    t.same(cluster.of('etcd-raft-0').links.list(), {});
+    t.notOk(cluster.components.has('etcd-raft-2'), 'the removed one is not started');
+    await cluster.start('etcd-raft-2');
+    cluster.setNames(names);
+    await cluster.wait(2_000);
+    t.same(
+      names.map((name) => cluster.of(name).faults.skewMs),
+      [500, 500, 0],
+    );
+    await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, byPerson);
+    cluster.crashEngine();
+    cluster.setNames(names.slice(0, 2));
+    await cluster.startEngine();
+    t.same((await cluster.engine.heal()).notHealed, [], 'also if it was removed while the engine was down');
+  });
+  await cluster.stop();
+});
+
+function startMember(simulation: Simulation, name: string, all: readonly string[], joins: boolean) {
+  const world = simulation.world(name);
+  const telemetry = silentTelemetry(world, 'etcd-raft', name);
+  const links = createLinks();
+  const processInfo = () => ({ pid: 0, memoryBytes: 0 });
+  const running = () => undefined;
+  return startEtcdRaft(world, {
+    name,
+    telemetry,
+    links,
+    debug: debugService({ world, name, component: 'etcd-raft', telemetry, links, processInfo, running }),
+    tls: tlsOf(name, 'kubelab:etcd-members'),
+    listen: { host: name, port: 2_380 },
+    dataDirectory: `/data/${simulation.nowMs}`,
+    initialCluster: addressesOf(all),
+    initialClusterState: joins ? 'existing' : 'new',
+  });
+}
+
+t.test('the verdict of the store goes on while all members are exchanged', async (t) => {
+  const cluster = new SimulatedCluster(1, []);
+  const { simulation } = cluster;
+  const world = simulation.world('chaos-0');
+  const context = { world, telemetry: silentTelemetry(world, 'chaos', 'chaos-0'), links: createLinks() };
+  const tls = tlsOf('kubelab:chaos-0', 'kubelab:operators');
+  let names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+  const components = new Changing(addressesOf(names));
+  const calls = new ComponentCalls(context, tlsOf('kubernetes-admin', 'kubelab:operators'), components);
+  const verdict = new LiveVerdict({ context, tls, components, apiservers: [] });
+  const ids = new Map<string, string>();
+  const askLeader = async (method: string, head: object): Promise<void> => {
+    for (; ; await cluster.wait(200)) {
+      try {
+        const { members = [] } = Object(await calls.call(verdict.raft.leader ?? '', method, head));
+        for (const { id, peerUrls } of members) ids.set(new URL(peerUrls[0]).hostname, id);
+        return;
+      } catch (error) {
+        if (!(error instanceof WireError)) throw error;
+      }
+    }
+  };
+  const add = async (name: string) => {
+    names = [...names, name];
+    components.set(addressesOf(names));
+    await askLeader('store.memberAddLearner', { url: `https://${name}:2380` });
+    await startMember(simulation, name, names, true);
+    await cluster.wait(1_000);
+    await askLeader('store.memberPromote', { id: ids.get(name) });
+  };
+  const remove = async (name: string) => {
+    await askLeader('store.memberRemove', { id: ids.get(name) });
+    simulation.crash(name);
+    names = names.filter((other) => other !== name);
+    components.set(addressesOf(names));
+    await cluster.wait(1_000);
+  };
+  await cluster.run(async () => {
+    await Promise.all(names.map((name) => startMember(simulation, name, names, false)));
+    verdict.start();
+    for (const name of ['etcd-raft-3', 'etcd-raft-4']) await add(name);
+    for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
+    await add('etcd-raft-0');
+    const { clock } = world;
+    const [endMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
+    await cluster.until(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));
+    t.equal(verdict.status().store.linearizable, true);
+    t.ok(names.includes(verdict.raft.leader ?? ''));
+    t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);
+    t.match(verdict.status().controllers.waitingFor[1], 'a scheduler: this cluster has none');
+  }, 120_000);
+});
+
+t.test('learners count neither for a majority nor against it', async (t) => {
+  const voters = ['a', 'b', 'c'];
+  const view = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
+  t.equal(leaderOf([view('a', 'leader'), view('b', 'follower')], 5), 'a');
+  t.equal(leaderOf([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
+});
+
+t.test('the watch of a removed apiserver is judged as far as it came', async (t) => {
+  const ledger = new WatchLedger();
+  const event = (resourceVersion: number) =>
+    ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;
+  for (const watch of ['complete', 'skipping']) ledger.begin(watch, 0);
+  for (const version of [1, 2, 3]) ledger.wrote(event(version));
+  ledger.event('complete', event(1));
+  ledger.event('skipping', event(2));
+  ledger.end('complete');
+  t.equal(ledger.counts().gaps, 0);
+  ledger.end('skipping');
+  t.match(ledger.counts(), { gaps: 1, example: /^skipping left out/ });
+});
+
+t.test('a scenario names the components that it needs and the cluster lacks', async (t) => {
+  const steps = [
+    'fault: { kind: kill, target: active scheduler }',
+    'fault: { kind: partition, groups: [[leader], [etcd-raft]] }',
+    'expect: component apiserver-1 answers',
+  ];
+  const scenario = parseScenario(`title: x\nsteps:\n${steps.map((step) => `  - ${step}\n`).join('')}`, {});
+  t.same(missingFor(scenario, ['etcd-raft-4', 'apiserver-0']), ['scheduler', 'apiserver-1']);
+  t.same(missingFor(scenario, ['etcd-raft-4', 'apiserver-1', 'scheduler-3']), []);
+});

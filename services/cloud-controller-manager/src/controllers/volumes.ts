@@ -1,0 +1,83 @@
+import {
+  ApiError,
+  type CSIDriver,
+  type KindInfo,
+  type KubeObject,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type StorageClass,
+} from '@kubelab/api';
+import { csiDriverKind } from '@kubelab/api/csi-volumes';
+import type { CallContext, Reconcile } from '@kubelab/client';
+import type { CloudContext, CloudController } from '../controller.js';
+import type { Disks } from '../provider.js';
+import { claimKind, provisionerOf, storageClassKind, volumeKind } from '../volumes/kinds.js';
+
+const offerKey = 'offer';
+const loadKey = 'load';
+
+/**
+ * Offers the provider's disks as a StorageClass. The controllers for them (`volumes/`) and the driver are
+ * loaded with the first claim or volume of that driver.
+ */
+export function volumeController(disks: Disks): CloudController {
+  return {
+    name: 'volumes',
+    eventSource: disks.driver,
+    workers: 4,
+    start: (context, queue) => {
+      let loaded: Promise<Reconcile> | undefined;
+      const needed = (driver: string | undefined) => {
+        if (loaded === undefined && driver === disks.driver) queue.add(loadKey);
+      };
+      context
+        .informer<PersistentVolumeClaim>(claimKind)
+        .handle({ changed: (claim) => needed(provisionerOf(claim)) });
+      context
+        .informer<PersistentVolume>(volumeKind)
+        .handle({ changed: ({ spec }) => needed(spec?.csi?.driver) });
+      queue.add(offerKey);
+      return async (key, call) => {
+        if (key === offerKey) return offer(context, disks, call);
+        loaded ??= import('../volumes/start.js')
+          .then(({ startVolumeControllers }) => startVolumeControllers(context, disks, queue))
+          .catch((error: unknown) => {
+            loaded = undefined;
+            throw error;
+          });
+        const reconcile = await loaded;
+        return key === loadKey ? undefined : reconcile(key, call);
+      };
+    },
+  };
+}
+
+/** Creates the objects if they are missing. Changes by users stay. */
+async function offer(
+  { client }: CloudContext,
+  { driver, className }: Disks,
+  call: CallContext,
+): Promise<undefined> {
+  const create = async <T extends KubeObject>(kind: KindInfo, object: T) => {
+    try {
+      await client.for<T>(kind).create(object, call);
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
+    }
+  };
+  const apiVersion = 'storage.k8s.io/v1';
+  await create<CSIDriver>(csiDriverKind, {
+    apiVersion,
+    kind: 'CSIDriver',
+    metadata: { name: driver },
+    // With each call, the node plugin checks that the pod's guard still runs.
+    spec: { attachRequired: true, requiresRepublish: true, fsGroupPolicy: 'File' },
+  });
+  await create<StorageClass>(storageClassKind, {
+    apiVersion,
+    kind: 'StorageClass',
+    metadata: { name: className },
+    provisioner: driver,
+    allowVolumeExpansion: true,
+  });
+}

@@ -1,0 +1,36 @@
+import { controllerCalls } from '@kubelab/wire/csi';
+import { clientOf, exchangeOf, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
+import { aborted, type World } from '@kubelab/world';
+import type { Disks } from '../../provider.js';
+import { diskController } from './controller-plugin.js';
+import { DiskFolder } from './folder.adapter.js';
+
+/** A clone is copied within its call. */
+const callTimeoutMs = 3_600_000;
+
+export interface DiskOptions {
+  readonly world: World;
+  /** The folder that all nodes share. An absolute path. */
+  readonly directory: string;
+  /** The name of this process. Each has a socket of its own, because two leaders can overlap. */
+  readonly instance: string;
+}
+
+/** Serves the driver's controller at `.state/INSTANCE.sock` of the folder, and returns a client of it. */
+export async function connectDisks(
+  { world, directory, instance }: DiskOptions,
+  { hasNode, signal }: Parameters<Disks['connect']>[0],
+): ReturnType<Disks['connect']> {
+  // Every user of a pod may write to a disk, so their folder is closed to other users of the machine.
+  await world.disk.makeDirectory(directory, { private: true });
+  await world.disk.makeDirectory(`${directory}/.state`);
+  const socket = `${directory}/.state/${instance}.sock`;
+  const plugin = diskController(new DiskFolder(world, directory), hasNode);
+  const server = await serveGrpc(socket, exchangeOf(controllerCalls, plugin));
+  const channel = new GrpcChannel(socket);
+  void aborted(signal).then(() => {
+    channel.close();
+    return server.close();
+  });
+  return clientOf(controllerCalls, channel.exchange(callTimeoutMs));
+}

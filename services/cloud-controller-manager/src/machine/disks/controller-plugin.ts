@@ -1,0 +1,150 @@
+import { createHash } from 'node:crypto';
+import { diskDriver, isDiskName } from '@kubelab/api/machine-disks';
+import {
+  type CapacityRange,
+  type ControllerPlugin,
+  controllerCapability,
+  identityOf,
+  type VolumeCapability,
+} from '@kubelab/wire/csi';
+import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
+import type { DiskFolder, DiskRecord } from './folder.adapter.js';
+
+const defaultBytes = 2 ** 30;
+const { invalidArgument, notFound, failedPrecondition, outOfRange } = grpcCode;
+
+/** The store of disks, which tests replace. */
+export type DiskStore = Pick<DiskFolder, keyof DiskFolder>;
+
+/** Returns the identity and controller services of the driver. The id of a node is its name. */
+export function diskController(disks: DiskStore, hasNode: (name: string) => boolean): ControllerPlugin {
+  return {
+    ...identityOf(diskDriver),
+    controllerGetCapabilities: () => ({
+      capabilities: Object.values(controllerCapability).map((type) => ({ rpc: { type } })),
+    }),
+    createVolume: (request) => createVolume(disks, request),
+    deleteVolume: async ({ volumeId }) => {
+      required({ volumeId });
+      if (!isDiskName(volumeId)) return {};
+      await assertDetached(disks, volumeId, 'deleted');
+      await disks.remove(volumeId);
+      return {};
+    },
+    controllerPublishVolume: async ({ volumeId, nodeId, volumeCapability }) => {
+      required({ volumeId, nodeId, volumeCapability });
+      await existing(disks, volumeId);
+      if (!isDiskName(nodeId) || !hasNode(nodeId))
+        throw new GrpcError(notFound, `there is no node ${nodeId}`);
+      const refusal = refusalOf(volumeCapability === undefined ? [] : [volumeCapability]);
+      if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
+      if (await disks.attach(volumeId, nodeId)) return {};
+      throw new GrpcError(
+        failedPrecondition,
+        `disk ${volumeId} is attached to ${await disks.holderOf(volumeId)}`,
+      );
+    },
+    controllerUnpublishVolume: async ({ volumeId, nodeId }) => {
+      required({ volumeId });
+      const holder = isDiskName(volumeId) ? await disks.holderOf(volumeId) : undefined;
+      if (holder === undefined || (nodeId !== '' && nodeId !== holder)) return {};
+      if (await disks.detach(volumeId, holder)) return {};
+      const why = `a pod on ${holder} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
+      throw new GrpcError(grpcCode.unavailable, why);
+    },
+    validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
+      required({ volumeId, volumeCapabilities });
+      await existing(disks, volumeId);
+      const message = refusalOf(volumeCapabilities);
+      return message === undefined ? { confirmed: { volumeCapabilities } } : { message };
+    },
+    listVolumes: (request) => listVolumes(disks, request),
+    controllerExpandVolume: async ({ volumeId, capacityRange }) => {
+      required({ volumeId, capacityRange });
+      const record = await existing(disks, volumeId);
+      const capacityBytes = Math.max(record.capacityBytes, sizeIn(capacityRange));
+      await disks.save(volumeId, { ...record, capacityBytes });
+      return { capacityBytes };
+    },
+  };
+}
+
+type RequestOf<Name extends keyof ControllerPlugin> = Parameters<NonNullable<ControllerPlugin[Name]>>[0];
+
+async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>) {
+  const { name, volumeCapabilities, capacityRange, volumeContentSource: contentSource } = request;
+  required({ name, volumeCapabilities });
+  const [parameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
+  const refusal =
+    parameter === undefined ? refusalOf(volumeCapabilities) : `parameter "${parameter}" is not supported`;
+  if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
+  if (contentSource?.snapshot !== undefined)
+    throw new GrpcError(invalidArgument, 'snapshots are not supported');
+  const volumeId = isDiskName(name) ? name : createHash('sha256').update(name).digest('hex');
+  const source = contentSource?.volume?.volumeId;
+  const capacityBytes = sizeIn(capacityRange);
+  const known = await disks.find(volumeId);
+  if (known !== undefined) {
+    const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
+    const fits =
+      known.capacityBytes >= requiredBytes && (limitBytes === 0 || known.capacityBytes <= limitBytes);
+    if (known.capacityBytes > 0 && (!fits || known.source !== source))
+      throw new GrpcError(grpcCode.alreadyExists, `disk ${volumeId} exists with another size or source`);
+    return { volume: { volumeId, capacityBytes: known.capacityBytes, contentSource } };
+  }
+  if (source !== undefined) {
+    if ((await existing(disks, source)).capacityBytes > capacityBytes)
+      throw new GrpcError(outOfRange, `a clone must be at least as large as its source, disk ${source}`);
+    // Files are copied one by one, so a writer would leave a mixture of older and newer ones.
+    await assertDetached(disks, source, 'cloned');
+  }
+  await disks.create(volumeId, { capacityBytes, source });
+  return { volume: { volumeId, capacityBytes, contentSource } };
+}
+
+/** A token is `after:ID`, which stays valid when that disk is deleted. */
+async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: RequestOf<'listVolumes'>) {
+  if (startingToken !== '' && !startingToken.startsWith('after:'))
+    throw new GrpcError(grpcCode.aborted, 'the starting token is not valid');
+  const rest = (await disks.list()).filter((id) => `after:${id}` > startingToken);
+  const ids = maxEntries > 0 ? rest.slice(0, maxEntries) : rest;
+  const entries = [];
+  for (const volumeId of ids) {
+    const holder = await disks.holderOf(volumeId);
+    const volume = { volumeId, capacityBytes: (await disks.find(volumeId))?.capacityBytes };
+    entries.push({ volume, status: { publishedNodeIds: holder === undefined ? [] : [holder] } });
+  }
+  return { entries, nextToken: ids.length < rest.length ? `after:${ids.at(-1)}` : '' };
+}
+
+async function existing(disks: DiskStore, id: string): Promise<DiskRecord> {
+  const record = await disks.find(id);
+  if (record === undefined) throw new GrpcError(notFound, `there is no disk ${id}`);
+  return record;
+}
+
+async function assertDetached(disks: DiskStore, id: string, action: string): Promise<void> {
+  const holder = await disks.holderOf(id);
+  if (holder !== undefined)
+    throw new GrpcError(
+      failedPrecondition,
+      `disk ${id} is attached to ${holder}; it is ${action} when no pod uses it`,
+    );
+}
+
+function sizeIn(range: CapacityRange | undefined): number {
+  const { requiredBytes = 0, limitBytes = 0 } = range ?? {};
+  if (requiredBytes < 0 || limitBytes < 0 || (limitBytes > 0 && limitBytes < requiredBytes))
+    throw new GrpcError(outOfRange, 'no size is within the capacity range');
+  return requiredBytes || limitBytes || defaultBytes;
+}
+
+function refusalOf(capabilities: readonly VolumeCapability[]): string | undefined {
+  for (const { mount, accessMode } of capabilities) {
+    if (mount === undefined) return 'volumeMode Block is not supported: a disk is a folder';
+    if (mount.mountFlags.length > 0) return 'mountOptions are not supported: a disk is a folder';
+    if (accessMode?.mode.startsWith('SINGLE_NODE') !== true)
+      return 'a disk is attached to one node at a time: use ReadWriteOnce or ReadWriteOncePod';
+  }
+  return undefined;
+}

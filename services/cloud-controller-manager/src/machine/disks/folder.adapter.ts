@@ -1,0 +1,129 @@
+import { chmod, mkdir, mkdtemp, readdir, rename, rm, symlink } from 'node:fs/promises';
+import { dirname, relative } from 'node:path';
+import { diskGuardPrefix, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
+import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
+import { ignoring, type World, writeToPipe } from '@kubelab/world';
+
+const copyTimeoutMs = 3_600_000;
+const guardPollMs = 25;
+/** A guard that has not ended its pod after this time is frozen with its node. */
+const guardWaitMs = 10_000;
+
+export interface DiskRecord {
+  /** 0: unknown. */
+  readonly capacityBytes: number;
+  /** The disk that this one is a clone of. */
+  readonly source?: string | undefined;
+}
+
+/**
+ * The disks in a folder, whose layout `@kubelab/api/machine-disks` describes. Each change can be repeated
+ * after a crash. A disk exists if its data does, so a backup needs nothing else.
+ */
+export class DiskFolder {
+  readonly #world: World;
+  readonly #root: string;
+
+  constructor(world: World, root: string) {
+    this.#world = world;
+    this.#root = root;
+  }
+
+  async list(): Promise<string[]> {
+    return (await namesIn(this.#root)).filter(isDiskName).sort();
+  }
+
+  async find(id: string): Promise<DiskRecord | undefined> {
+    const { disk } = this.#world;
+    const { data, record } = diskPaths(this.#root, id);
+    if (!isDiskName(id) || !(await disk.exists(data))) return undefined;
+    if (!(await disk.exists(record))) return { capacityBytes: 0 };
+    return JSON.parse(new TextDecoder().decode(await disk.readFile(record)));
+  }
+
+  async save(id: string, content: DiskRecord): Promise<void> {
+    const { state, record } = diskPaths(this.#root, id);
+    await this.#world.disk.makeDirectory(state);
+    await this.#world.disk.writeFileAtomic(record, JSON.stringify(content));
+  }
+
+  /** The data appears whole or not at all. All users of a pod may write to a new disk. */
+  async create(id: string, record: DiskRecord): Promise<void> {
+    const { data, state } = diskPaths(this.#root, id);
+    await this.save(id, record);
+    const draft = await mkdtemp(`${state}/draft-`);
+    try {
+      if (record.source === undefined) await chmod(draft, 0o777);
+      else await this.#copy(record.source, draft);
+      await rename(draft, data);
+    } finally {
+      await rm(draft, { recursive: true, force: true });
+    }
+    await this.#world.disk.syncDirectory(this.#root);
+  }
+
+  /** `cp` keeps owners, modes and links, which databases need. */
+  async #copy(source: string, to: string): Promise<void> {
+    const { exitCode, stderr } = await this.#world.processes.run({
+      command: 'cp',
+      args: ['-a', `${diskPaths(this.#root, source).data}/.`, to],
+      env: { PATH: '/usr/local/bin:/usr/bin:/bin', LC_ALL: 'C' },
+      workingDirectory: '/',
+      timeoutMs: copyTimeoutMs,
+      outputBytesMax: 512,
+    });
+    if (exitCode !== 0)
+      throw new GrpcError(grpcCode.internal, `the copy failed: ${new TextDecoder().decode(stderr).trim()}`);
+    if ((await this.holderOf(source)) !== undefined)
+      throw new GrpcError(grpcCode.aborted, `disk ${source} was attached while it was copied`);
+  }
+
+  async remove(id: string): Promise<void> {
+    const { data, state } = diskPaths(this.#root, id);
+    for (const path of [data, state]) await this.#world.disk.remove(path);
+  }
+
+  /** Returns the node that has the disk, also while it is being detached. */
+  async holderOf(id: string): Promise<string | undefined> {
+    return (await namesIn(diskPaths(this.#root, id).attached))[0];
+  }
+
+  /**
+   * Returns false if another node has the disk. A folder can only be renamed to one that is absent or empty,
+   * so two leaders that overlap cannot both succeed.
+   */
+  async attach(id: string, node: string): Promise<boolean> {
+    const { data, state, attached, device } = diskPaths(this.#root, id);
+    if ((await this.holderOf(id)) !== node) {
+      await mkdir(state, { recursive: true });
+      const draft = await mkdtemp(`${state}/attaching-`);
+      await mkdir(`${draft}/${node}`);
+      await rename(draft, attached).catch(ignoring('ENOTEMPTY', 'EEXIST'));
+      await rm(draft, { recursive: true, force: true });
+      if ((await this.holderOf(id)) !== node) return false;
+    }
+    await symlink(relative(dirname(device(node)), data), device(node)).catch(ignoring('EEXIST'));
+    return true;
+  }
+
+  /** Takes the disk from the node, and has the pods ended that still use it. Returns false if some remain. */
+  async detach(id: string, node: string): Promise<boolean> {
+    const { clock, timers } = this.#world;
+    const { attachment, device } = diskPaths(this.#root, id);
+    await rm(device(node), { force: true });
+    const names = (await namesIn(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
+    const guards = names.map((name) => `${attachment(node)}/${name}`);
+    const untilMs = clock.monotonicMs() + guardWaitMs;
+    for (const guard of guards)
+      while (await writeToPipe(guard, 'end\n')) {
+        if (clock.monotonicMs() > untilMs) return false;
+        await timers.sleep(guardPollMs);
+      }
+    await rm(attachment(node), { recursive: true, force: true });
+    return true;
+  }
+}
+
+async function namesIn(folder: string): Promise<string[]> {
+  return (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];
+}

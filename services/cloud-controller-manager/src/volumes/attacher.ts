@@ -1,0 +1,110 @@
+import { type PersistentVolume, timestamp, type VolumeAttachment } from '@kubelab/api';
+import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
+import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
+import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
+import { CloudError } from '../provider.js';
+import { capabilityOf, finalizerPatch, refusalOf, retry, type VolumeContext } from './context.js';
+import { volumeKind } from './kinds.js';
+
+/** Names the disk, so that it can be detached after its PersistentVolume is gone. */
+const diskAnnotation = 'kubelab.dev/volume-handle';
+/** After a restore, the disks may be attached to other nodes than the objects say. */
+const recheck: ReconcileResult = { requeueAfterMs: 15_000 };
+
+const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/[^a-zA-Z0-9-]/g, '-')}`;
+
+/** Attaches the disk, or detaches it if the attachment is being deleted. Its finalizer goes last. */
+export async function reconcileAttachment(
+  context: VolumeContext,
+  attachment: VolumeAttachment,
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const isDeleted = attachment.metadata.deletionTimestamp !== undefined;
+  try {
+    await (isDeleted ? detach : attach)(context, attachment, call);
+    return isDeleted ? undefined : recheck;
+  } catch (error) {
+    const message = refusalOf(error);
+    const field = isDeleted ? 'detachError' : 'attachError';
+    const status = { attached: isDeleted && attachment.status?.attached === true };
+    const time = timestamp(context.world.clock.nowMs());
+    if (attachment.status?.[field]?.message !== message)
+      await writeStatus(context, attachment, { ...status, [field]: { message, time } }, call);
+    return retry;
+  }
+}
+
+async function attach(
+  context: VolumeContext,
+  attachment: VolumeAttachment,
+  call: CallContext,
+): Promise<void> {
+  const { metadata, spec, status } = attachment;
+  const { persistentVolumeName = '' } = spec.source;
+  const volume = context.informer<PersistentVolume>(volumeKind).get(persistentVolumeName)?.spec;
+  if (volume?.csi?.driver !== context.driver)
+    throw new CloudError(`there is no persistentvolume "${persistentVolumeName}" of ${context.driver}`);
+  if (volume.csi.readOnly) throw new CloudError('csi.readOnly is not supported; set readOnly in the pod');
+  const volumeId = volume.csi.volumeHandle;
+  const finalizer = finalizerOf(context.driver);
+  if (!metadata.finalizers?.includes(finalizer)) {
+    const marks = {
+      ...finalizerPatch(attachment, finalizer, true),
+      annotations: { [diskAnnotation]: volumeId },
+    };
+    await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', { metadata: marks }, call);
+  }
+  const request = { volumeId, nodeId: spec.nodeName, volumeCapability: capabilityOf(volume) };
+  try {
+    await context.csi.controllerPublishVolume(request);
+  } catch (error) {
+    if (!(error instanceof GrpcError) || error.code !== grpcCode.failedPrecondition) throw error;
+    await releaseStrays(context, volumeId, call);
+    await context.csi.controllerPublishVolume(request);
+  }
+  if (status?.attached !== true)
+    await writeStatus(context, attachment, { attached: true, attachError: null }, call);
+}
+
+async function detach(
+  context: VolumeContext,
+  attachment: VolumeAttachment,
+  call: CallContext,
+): Promise<void> {
+  const { metadata, spec } = attachment;
+  const finalizer = finalizerOf(context.driver);
+  if (!metadata.finalizers?.includes(finalizer)) return;
+  const volumeId = metadata.annotations?.[diskAnnotation];
+  await context.csi.controllerUnpublishVolume({ volumeId, nodeId: spec.nodeName });
+  const patch = { metadata: finalizerPatch(attachment, finalizer, false) };
+  await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, call);
+}
+
+/** Detaches a disk from nodes that have no attachment for it, because a restore or a person removed that. */
+export async function releaseStrays(
+  context: VolumeContext,
+  volumeId: string,
+  call: CallContext,
+): Promise<void> {
+  const { entries } = await context.csi.listVolumes({});
+  const nodes = entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
+  for (const nodeId of nodes) {
+    const name = attachmentName({ driver: context.driver, volumeHandle: volumeId }, nodeId);
+    try {
+      await context.client.for(volumeAttachmentKind).get(undefined, name, call);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      await context.csi.controllerUnpublishVolume({ volumeId, nodeId });
+    }
+  }
+}
+
+async function writeStatus(
+  { client }: VolumeContext,
+  { metadata: { name, uid } }: VolumeAttachment,
+  status: object,
+  call: CallContext,
+): Promise<void> {
+  const target = { name, subresource: 'status' };
+  await client.for(volumeAttachmentKind).patch(target, 'merge', { metadata: { uid }, status }, call);
+}

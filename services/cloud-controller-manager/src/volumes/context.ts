@@ -1,0 +1,47 @@
+import type { KubeObject } from '@kubelab/api';
+import type { CallContext, ReconcileResult } from '@kubelab/client';
+import { accessModeOf, type ControllerClient, type VolumeCapabilityInput } from '@kubelab/wire/csi';
+import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
+import type { CloudContext } from '../controller.js';
+import { CloudError } from '../provider.js';
+
+export interface VolumeContext extends CloudContext {
+  readonly driver: string;
+  readonly csi: ControllerClient;
+}
+
+/** The delay before a refused operation is tried again, unless its objects change first. */
+export const retry: ReconcileResult = { requeueAfterMs: 5_000 };
+
+/** Returns the text for an Event about a refusal. Throws errors that are none. */
+export function refusalOf(error: unknown): string {
+  if (error instanceof GrpcError) return grpcErrorText(error);
+  if (error instanceof CloudError) return error.message;
+  throw error;
+}
+
+export function recorderFor({ events }: CloudContext, object: KubeObject, { trace }: CallContext) {
+  return (type: 'Normal' | 'Warning', reason: string, message: string) =>
+    events.record(object, { type, reason, message, trace });
+}
+
+/** Translates the spec of a claim or a volume. */
+export function capabilityOf(spec: {
+  readonly accessModes?: readonly string[];
+  readonly volumeMode?: string;
+  readonly mountOptions?: readonly string[] | undefined;
+}): VolumeCapabilityInput {
+  const accessMode = { mode: accessModeOf(spec.accessModes) };
+  return spec.volumeMode === 'Block'
+    ? { accessMode, block: {} }
+    : { accessMode, mount: { mountFlags: spec.mountOptions } };
+}
+
+/** Returns a patch of the metadata that adds or removes a finalizer, unless the object has changed. */
+export function finalizerPatch({ metadata }: KubeObject, finalizer: string, isWanted: boolean) {
+  const others = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
+  return {
+    resourceVersion: metadata.resourceVersion,
+    finalizers: isWanted ? [...others, finalizer] : others,
+  };
+}

@@ -1,0 +1,51 @@
+import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment } from '@kubelab/api';
+import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
+import type { CallContext, ReconcileResult } from '@kubelab/client';
+import { releaseStrays } from './attacher.js';
+import { finalizerPatch, recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { volumeKind } from './kinds.js';
+
+/** With it, the disk is also deleted if somebody deletes the volume before its claim (KEP-2644). */
+export const deletionFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer';
+
+/** Deletes a released volume of the policy Delete with its disk, once it is detached. */
+export async function reclaim(
+  context: VolumeContext,
+  volume: PersistentVolume,
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const { metadata, spec, status } = volume;
+  if (spec?.csi === undefined || metadata.annotations?.[provisionedByAnnotation] !== context.driver)
+    return undefined;
+  const client = context.client.for<PersistentVolume>(volumeKind);
+  const { name, uid, deletionTimestamp, finalizers = [] } = metadata;
+  const keepFinalizer = async (isWanted: boolean) => {
+    if (finalizers.includes(deletionFinalizer) === isWanted) return;
+    await client.patch(
+      { name },
+      'merge',
+      { metadata: finalizerPatch(volume, deletionFinalizer, isWanted) },
+      call,
+    );
+  };
+  const isDeleted = deletionTimestamp !== undefined;
+  const deletesDisk = spec.persistentVolumeReclaimPolicy === 'Delete';
+  if (!deletesDisk || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
+    if (!deletesDisk || !isDeleted) await keepFinalizer(deletesDisk);
+    return undefined;
+  }
+  const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind).list();
+  if (attachments.some((attachment) => attachment.spec.source.persistentVolumeName === name))
+    return undefined;
+  try {
+    await releaseStrays(context, spec.csi.volumeHandle, call);
+    await context.csi.deleteVolume({ volumeId: spec.csi.volumeHandle });
+  } catch (error) {
+    recorderFor(context, volume, call)('Warning', 'VolumeFailedDelete', refusalOf(error));
+    return retry;
+  }
+  // The deletion comes back as a change, and then the finalizer goes.
+  if (isDeleted) await keepFinalizer(false);
+  else await client.delete({ name }, { preconditions: { uid } }, call);
+  return undefined;
+}

@@ -1,0 +1,101 @@
+import {
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  provisionedByAnnotation,
+  quantityValue,
+  type StorageClass,
+} from '@kubelab/api';
+import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
+import { CloudError } from '../provider.js';
+import { capabilityOf, recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { deletionFinalizer } from './deleter.js';
+import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
+
+/** Creates a disk and its PersistentVolume for a claim. The controller-manager then binds them. */
+export async function provision(
+  context: VolumeContext,
+  claim: PersistentVolumeClaim,
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const { metadata, spec = {} } = claim;
+  const name = `pvc-${metadata.uid}`;
+  const exists = context.informer<PersistentVolume>(volumeKind).get(name) !== undefined;
+  if (exists || spec.volumeName || provisionerOf(claim) !== context.driver) return undefined;
+  const className =
+    metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName;
+  const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');
+  if (storageClass === undefined) return retry;
+  const record = recorderFor(context, claim, call);
+  record('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
+  let volumeHandle: string;
+  try {
+    volumeHandle = await createDisk(context, { name, claim, storageClass });
+  } catch (error) {
+    const message = `failed to provision volume with StorageClass "${className}": ${refusalOf(error)}`;
+    record('Warning', 'ProvisioningFailed', message);
+    return retry;
+  }
+  const { reclaimPolicy = 'Delete' } = storageClass;
+  const { namespace = '', uid = '' } = metadata;
+  const volume: PersistentVolume = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: {
+      name,
+      annotations: { [provisionedByAnnotation]: context.driver },
+      finalizers: reclaimPolicy === 'Delete' ? [deletionFinalizer] : [],
+    },
+    spec: {
+      capacity: { storage: spec.resources?.requests?.storage ?? '0' },
+      accessModes: spec.accessModes ?? [],
+      storageClassName: storageClass.metadata.name,
+      persistentVolumeReclaimPolicy: reclaimPolicy,
+      claimRef: { apiVersion: 'v1', kind: claimKind.kind, namespace, name: metadata.name, uid },
+      csi: { driver: context.driver, volumeHandle },
+    },
+  };
+  await context.client.for<PersistentVolume>(volumeKind).create(volume, call);
+  record('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+  return undefined;
+}
+
+async function createDisk(
+  context: VolumeContext,
+  of: { readonly name: string; readonly claim: PersistentVolumeClaim; readonly storageClass: StorageClass },
+): Promise<string> {
+  const { spec = {} } = of.claim;
+  const { parameters, mountOptions, allowedTopologies = [] } = of.storageClass;
+  if (spec.selector !== undefined) throw new CloudError('claim Selector is not supported');
+  if (spec.volumeAttributesClassName) throw new CloudError('volumeAttributesClassName is not supported');
+  if (allowedTopologies.length > 0)
+    throw new CloudError('allowedTopologies is not supported: every node can attach every disk');
+  const source = sourceOf(context, of.claim);
+  const { volume } = await context.csi.createVolume({
+    name: of.name,
+    capacityRange: { requiredBytes: Math.ceil(quantityValue(spec.resources?.requests?.storage)) },
+    volumeCapabilities: [capabilityOf({ ...spec, mountOptions })],
+    parameters,
+    volumeContentSource: source === undefined ? undefined : { volume: { volumeId: source } },
+  });
+  if (volume === undefined) throw new CloudError('the driver returned no volume');
+  return volume.volumeId;
+}
+
+/** Returns the disk that the claim is to be a clone of. Throws CloudError. */
+function sourceOf(context: VolumeContext, { metadata, spec }: PersistentVolumeClaim): string | undefined {
+  const source = spec?.dataSourceRef ?? spec?.dataSource;
+  if (source === undefined) return undefined;
+  if (source.kind !== claimKind.kind || source.apiGroup)
+    throw new CloudError(`a dataSource of kind ${source.kind} is not supported; only a claim can be cloned`);
+  if ((spec?.dataSourceRef?.namespace || metadata.namespace) !== metadata.namespace)
+    throw new CloudError('a dataSource in another namespace is not supported');
+  const key = `${metadata.namespace}/${source.name}`;
+  const claim = context.informer<PersistentVolumeClaim>(claimKind).get(key);
+  if (claim === undefined) throw new CloudError(`the dataSource, claim ${key}, does not exist`);
+  const volume = context.informer<PersistentVolume>(volumeKind).get(claim.spec?.volumeName ?? '');
+  if (volume === undefined || volume.spec?.claimRef?.uid !== claim.metadata.uid)
+    throw new CloudError(`the dataSource, claim ${key}, is not bound`);
+  if (volume.spec?.csi?.driver !== context.driver)
+    throw new CloudError(`the dataSource, claim ${key}, is not a volume of ${context.driver}`);
+  return volume.spec.csi.volumeHandle;
+}

@@ -1,0 +1,42 @@
+import {
+  compareQuantities,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  quantityValue,
+} from '@kubelab/api';
+import type { CallContext, ReconcileResult } from '@kubelab/client';
+import { recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { claimKind, volumeKind } from './kinds.js';
+
+/**
+ * Expands the disk of a claim that asks for more than it has. The provider's disks need nothing on a node.
+ */
+export async function resize(
+  context: VolumeContext,
+  { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const { client, csi } = context;
+  const wanted = claim.spec?.resources?.requests?.storage ?? '0';
+  const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
+  if (!isBound || compareQuantities(wanted, claim.status?.capacity?.storage ?? wanted) <= 0) return undefined;
+  const record = recorderFor(context, claim, call);
+  const { name } = volume.metadata;
+  const had = volume.spec?.capacity?.storage ?? '0';
+  const capacity = { storage: compareQuantities(wanted, had) > 0 ? wanted : had };
+  record('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
+  try {
+    const capacityRange = { requiredBytes: Math.ceil(quantityValue(capacity.storage)) };
+    await csi.controllerExpandVolume({ volumeId: volume.spec?.csi?.volumeHandle, capacityRange });
+  } catch (error) {
+    const message = `resize volume "${name}" by resizer "${context.driver}" failed: ${refusalOf(error)}`;
+    record('Warning', 'VolumeResizeFailed', message);
+    return retry;
+  }
+  await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, call);
+  const target = { ...claim.metadata, subresource: 'status' };
+  const patch = { metadata: { uid: claim.metadata.uid }, status: { capacity } };
+  await client.for(claimKind).patch(target, 'merge', patch, call);
+  record('Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
+  return undefined;
+}

@@ -1,0 +1,73 @@
+import {
+  type KubeObject,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type VolumeAttachment,
+} from '@kubelab/api';
+import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
+import { type Informer, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
+import { aborted } from '@kubelab/world';
+import type { CloudContext } from '../controller.js';
+import type { Disks } from '../provider.js';
+import { reconcileAttachment } from './attacher.js';
+import { reclaim } from './deleter.js';
+import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
+import { provision } from './provisioner.js';
+import { resize } from './resizer.js';
+
+/**
+ * Starts the controllers that turn objects into calls of a CSI driver. Elsewhere they are the driver's
+ * sidecars: external-provisioner, external-attacher and external-resizer. Keys are `KIND NAME`.
+ */
+export async function startVolumeControllers(
+  cloud: CloudContext,
+  disks: Disks,
+  queue: WorkQueue,
+): Promise<Reconcile> {
+  const { driver } = disks;
+  const claims = cloud.informer<PersistentVolumeClaim>(claimKind);
+  const volumes = cloud.informer<PersistentVolume>(volumeKind);
+  const attachments = cloud.informer<VolumeAttachment>(volumeAttachmentKind);
+  const nodes = cloud.informer<Node>(nodeKind);
+  const synced = [attachments, nodes, cloud.informer(storageClassKind)].map((informer) =>
+    informer.whenSynced(),
+  );
+  await Promise.race([Promise.all(synced), aborted(cloud.stopping)]);
+  const csi = await disks.connect({
+    hasNode: (name) => nodes.get(name) !== undefined,
+    signal: cloud.stopping,
+  });
+  const context = { ...cloud, driver, csi };
+  const follow = <T extends KubeObject>(
+    kind: string,
+    informer: Informer<T>,
+    isOurs: (object: T) => boolean,
+  ) =>
+    informer.handle({
+      changed: (object, _old, trace) => isOurs(object) && queue.add(`${kind} ${keyOf(object)}`, trace),
+    });
+  const volumeOf = ({ spec }: PersistentVolumeClaim) => volumes.get(spec?.volumeName ?? '');
+  follow('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);
+  follow('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
+  follow('attachment', attachments, ({ spec }) => spec.attacher === driver);
+  attachments.handle({
+    deleted: ({ spec }, trace) => queue.add(`volume ${spec.source.persistentVolumeName}`, trace),
+  });
+  return async (key, call) => {
+    const [kind, name = ''] = key.split(' ');
+    if (kind === 'attachment') {
+      const attachment = attachments.get(name);
+      return attachment && reconcileAttachment(context, attachment, call);
+    }
+    if (kind === 'volume') {
+      const volume = volumes.get(name);
+      return volume && reclaim(context, volume, call);
+    }
+    const claim = claims.get(name);
+    if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
+    const volume = volumeOf(claim);
+    return volume === undefined ? provision(context, claim, call) : resize(context, { claim, volume }, call);
+  };
+}

@@ -1,0 +1,49 @@
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { diskPaths } from '@kubelab/api/machine-disks';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { connectDisks } from '../src/machine/disks/connect.js';
+
+t.test('the driver keeps its disks in a folder, whose path may be too long for a socket', async (t) => {
+  const top = mkdtempSync(`${tmpdir()}/kubelab-disks-`);
+  const directory = `${top}/${process.platform === 'linux' ? 'long'.repeat(30) : 'd'}`;
+  const stopping = new AbortController();
+  t.teardown(() => {
+    stopping.abort();
+    rmSync(top, { recursive: true });
+  });
+  const world = createRealWorld({ host: 'test' });
+  const csi = await connectDisks(
+    { world, directory, instance: 'test' },
+    { hasNode: () => true, signal: stopping.signal },
+  );
+  const volumeCapability = { mount: {}, accessMode: { mode: 'SINGLE_NODE_WRITER' as const } };
+  const volumeCapabilities = [volumeCapability];
+  await csi.createVolume({ name: 'a', volumeCapabilities });
+  const nodes = ['node-1', 'node-2', 'node-3'];
+  const publish = (nodeId: string) =>
+    csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
+  const results = await Promise.allSettled(nodes.map(publish));
+  const [winner = '', ...others] = nodes.filter((_, at) => results[at]?.status === 'fulfilled');
+  t.same(others, [], 'of three that attach at once, one succeeds');
+  const device = diskPaths(directory, 'a').device(winner);
+  writeFileSync(`${device}/file`, 'text');
+  chmodSync(`${device}/file`, 0o640);
+  await t.rejects(csi.deleteVolume({ volumeId: 'a' }), { code: 9 });
+  await csi.controllerUnpublishVolume({ volumeId: 'a', nodeId: winner });
+  t.notOk(existsSync(device));
+
+  await csi.createVolume({
+    name: 'b',
+    volumeCapabilities,
+    volumeContentSource: { volume: { volumeId: 'a' } },
+  });
+  for (const volumeId of ['a', '..', '.state', '../..']) await csi.deleteVolume({ volumeId });
+  t.equal(readFileSync(`${directory}/b/file`, 'utf8'), 'text');
+  t.same(
+    [directory, `${directory}/b`, `${directory}/b/file`].map((path) => statSync(path).mode & 0o777),
+    [0o700, 0o777, 0o640],
+  );
+  t.match((await csi.listVolumes({})).entries, [{ volume: { volumeId: 'b', capacityBytes: 2 ** 30 } }]);
+});

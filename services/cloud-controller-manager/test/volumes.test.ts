@@ -1,0 +1,171 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PersistentVolume, PersistentVolumeClaim, VolumeAttachment } from '@kubelab/api';
+import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
+import { diskDriver as driver } from '@kubelab/api/machine-disks';
+import { controllerCalls } from '@kubelab/wire/csi';
+import { clientOf, exchangeOf } from '@kubelab/wire/grpc';
+import t from 'tap';
+import { type DiskStore, diskController } from '../src/machine/disks/controller-plugin.js';
+import type { DiskRecord } from '../src/machine/disks/folder.adapter.js';
+import { claimKind, storageClassKind, volumeKind } from '../src/volumes/kinds.js';
+import { CloudCluster } from './harness.js';
+
+class MemoryDisks implements DiskStore {
+  readonly records = new Map<string, DiskRecord>();
+  readonly holders = new Map<string, string>();
+  isFrozen = false;
+  list = async () => [...this.records.keys()].sort();
+  find = async (id: string) => this.records.get(id);
+  save = async (id: string, record: DiskRecord) => void this.records.set(id, record);
+  create = this.save;
+  remove = async (id: string) => void this.records.delete(id);
+  holderOf = async (id: string) => this.holders.get(id);
+  attach = async (id: string, node: string) =>
+    this.holders.set(id, this.holders.get(id) ?? node).get(id) === node;
+  detach = async (id: string) => !this.isFrozen && this.holders.delete(id);
+}
+
+async function start(t: Parameters<typeof CloudCluster.start>[0]) {
+  const cluster = await CloudCluster.start(t);
+  const disks = new MemoryDisks();
+  let connects = 0;
+  const connect = async ({ hasNode }: { readonly hasNode: (name: string) => boolean }) => {
+    connects += 1;
+    return clientOf(controllerCalls, exchangeOf(controllerCalls, diskController(disks, hasNode)));
+  };
+  await cluster.addNode('node-1');
+  cluster.run({ name: 'test', disks: { driver, className: 'disk', connect } });
+  await cluster.advance(1_000);
+  /** Does the part of the controller-manager too. Returns the name of the volume and of its disk. */
+  const claim = async (name: string, more: object = {}) => {
+    const annotations = { 'volume.kubernetes.io/storage-provisioner': driver };
+    const resources = { requests: { storage: '1Gi' } };
+    const { metadata } = await cluster.create<PersistentVolumeClaim>(claimKind, {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name, namespace: 'default', annotations },
+      spec: { storageClassName: 'disk', accessModes: ['ReadWriteOnce'], resources, ...more },
+    });
+    const volumeName = `pvc-${metadata.uid}`;
+    await cluster.advance(1_000);
+    // The controllers are loaded in real time.
+    while (connects === 0 && cluster.errors.length === 0) await sleep(5).then(() => cluster.advance(10));
+    await cluster.advance(1_000);
+    if (!disks.records.has(volumeName)) return volumeName;
+    await cluster.patch(claimKind, name, { spec: { volumeName } });
+    await cluster.patch(
+      claimKind,
+      name,
+      { status: { phase: 'Bound', capacity: resources.requests } },
+      'status',
+    );
+    return volumeName;
+  };
+  const attach = async (volumeHandle: string, nodeName = 'node-1') => {
+    const name = attachmentName({ driver, volumeHandle }, nodeName);
+    const spec = { attacher: driver, nodeName, source: { persistentVolumeName: volumeHandle } };
+    await cluster.create(volumeAttachmentKind, {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'VolumeAttachment',
+      metadata: { name },
+      spec,
+    });
+    await cluster.advance(1_000);
+    return name;
+  };
+  return { cluster, disks, claim, attach, connects: () => connects };
+}
+
+t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted', async (t) => {
+  const { cluster, disks, claim, attach, connects } = await start(t);
+  t.match(await cluster.get(storageClassKind, 'disk'), { provisioner: driver, allowVolumeExpansion: true });
+  t.equal(connects(), 0, 'the driver waits for its first claim');
+  const id = await claim('data');
+  t.match(await cluster.get(volumeKind, id), {
+    spec: { csi: { driver, volumeHandle: id }, claimRef: { name: 'data' } },
+  });
+  const attachment = await attach(id);
+  t.match(await cluster.get(volumeAttachmentKind, attachment), { status: { attached: true } });
+
+  const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' };
+  const larger = { resources: { requests: { storage: '2Gi' } } };
+  await cluster.patch(claimKind, 'data', { spec: larger });
+  const clone = await claim('clone', { dataSource, ...larger });
+  t.match(await cluster.get(claimKind, 'data'), { status: { capacity: { storage: '2Gi' } } });
+  t.match(await cluster.events('ProvisioningFailed'), [
+    /attached to node-1; it is cloned when no pod uses it/,
+  ]);
+
+  disks.isFrozen = true;
+  await cluster.delete(volumeAttachmentKind, attachment);
+  await cluster.advance(1_000);
+  const stuck = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachment);
+  t.match(stuck.status, { attached: true, detachError: { message: /cannot be ended/ } });
+  disks.isFrozen = false;
+  await cluster.advance(11_000);
+  t.same(await cluster.list(volumeAttachmentKind), []);
+  t.same(disks.records.get(clone), { capacityBytes: 2 ** 31, source: id });
+
+  await cluster.patch(volumeKind, clone, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+  for (const name of [id, clone])
+    await cluster.patch(volumeKind, name, { status: { phase: 'Released' } }, 'status');
+  await cluster.advance(1_000);
+  t.same([...disks.records.keys()], [clone]);
+  const { metadata } = await cluster.get<PersistentVolume>(volumeKind, id);
+  t.same(
+    [typeof metadata.deletionTimestamp, metadata.finalizers],
+    ['string', ['kubernetes.io/pv-protection']],
+  );
+  t.same(cluster.errors, []);
+});
+
+t.test('a claim that asks for something unsupported gets the reason, and no disk', async (t) => {
+  const { cluster, disks, claim } = await start(t);
+  await claim('small');
+  for (const [name, more] of Object.entries({
+    fast: { parameters: { iops: '9' } },
+    sync: { mountOptions: ['sync'] },
+  }))
+    await cluster.create(storageClassKind, {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name },
+      provisioner: driver,
+      ...more,
+    });
+  const source = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
+  const refusals = {
+    'use ReadWriteOnce': { accessModes: ['ReadWriteMany'] },
+    'volumeMode Block': { volumeMode: 'Block' },
+    'claim Selector': { selector: { matchLabels: { a: 'b' } } },
+    'parameter "iops"': { storageClassName: 'fast' },
+    mountOptions: { storageClassName: 'sync' },
+    'of kind VolumeSnapshot': {
+      dataSource: { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 's' },
+    },
+    'default/absent, does not exist': source('absent'),
+    'at least as large': { ...source('small'), resources: { requests: { storage: '1Mi' } } },
+  };
+  for (const [at, [reason, spec]] of Object.entries(refusals).entries()) {
+    await claim(`c${at}`, spec);
+    t.match((await cluster.events('ProvisioningFailed')).join('\n'), reason);
+  }
+  t.equal(disks.records.size, 1);
+});
+
+t.test('the attachments in the API decide, as after a restore', async (t) => {
+  const { cluster, disks, claim, attach } = await start(t);
+  const id = await claim('data');
+  disks.holders.set(id, 'node-7');
+  await attach(id);
+  t.equal(disks.holders.get(id), 'node-1');
+  disks.holders.clear();
+  await cluster.advance(16_000);
+  t.equal(disks.holders.get(id), 'node-1');
+  await cluster.addNode('node-2');
+  const second = await cluster.get<VolumeAttachment>(volumeAttachmentKind, await attach(id, 'node-2'));
+  t.match(second.status, {
+    attached: false,
+    attachError: { message: /FailedPrecondition.*attached to node-1/ },
+  });
+});

@@ -1,0 +1,65 @@
+import { Client, connectApiserver, EventRecorder, watchableProcess } from '@kubelab/client';
+import { hostProgram, type ProgramConfig } from '@kubelab/client/program';
+import type { RunningComponent } from '@kubelab/component';
+import { serveWire } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
+import { runControllers } from './controller.js';
+import { externalLocalProvisioner } from './controllers/external-provisioner.js';
+import { nodeIpamController } from './controllers/node-ipam.js';
+import { type ControllerManagerConfig, leaseName } from './start.js';
+
+/** Their work is particular to kubelab, so they run while the program leads. */
+const companions = [externalLocalProvisioner, nodeIpamController];
+
+/** Paths by the flag that names them, here and in kube-controller-manager. An empty one is left out. */
+type KeyFiles = Readonly<Record<string, string>>;
+
+/** Runs another program in a controller-manager's place. */
+export async function startProgram(
+  world: World,
+  config: ControllerManagerConfig,
+  { program, keyFiles }: { readonly program: ProgramConfig; readonly keyFiles: KeyFiles },
+): Promise<RunningComponent> {
+  const { telemetry, links, tls, name, nodeMonitorGraceMs, localVolumeDir } = config;
+  const { log, tracer } = telemetry;
+  const context = { world, telemetry, links };
+  const transport = connectApiserver(context, { addresses: config.apiservers, tls });
+  const client = new Client(transport);
+  const events = new EventRecorder({ world, log, client, component: leaseName });
+  const options = { nodeMonitorGraceMs, localVolumeDir, caPem: tls.caPem };
+  const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
+  const hosted = await hostProgram({
+    world,
+    telemetry,
+    transport,
+    tls,
+    name,
+    program,
+    address: watchableProcess(context, { name, address: server.address, tls }).address,
+    lease: leaseName,
+    kubernetesFlags: kubernetesFlags(program, keyFiles),
+    lead: (signal) => runControllers(companions, { world, log, tracer, client, events, options }, signal),
+  });
+  return {
+    ...hosted,
+    address: server.address,
+    stop: async () => {
+      await hosted.stop();
+      events.stop();
+      await server.close();
+      await transport.close();
+    },
+  };
+}
+
+/** The CA that it publishes is that of its kubeconfig. */
+function kubernetesFlags({ directory }: ProgramConfig, keyFiles: KeyFiles): Record<string, string> {
+  return {
+    ...Object.fromEntries(Object.entries(keyFiles).filter(([, path]) => path !== '')),
+    'use-service-account-credentials': 'true',
+    // As kubeadm chooses them.
+    controllers: '*,bootstrap-signer-controller,token-cleaner-controller',
+    // By default it creates this folder in /usr/libexec.
+    'flex-volume-plugin-dir': `${directory}/volume-plugins`,
+  };
+}

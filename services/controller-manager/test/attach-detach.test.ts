@@ -1,0 +1,243 @@
+import {
+  type Node,
+  nodeKind,
+  type PersistentVolumeClaim,
+  podKind,
+  type VolumeAttachment,
+} from '@kubelab/api';
+import {
+  attachmentName,
+  controllerAttachesAnnotation,
+  csiDriverKind,
+  volumeAttachmentKind,
+} from '@kubelab/api/csi-volumes';
+import t from 'tap';
+import { mayDetach } from '../src/controllers/attach-detach-state.js';
+import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../src/kinds.js';
+import { TestCluster } from './harness.js';
+
+const uniqueName = 'kubernetes.io/csi/disk.example^x';
+const outOfService = {
+  spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] },
+};
+const notReady = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
+const size = { storage: '1Gi' };
+
+const volume = (spec: object = {}, metadata: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  metadata: { name: 'v', ...metadata },
+  spec: {
+    capacity: size,
+    accessModes: ['ReadWriteOnce'],
+    csi: { driver: 'disk.example', volumeHandle: 'x' },
+    ...spec,
+  },
+});
+const claim = (spec: object = {}, name = 'c') => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name, namespace: 'default' },
+  spec: {
+    volumeName: 'v',
+    storageClassName: '',
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: size },
+    ...spec,
+  },
+});
+
+async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = ['ReadWriteOnce']) {
+  const controllers = ['attachdetach', 'persistentvolume-binder', 'pod-garbage-collector'];
+  const cluster = await TestCluster.start(t, { controllers, nodes: ['node-1', 'node-2'] });
+  for (const name of ['node-1', 'node-2'])
+    await cluster.patch(nodeKind, name, {
+      metadata: { annotations: { [controllerAttachesAnnotation]: 'true' } },
+    });
+  await cluster.create(persistentVolumeKind, volume({ accessModes }));
+  await cluster.create(persistentVolumeClaimKind, claim({ accessModes }));
+  const attachments = async () => {
+    await cluster.advance(1_000);
+    return cluster.list<VolumeAttachment>(volumeAttachmentKind);
+  };
+  const run = (name: string, nodeName: string) => {
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'c' } }];
+    const spec = { nodeName, volumes, containers: [{ name: 'main', image: 'node:1' }] };
+    return cluster.create(podKind, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace: 'default' },
+      spec,
+    });
+  };
+  const answer = async (status: object) => {
+    const [attachment] = await attachments();
+    await cluster.patch(volumeAttachmentKind, attachment?.metadata.name ?? '', { status }, 'status');
+    await cluster.advance(1_000);
+  };
+  /** Pod `a` runs on node-1 with the volume, and `b` wants it on node-2. */
+  const contend = async () => {
+    await run('a', 'node-1');
+    await answer({ attached: true });
+    await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: [uniqueName] } }, 'status');
+    const containerStatuses = [
+      { name: 'main', image: 'i', imageID: '', ready: true, restartCount: 0, state: { running: {} } },
+    ];
+    await cluster.patch(podKind, 'a', { status: { phase: 'Running', containerStatuses } }, 'status');
+    await run('b', 'node-2');
+  };
+  const holders = async () => (await attachments()).map(({ spec }) => spec.nodeName).sort();
+  const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
+  return { cluster, attachments, run, answer, contend, holders, reported };
+}
+
+t.test(
+  'a pod gets an attachment, and its node lists the volume once the driver has attached it',
+  async (t) => {
+    const { cluster, attachments, run, answer, reported } = await start(t);
+    await run('a', 'node-1');
+    t.match(await attachments(), [
+      {
+        metadata: { name: 'csi-d96f794373285fa3daadb9d1761a48d064749f4a112bf671be8bdbc12c820b3d' },
+        spec: { attacher: 'disk.example', nodeName: 'node-1', source: { persistentVolumeName: 'v' } },
+      },
+    ]);
+    await cluster.advance(120_000);
+    await answer({ attachError: { message: 'no room' } });
+    t.equal(await reported(), undefined);
+    await answer({ attached: true, attachError: null });
+    t.same(await reported(), [{ name: uniqueName, devicePath: '' }]);
+    t.same(await cluster.events(), [
+      'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : timed out waiting for external-attacher of disk.example CSI driver to attach volume x',
+      'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : no room',
+      'SuccessfulAttachVolume: AttachVolume.Attach succeeded for volume "v" ',
+    ]);
+    await cluster.patch(podKind, 'a', { status: { phase: 'Succeeded' } }, 'status');
+    t.same([await attachments(), await reported(), cluster.errors], [[], undefined, []]);
+  },
+);
+
+t.test('a volume that a healthy node uses is never detached', async (t) => {
+  const { cluster, run, contend, holders } = await start(t);
+  await contend();
+  t.same(await holders(), ['node-1']);
+  await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
+  await cluster.advance(5_000);
+  const name = attachmentName({ driver: 'disk.example', volumeHandle: 'x' }, 'node-1');
+  t.notOk(mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000), 'not even after an hour');
+  await run('late', 'node-2');
+  t.same(await holders(), ['node-1']);
+  t.same(
+    [...new Set(await cluster.events('FailedAttachVolume'))],
+    [
+      'FailedAttachVolume: Multi-Attach error for volume "v" Volume is already used by pod(s) a',
+      `FailedAttachVolume: Multi-Attach error for volume "v" Volume is already exclusively attached to one node and can't be attached to another`,
+    ],
+  );
+  await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: null } }, 'status');
+  t.same(await holders(), ['node-2']);
+});
+
+t.test('a lost node keeps the volume of a terminating pod until it is out of service', async (t) => {
+  const { cluster, contend, holders, reported } = await start(t);
+  await contend();
+  await cluster.patch(nodeKind, 'node-1', notReady, 'status');
+  await cluster.delete(podKind, 'a');
+  await cluster.advance(5_000);
+  t.same(await holders(), ['node-1']);
+  await cluster.patch(nodeKind, 'node-1', outOfService);
+  t.same([await holders(), await reported()], [['node-2'], undefined]);
+});
+
+t.test('a lost node loses the volume six minutes after its pod is gone', async (t) => {
+  const { cluster, contend, holders } = await start(t);
+  await contend();
+  await cluster.patch(nodeKind, 'node-1', notReady, 'status');
+  await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
+  await cluster.advance(355_000);
+  t.same(await holders(), ['node-1']);
+  await cluster.advance(5_000);
+  t.same(await holders(), ['node-2']);
+});
+
+t.test('the attachments of a deleted node are released', async (t) => {
+  const { cluster, contend, holders } = await start(t);
+  await contend();
+  await cluster.delete(nodeKind, 'node-1');
+  await cluster.advance(6_000);
+  t.same(await holders(), ['node-2']);
+});
+
+t.test('pods that arrive together get one attachment, unless the volume allows several nodes', async (t) => {
+  for (const [mode, count] of [
+    ['ReadWriteOnce', 1],
+    ['ReadWriteMany', 2],
+  ] as const) {
+    const { cluster, run, holders } = await start(t, [mode]);
+    const spec = { attachRequired: false };
+    const driver = {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'CSIDriver',
+      metadata: { name: 'disk.example' },
+      spec,
+    };
+    await cluster.create(csiDriverKind, driver);
+    await run('a', 'node-1');
+    await run('b', 'node-2');
+    t.same(await holders(), [], 'this driver needs none');
+    await cluster.delete(csiDriverKind, 'disk.example');
+    t.equal((await holders()).length, count, mode);
+  }
+});
+
+t.test(
+  'the binder refuses unfit volumes and clones, and leaves released volumes to their driver',
+  async (t) => {
+    const cluster = await TestCluster.start(t, { controllers: ['persistentvolume-binder'] });
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'disk.example' };
+    await cluster.create(
+      persistentVolumeKind,
+      volume({ persistentVolumeReclaimPolicy: 'Delete' }, { annotations }),
+    );
+    const local = {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'local' },
+      provisioner: 'kubelab.dev/local',
+    };
+    await cluster.create(storageClassKind, local);
+    const unfit = {
+      'requested PV is too small': { resources: { requests: { storage: '5Gi' } } },
+      'storageClassName does not match': { storageClassName: 'b' },
+      'incompatible volumeMode': { volumeMode: 'Block' },
+      'incompatible accessMode': { accessModes: ['ReadWriteMany'] },
+      'does not support a dataSource': {
+        volumeName: undefined,
+        storageClassName: 'local',
+        dataSource: { kind: 'PersistentVolumeClaim', name: 'c' },
+      },
+    };
+    for (const [at, [reason, spec]] of Object.entries(unfit).entries()) {
+      await cluster.create(persistentVolumeClaimKind, claim(spec, `c${at}`));
+      await cluster.advance(1_000);
+      t.match((await cluster.events()).join('\n'), reason);
+      t.equal(
+        (await cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, `c${at}`)).status?.phase,
+        'Pending',
+      );
+    }
+    await cluster.create(persistentVolumeClaimKind, claim());
+    await cluster.advance(1_000);
+    await cluster.patch(persistentVolumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
+    await cluster.advance(1_000);
+    t.match(
+      await cluster.get(persistentVolumeClaimKind, 'c'),
+      { status: { capacity: size } },
+      'expansion is not its job',
+    );
+    await cluster.patch(persistentVolumeClaimKind, 'c', { metadata: { finalizers: null } });
+    await cluster.delete(persistentVolumeClaimKind, 'c');
+    await cluster.advance(1_000);
+    t.match(await cluster.get(persistentVolumeKind, 'v'), { status: { phase: 'Released' } });
+  },
+);

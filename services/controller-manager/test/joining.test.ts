@@ -1,0 +1,80 @@
+import { type ConfigMap, configMapKind, joinConfig, type Node, nodeKind, secretKind } from '@kubelab/api';
+import t from 'tap';
+import { freePodCidr } from '../src/controllers/node-ipam.js';
+import { NodeSilence } from '../src/controllers/node-silence.js';
+import { TestCluster } from './harness.js';
+
+t.test('the first free /24 overlaps no other range', async (t) => {
+  t.equal(freePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
+  t.equal(freePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
+  for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
+    t.equal(freePodCidr(range, ['10.64.128.0/24']), undefined, range);
+});
+
+t.test('nodes get pod CIDRs once there is a range, and when one becomes free', async (t) => {
+  const cluster = await TestCluster.start(t, { controllers: ['node-ipam'], nodes: ['a', 'b'] });
+  const cidrs = async () =>
+    (await cluster.list<Node>(nodeKind)).map(({ spec }) => spec?.podCIDR ?? '').sort();
+  await cluster.advance(1_000);
+  t.same(await cidrs(), ['', '']);
+  const data = { podRange: '10.64.128.0/23' };
+  await cluster.create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfig, data });
+  await cluster.advance(1_000);
+  await cluster.addNode('c');
+  await cluster.advance(1_000);
+  t.same(await cidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
+  t.match(await cluster.events('CIDRNotAvailable'), [/no free IPv4 range/]);
+  await cluster.act(() => cluster.client.for<Node>(nodeKind).delete({ name: 'a' }));
+  await cluster.advance(1_000);
+  t.same(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
+});
+
+t.test('cluster-info has a signature for each token that may sign, until that expires', async (t) => {
+  const cluster = await TestCluster.start(t, { controllers: ['bootstrap-signer', 'token-cleaner'] });
+  const token = (id: string, more: Record<string, string>) =>
+    cluster.create(secretKind, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace: 'kube-system', name: `bootstrap-token-${id}` },
+      type: 'bootstrap.kubernetes.io/token',
+      stringData: { 'token-id': id, 'token-secret': '0123456789abcdef', ...more },
+    });
+  const expiration = new Date(cluster.world.clock.nowMs() + 60_000).toISOString();
+  await token('abcdef', { 'usage-bootstrap-signing': 'true', expiration });
+  await token('silent', { 'usage-bootstrap-authentication': 'true' });
+  await cluster.create(configMapKind, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'kube-public', name: 'cluster-info' },
+    data: { kubeconfig: 'kind: Config', 'jws-kubeconfig-former': 'stale' },
+  });
+  const data = async () => (await cluster.get<ConfigMap>(configMapKind, 'cluster-info', 'kube-public')).data;
+  await cluster.advance(1_000);
+  // The signature is that of `openssl dgst -sha256 -hmac`.
+  const signature = 'eyJhbGciOiJIUzI1NiIsImtpZCI6ImFiY2RlZiJ9..5IxTJZuUi-RG4VduNRNzZYa2uID5-Tra1OrvgeNVHM4';
+  t.strictSame(await data(), { kubeconfig: 'kind: Config', 'jws-kubeconfig-abcdef': signature });
+  await cluster.advance(61_000);
+  t.strictSame(await data(), { kubeconfig: 'kind: Config' });
+});
+
+t.test("the process of Kubernetes' kubelet is not watched", async (t) => {
+  const { world } = await TestCluster.start(t, { controllers: [], nodes: [] });
+  const watchProcess = () => {
+    throw new Error('watched');
+  };
+  const limits = { silenceMs: 40_000, restartMs: 5_000 };
+  const silence = new NodeSilence({ world, watchProcess }, { limits, lookEveryMs: 1_000 });
+  const node = (kubeletVersion: string): Node =>
+    JSON.parse(
+      JSON.stringify({
+        metadata: { name: 'a' },
+        status: {
+          addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+          daemonEndpoints: { kubeletEndpoint: { Port: 10_250 } },
+          nodeInfo: { kubeletVersion },
+        },
+      }),
+    );
+  t.equal(silence.lossOf(node('v1.34.3')), undefined);
+  t.throws(() => silence.lossOf(node('v1.33.0+kubelab')), /watched/);
+});

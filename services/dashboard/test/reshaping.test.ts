@@ -1,0 +1,115 @@
+import type { Node } from '@kubelab/api';
+import { silentTelemetry } from '@kubelab/telemetry';
+import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
+import { Changing, createLinks, noBytes, serveWire } from '@kubelab/wire';
+import { type Address, createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { cardOf } from '../page/src/model/cards.js';
+import { withPresentNames } from '../page/src/model/fault-fields.js';
+import { Happenings } from '../page/src/model/happenings.js';
+import { fittedLayout } from '../page/src/model/layout.js';
+import { quorumText, RaftHistory } from '../page/src/model/raft-history.js';
+import { foreignNodesOf, nodeCard, nodeFacts } from '../page/src/objects/model/nodes.js';
+import { createCalls } from '../src/calls.js';
+import { pollStatus } from '../src/live/status-polls.js';
+
+t.test('the states follow the list of components; an added one is starting, not down', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'test', organizations: [] } };
+  const contextOf = (name: string) => {
+    const world = simulation.world(name);
+    return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
+  };
+  const unary = { 'debug.status': () => ({ head: { ready: true, uptimeMs: 1 }, payload: noBytes }) };
+  const start = (host: string) =>
+    void serveWire(contextOf(host), { address: { host, port: 1 }, tls, services: [{ unary }] });
+  const listOf = (...names: string[]): Record<string, Address> =>
+    Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
+  const components = new Changing(listOf('node-1'));
+  const context = contextOf('dashboard-0');
+  const calls = createCalls(context, tls, components);
+  const polls = pollStatus(context, calls, { changed: () => {}, silent: () => {} });
+  const after = async (seconds: number) => {
+    await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
+    return polls.states().map(({ name, state }) => `${name} ${state}`);
+  };
+  start('node-1');
+  components.set(listOf('node-1', 'node-2', 'node-3'));
+  t.same(await after(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
+  start('node-2');
+  components.set(listOf('node-2', 'node-3'));
+  t.same(await after(50), ['node-2 running', 'node-3 down']);
+  await t.rejects(calls.askHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
+});
+
+function member(name: string, role: string, voters: readonly string[]): RaftMemberStatus {
+  const indexes = { commitIndex: 1, appliedIndex: 1, lastIndex: 1, firstIndex: 1 };
+  return { name, role, voters, term: 1, vote: '', leader: 'a', ...indexes };
+}
+
+t.test('the Raft view shows the members of each moment, and counts voters for the quorum', async (t) => {
+  const history = new RaftHistory();
+  history.add(0, 'a', member('a', 'leader', ['a']));
+  history.add(10, 'b', member('b', 'learner', ['a']));
+  history.add(20, 'a', member('a', 'leader', ['a', 'b']));
+  history.add(20, 'b', member('b', 'follower', ['a', 'b']));
+  history.keepOnly(30, ['b']);
+  t.same(
+    [5, 15, 35].map((atMs) => history.at(atMs).map(({ name }) => name)),
+    [['a'], ['a', 'b'], ['b']],
+  );
+  t.equal(quorumText(history.at(15)), 'quorum 1 of 1 voter, 1 learner');
+  t.equal(quorumText(history.at(25)), 'quorum 2 of 2 voters');
+  t.same(
+    history.events.map(({ text }) => text),
+    ['joins as learner', 'is promoted to a voter', 'is removed from the cluster'],
+  );
+  const state = { name: 'etcd-raft-3', state: 'running', role: 'learner', ready: true, restarts: 0 };
+  t.match(cardOf(state.name, state, []), { look: 'learner', words: 'learner · no vote' });
+});
+
+t.test('a removal is one happening, and no failure', async (t) => {
+  const seen = new Happenings();
+  const look = (name: string, state: 'running' | 'down') => ({
+    name,
+    state,
+    sinceMs: 1,
+    role: '',
+    restarts: 0,
+  });
+  seen.look([look('node-1', 'running')], 0);
+  seen.look([look('node-1', 'down'), look('node-2', 'running')], 1);
+  seen.look([look('node-2', 'running')], 2);
+  t.same(
+    seen.list.map(({ name, text }) => `${name} ${text}`),
+    ['node-1 is removed from the cluster', 'node-2 is added to the cluster'],
+  );
+});
+
+t.test('a node with another kubelet has a box, and each node names its zone and size', async (t) => {
+  const card = (name: string, labels: Record<string, string> = {}) => {
+    const status = { capacity: { cpu: '2', memory: '4Gi' } };
+    const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };
+    return nodeCard(node, 'Ready');
+  };
+  const names = ['apiserver-0', 'node-3'];
+  const foreignNodes = foreignNodesOf([card('node-3'), card('real'), card('h', { type: 'hollow' })], names);
+  const { layout } = fittedLayout(
+    { names, foreignNodes, podsHeight: 48, hasOtherNodes: true },
+    { width: 1_000, height: 600 },
+  );
+  t.same(
+    layout.machines.map(({ name }) => name),
+    ['node-3', 'real', 'other nodes'],
+  );
+  t.equal(nodeFacts(card('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
+});
+
+t.test('the form of faults proposes components that exist', async (t) => {
+  const names = ['etcd-raft-1', 'etcd-raft-3', 'etcd-raft-4'];
+  t.equal(
+    withPresentNames('etcd-raft-0 / etcd-raft-1, etcd-raft-2', names),
+    'etcd-raft-3 / etcd-raft-1, etcd-raft-4',
+  );
+  t.equal(withPresentNames('10000', names), '10000');
+});

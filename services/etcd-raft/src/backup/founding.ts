@@ -1,0 +1,65 @@
+import type { ClusterId, MemberId } from '@kubelab/store';
+import { dialWire, noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
+import type { Address, TlsMaterial } from '@kubelab/world';
+import { membersGroup } from '../server/raft-transport.js';
+
+/*
+ * A member without a log cannot tell whether it is new or has lost its disk. In the second case it has
+ * forgotten its votes and the entries that it acknowledged, so it must not run under its id again. The other
+ * members know which case it is (etcd: "member has already been bootstrapped").
+ */
+const method = 'peer.founding';
+const askDeadlineMs = 1_000;
+const retryMs = 20;
+
+/** A member's knowledge of the store. Null if it has no log either. */
+export type Founding = {
+  /** Empty if a store exists, but the member cannot read it. */
+  readonly clusterId: ClusterId;
+  /** The members that have registered themselves in the store. */
+  readonly started: readonly MemberId[];
+} | null;
+
+/** Answers from the member's own state, so it needs no quorum. */
+export function foundingService(founding: () => Founding): WireService {
+  return {
+    authorize: ({ organizations, commonName }) => {
+      if (organizations.includes(membersGroup)) return;
+      throw new WireError('permissionDenied', `${method} is for ${membersGroup}; this is ${commonName}`);
+    },
+    unary: { [method]: () => ({ head: founding(), payload: noBytes }) },
+  };
+}
+
+export interface Question {
+  readonly to: string;
+  readonly address: Address;
+  readonly tls: TlsMaterial;
+  /** Asks again until the member answers or this aborts. Absent: one attempt. */
+  readonly until?: AbortSignal | undefined;
+}
+
+/** Returns a member's answer, or undefined if there is none. */
+export async function askFounding(
+  context: WireContext,
+  { to, address, tls, until }: Question,
+): Promise<Founding | undefined> {
+  const absent = new AbortController();
+  const client = dialWire(context, { addresses: [address], tls, to, refused: () => absent.abort() });
+  const options = { deadlineMs: askDeadlineMs, signal: until ?? absent.signal };
+  try {
+    for (;;) {
+      try {
+        const { head } = await client.request(method, { head: null, payload: noBytes }, options);
+        const { clusterId, started } = Object(head);
+        return head === null ? null : { clusterId: String(clusterId), started: [started].flat().map(String) };
+      } catch (error) {
+        if (!(error instanceof WireError)) throw error;
+        if (until === undefined || until.aborted) return undefined;
+      }
+      await context.world.timers.sleep(retryMs);
+    }
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,158 @@
+import { type RunningComponent, withDataDirectory } from '@kubelab/component';
+import type { WireContext, WireServer, WireService } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
+import { type MemberRecord, readDataDirectory } from '../server/data-directory.js';
+import { newCluster, urlOf } from '../server/new-cluster.js';
+import { askForCluster } from '../server/peers.js';
+import { type EtcdRaftConfig, startMember } from '../server/start.js';
+import { WalCorruptionError } from '../wal/wal.js';
+import { fencedRole, lostDataRemedy, UnusableDataError } from './contract.js';
+import { askFounding, type Founding, foundingService } from './founding.js';
+import { withKeptPort } from './kept-port.js';
+import { isFenced, MemberFolder } from './member-folder.js';
+import { restoreService } from './restore-service.js';
+import { serveWithoutStore } from './stand-by.js';
+
+/** After this time, a member that waits for others says so. Without `remoteRestore` it also gives up. */
+const patienceMs = 20_000;
+const joinRetryMs = 500;
+
+export interface GuardedConfig extends EtcdRaftConfig {
+  /**
+   * A member without data only founds a store after all others have answered. Otherwise it asks them once,
+   * as etcd does, and two emptied members found an empty store while the third is down.
+   */
+  readonly waitForMembers?: boolean;
+  /** Serves the steps of a restore. A member with unusable data then stays reachable instead of ending. */
+  readonly remoteRestore?: boolean;
+}
+
+/** Like startEtcdRaft(), but never runs a member that has lost its log or is being restored. */
+export function startGuardedMember(world: World, config: GuardedConfig): Promise<RunningComponent> {
+  const { name, dataDirectory: directory, telemetry, links } = config;
+  return withDataDirectory(world, { name, directory, log: telemetry.log }, () =>
+    startOrStandBy({ world: withKeptPort(world), telemetry, links }, config),
+  );
+}
+
+async function startOrStandBy(context: WireContext, config: GuardedConfig): Promise<RunningComponent> {
+  const { world, telemetry } = context;
+  const { name, dataDirectory: directory } = config;
+  const fenced = await isFenced(world, directory);
+  const services = restoreServices(world, config, false);
+  let waiting: WireServer | undefined;
+  const serveWhileWaiting = async () => {
+    waiting = await serveWithoutStore(context, config, [...services, foundingService(() => null)]);
+  };
+  try {
+    if (fenced)
+      throw new UnusableDataError(
+        `a restore of ${name} has not finished. If it was interrupted, repeat 'kubelab restore FILE'`,
+      );
+    if (!(await hasFiles(world, `${directory}/wal`)))
+      await requireFirstStart(context, config, serveWhileWaiting);
+    return await startMember(world, config, services);
+  } catch (error) {
+    const isOfData = error instanceof UnusableDataError || error instanceof WalCorruptionError;
+    if (!isOfData || config.remoteRestore !== true) throw error;
+    telemetry.log[fenced ? 'warn' : 'error']({}, error.message);
+    return await standBy(context, config, fenced ? fencedRole : 'lost');
+  } finally {
+    await waiting?.close(0);
+  }
+}
+
+async function hasFiles({ disk }: World, directory: string): Promise<boolean> {
+  return (await disk.exists(directory)) && (await disk.list(directory)).length > 0;
+}
+
+function restoreServices(world: World, config: GuardedConfig, isStandingBy: boolean): WireService[] {
+  const { name, dataDirectory: directory, telemetry, remoteRestore } = config;
+  const folder = new MemberFolder(world, { name, directory, log: telemetry.log });
+  return remoteRestore === true ? [restoreService(folder, { isStandingBy })] : [];
+}
+
+async function standBy(context: WireContext, config: GuardedConfig, role: string): Promise<RunningComponent> {
+  const server = await serveWithoutStore(context, config, [
+    ...restoreServices(context.world, config, true),
+    foundingService(() => ({ clusterId: '', started: [] })),
+  ]);
+  return { address: server.address, role: () => role, ready: () => false, stop: () => server.close(0) };
+}
+
+/**
+ * Resolves if the member may begin with an empty log. Rejects with UnusableDataError if it has run before.
+ */
+async function requireFirstStart(
+  context: WireContext,
+  config: GuardedConfig,
+  beforeWaiting: () => Promise<void>,
+): Promise<void> {
+  const { world } = context;
+  const record = await readDataDirectory(world, config.dataDirectory);
+  const joins = record === undefined && config.initialClusterState === 'existing';
+  // A restored member has a snapshot. It does not depend on the others.
+  const waits = joins
+    ? config.remoteRestore === true
+    : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
+  if (waits) await beforeWaiting();
+  if (!joins) await requireUnknown(context, config, { record, waits });
+  else if (waits) await untilAdded(context, config);
+}
+
+const othersOf = ({ name, initialCluster }: GuardedConfig) =>
+  Object.entries(initialCluster).filter(([other]) => other !== name);
+
+async function requireUnknown(
+  context: WireContext,
+  config: GuardedConfig,
+  { record, waits }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
+): Promise<void> {
+  const { name, tls } = config;
+  const { id, clusterId } = record ?? newCluster(config);
+  // Another id means that the store was restored, or has other members than the flags name.
+  const knowsMember = (answer: Founding) =>
+    answer !== null && (answer.clusterId === clusterId ? answer.started.includes(id) : record === undefined);
+  const silent = new Set(othersOf(config).map(([other]) => other));
+  const waiting = () =>
+    `${name} has no data, and only founds a new store when all members have none. It waits for ${[...silent].join(', ')}`;
+  const over = new AbortController();
+  const late = context.world.timers.setTimeout(() => {
+    if (config.remoteRestore === true) context.telemetry.log.warn({}, waiting());
+    else over.abort();
+  }, patienceMs);
+  let witness: string | undefined;
+  const ask = async ([to, address]: ReturnType<typeof othersOf>[number]) => {
+    const answer = await askFounding(context, { to, address, tls, until: waits ? over.signal : undefined });
+    if (answer === undefined) return;
+    silent.delete(to);
+    if (!knowsMember(answer)) return;
+    witness ??= to;
+    over.abort();
+  };
+  await Promise.all(othersOf(config).map(ask)).finally(() => late.cancel());
+  if (witness !== undefined)
+    throw new UnusableDataError(
+      `${name} has lost its data: its log is empty, but ${witness} knows that the store has run. ${lostDataRemedy(name)}`,
+    );
+  if (waits && silent.size > 0) throw new Error(waiting());
+}
+
+/** Waits until the store lists this member. Without a quorum nobody answers, and a restore must reach it. */
+async function untilAdded(context: WireContext, config: GuardedConfig): Promise<void> {
+  const { name, initialCluster, tls } = config;
+  const own = initialCluster[name];
+  if (own === undefined) return;
+  const addresses = othersOf(config).map(([, address]) => address);
+  for (let attempt = 0; ; attempt += 1) {
+    const reason = await askForCluster(context, { addresses, tls, deadlineMs: 3_000 }).then(
+      ({ members }) =>
+        members.some(({ peerUrls }) => peerUrls.includes(urlOf(own))) ? undefined : 'it is not a member',
+      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    );
+    if (reason === undefined) return;
+    if (attempt === 0)
+      context.telemetry.log.warn({ reason }, `${name} has no data, and waits to join the store`);
+    await context.world.timers.sleep(joinRetryMs);
+  }
+}

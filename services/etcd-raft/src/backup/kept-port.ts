@@ -1,0 +1,31 @@
+import type { Listener, ListenOptions, Network, World } from '@kubelab/world';
+
+/**
+ * Returns a world in which a later listen() takes the port over from the earlier one, so all must name the
+ * same address. The port never refuses a connection in between, which others would take for the process's
+ * end.
+ */
+export function withKeptPort(world: World): World {
+  let open: { readonly listener: Listener; options: ListenOptions } | undefined;
+  const network: Network = {
+    connect: (options) => world.network.connect(options),
+    listen: async (options) => {
+      open ??= {
+        options,
+        listener: await world.network.listen({
+          ...options,
+          accept: (connection) => (open?.options ?? options).accept(connection),
+        }),
+      };
+      open.options = options;
+      const port = open;
+      const close = async () => {
+        if (port.options !== options) return;
+        open = undefined;
+        await port.listener.close();
+      };
+      return { address: port.listener.address, close };
+    },
+  };
+  return { ...world, network };
+}

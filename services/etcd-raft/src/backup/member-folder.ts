@@ -1,0 +1,95 @@
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { checkingHash } from '../bolt/with-hash.js';
+import { restoreSnapshot } from '../server/saved-snapshot.js';
+import type { NewStore, RestorableMember } from './contract.js';
+
+/** Has the id of the attempt that fenced the member. */
+const fenceName = 'restoring';
+const stagedName = (id: string) => `staged-${id}.db`;
+const isStaged = (name: string) => name.startsWith('staged-');
+/** The record comes first, so that no crash leaves an identity without its log. */
+const dataNames = ['member.json', 'wal', 'snapshots', 'state'];
+
+export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>
+  disk.exists(`${directory}/${fenceName}`);
+
+export interface MemberFolderOptions {
+  readonly name: string;
+  readonly directory: string;
+  readonly log: Logger;
+}
+
+/** Carries out a restore in a member's data directory. The caller of install() holds the directory's lock. */
+export class MemberFolder implements RestorableMember {
+  readonly #world: World;
+  readonly #options: MemberFolderOptions;
+
+  constructor(world: World, options: MemberFolderOptions) {
+    this.#world = world;
+    this.#options = options;
+  }
+
+  async stage(id: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
+    const { disk } = this.#world;
+    const { directory } = this.#options;
+    await disk.makeDirectory(directory, { private: true });
+    for (const name of (await disk.list(directory)).filter(isStaged)) await disk.remove(this.#path(name));
+    const file = await disk.open(this.#path(stagedName(id)), { create: true });
+    try {
+      let position = 0;
+      const damaged = () => new Error('the copy of the backup is damaged');
+      for await (const chunk of checkingHash(snapshot, damaged)) {
+        await file.write(position, [chunk]);
+        position += chunk.byteLength;
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await disk.syncDirectory(directory);
+  }
+
+  unstage(id: string): Promise<void> {
+    return this.#world.disk.remove(this.#path(stagedName(id)));
+  }
+
+  async fence(id: string): Promise<void> {
+    await this.#world.disk.makeDirectory(this.#options.directory, { private: true });
+    await this.#world.disk.writeFileAtomic(this.#path(fenceName), id);
+  }
+
+  async install(id: string, { members, revision }: NewStore): Promise<void> {
+    const { disk } = this.#world;
+    const { name, directory, log } = this.#options;
+    await this.#requireFence(id);
+    for (const part of dataNames) await disk.remove(this.#path(part));
+    if (Object.hasOwn(members, name))
+      await restoreSnapshot(this.#world, {
+        name,
+        log,
+        snapshotPath: this.#path(stagedName(id)),
+        dataDirectory: directory,
+        initialCluster: members,
+        // New ids, so that no message of the old store reaches a member of the new one.
+        initialClusterToken: `restore-${id}`,
+        continuesAt: revision,
+      });
+    await this.#requireFence(id);
+    await this.unstage(id);
+    await disk.syncDirectory(directory);
+    await disk.remove(this.#path(fenceName));
+    await disk.syncDirectory(directory);
+  }
+
+  async #requireFence(id: string): Promise<void> {
+    const { name, directory } = this.#options;
+    const isHeld = await isFenced(this.#world, directory);
+    const holder = isHeld ? await this.#world.disk.readFile(this.#path(fenceName)) : undefined;
+    if (new TextDecoder().decode(holder) !== id) throw new Error(`another restore has taken over ${name}`);
+  }
+
+  #path(name: string): string {
+    return `${this.#options.directory}/${name}`;
+  }
+}

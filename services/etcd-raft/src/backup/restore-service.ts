@@ -1,0 +1,69 @@
+import { type Message, noBytes, WireError, type WireService } from '@kubelab/wire';
+import type { Address } from '@kubelab/world';
+import { backupMethods, type NewStore, type RestorableMember } from './contract.js';
+
+/** Other operators, such as chaos-0 and the page, must not replace the store. */
+const administrators = 'system:masters';
+
+/** Serves the steps of a restore, for a command that cannot see the member's folder. */
+export function restoreService(
+  folder: RestorableMember,
+  { isStandingBy }: { readonly isStandingBy: boolean },
+): WireService {
+  const carryOut = async (head: unknown, step: (id: string) => Promise<void>) => {
+    const id = idOf(head);
+    try {
+      await step(id);
+    } catch (error) {
+      if (error instanceof WireError || !(error instanceof Error)) throw error;
+      throw new WireError('failedPrecondition', error.message, { cause: error });
+    }
+    return { head: {}, payload: noBytes };
+  };
+  return {
+    authorize: ({ organizations, commonName }, method) => {
+      if (organizations.includes(administrators)) return;
+      throw new WireError('permissionDenied', `${method} is for ${administrators}; this is ${commonName}`);
+    },
+    unary: {
+      [backupMethods.unstage]: ({ head }) => carryOut(head, (id) => folder.unstage(id)),
+      [backupMethods.fence]: ({ head }) => carryOut(head, (id) => folder.fence(id)),
+      [backupMethods.install]: ({ head }) => {
+        if (!isStandingBy) throw new WireError('failedPrecondition', 'the member still uses its data');
+        return carryOut(head, (id) => folder.install(id, newStoreOf(head)));
+      },
+    },
+    stream: {
+      [backupMethods.stage]: async (stream, { head }) => {
+        await carryOut(head, (id) => folder.stage(id, payloadsOf(stream)));
+      },
+    },
+  };
+}
+
+async function* payloadsOf(messages: AsyncIterable<Message>): AsyncGenerator<Uint8Array> {
+  for await (const { payload } of messages) yield payload;
+}
+
+/** The id becomes part of a file's name. */
+function idOf(head: unknown): string {
+  const { id } = Object(head);
+  if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return id;
+  throw new WireError('invalidArgument', 'expected { id: up to 64 letters and digits }');
+}
+
+function newStoreOf(head: unknown): NewStore {
+  const { members, revision } = Object(head);
+  const refused = new WireError(
+    'invalidArgument',
+    'expected { members: { NAME: { host, port } }, revision }',
+  );
+  if (!Number.isSafeInteger(revision) || revision < 0) throw refused;
+  const addresses = Object.entries(Object(members)).map(([name, address]): [string, Address] => {
+    const { host, port } = Object(address);
+    if (typeof host !== 'string' || !Number.isSafeInteger(port)) throw refused;
+    return [name, { host, port }];
+  });
+  if (addresses.length === 0) throw refused;
+  return { members: Object.fromEntries(addresses), revision };
+}

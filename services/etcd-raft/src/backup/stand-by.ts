@@ -1,0 +1,26 @@
+import type { ComponentConfig } from '@kubelab/component';
+import { serveWire, type WireContext, WireError, type WireServer, type WireService } from '@kubelab/wire';
+import { backupMethods } from './contract.js';
+
+const storeMethods = [
+  ...['range', 'txn', 'compact', 'status'],
+  ...['leaseGrant', 'leaseRevoke', 'leaseKeepAlive', 'leaseTimeToLive', 'leaseLeases'],
+  ...['memberList', 'memberAddLearner', 'memberPromote', 'memberRemove', 'moveLeader'],
+].map((name) => `store.${name}`);
+
+/** Serves the port of a member that takes no part in the store. Clients of the store turn to another one. */
+export function serveWithoutStore(
+  context: WireContext,
+  { name, listen, tls, debug }: ComponentConfig,
+  services: readonly WireService[],
+): Promise<WireServer> {
+  const refuse = () => {
+    throw new WireError('unavailable', `${name} takes no part in the store`, { retryable: true });
+  };
+  const noStore: WireService = {
+    unary: Object.fromEntries(storeMethods.map((method) => [method, refuse])),
+    stream: { 'store.watch': refuse, [backupMethods.snapshot]: refuse },
+    datagram: { 'raft.message': () => undefined },
+  };
+  return serveWire(context, { address: listen, tls, services: [...services, noStore, debug] });
+}

@@ -1,0 +1,104 @@
+import type { Incident, IncidentList } from '@kubelab/history/incidents';
+import type { LogAnswer } from '@kubelab/history/logs';
+import type { HistoryStatus } from '@kubelab/history/status';
+import { failureOf } from '@kubelab/telemetry';
+import { Changing } from '@kubelab/wire';
+import t from 'tap';
+import { runner, simulatedHistory } from './simulated.js';
+
+const addressesOf = (...names: string[]) =>
+  Object.fromEntries(names.map((host) => [host, { host, port: 6_500 }]));
+
+async function setUp() {
+  const components = new Changing(addressesOf('supervisor', 'scheduler-0'));
+  const { simulation, startSource, startHistory, ask } = simulatedHistory([], { components });
+  const run = runner(simulation);
+  const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
+  const startScheduler = async (line: string) => {
+    const { tracer, log } = await run(startSource('scheduler-0'));
+    const subject = 'component/scheduler-0';
+    tracer.step({ kind: 'component.started', subject, text: 'starts', causes: [failureOf('scheduler-0')] });
+    tracer.step({ kind: 'component.ready', subject, text: 'is ready' });
+    log.info({}, line);
+  };
+  const supervisor = await run(startSource('supervisor'));
+  await startScheduler('first');
+  const history = await run(startHistory());
+  await pass(2);
+  return {
+    components,
+    pass,
+    startScheduler,
+    ask: <T>(method: string, head?: object) => run(ask<T>(method, head)),
+    announceRemoval: () =>
+      supervisor.tracer.step({
+        kind: 'command.given',
+        subject: 'command/remove',
+        text: 'removes',
+        targets: ['scheduler-0'],
+      }),
+    endScheduler: () => simulation.crash('scheduler-0'),
+    stopHistory: () => run(history.running.stop()),
+    startHistory: () => run(startHistory()),
+    incidents: async () => {
+      const { incidents } = await run(ask<IncidentList>('incidents'));
+      return incidents.map(({ title, state }) => `${title}: ${state}`);
+    },
+  };
+}
+
+await t.test('a removal leaves nothing open, and its name can be used again', async (t) => {
+  const scene = await setUp();
+  const { components, pass, ask, incidents } = scene;
+  scene.announceRemoval();
+  await pass(0.1);
+  scene.endScheduler();
+  await pass(1);
+  components.set(addressesOf('supervisor'));
+  await pass(5);
+  t.same(await incidents(), ['scheduler-0 was removed: resolved']);
+  t.same((await ask<HistoryStatus>('status')).unreached, []);
+  const lines = async () =>
+    (await ask<LogAnswer>('logs', { component: 'scheduler-0' })).lines.map(
+      ({ text }) => JSON.parse(text).msg,
+    );
+  t.ok((await lines()).includes('first'));
+
+  components.set(addressesOf('supervisor', 'scheduler-0'));
+  await pass(70);
+  await scene.startScheduler('second');
+  await pass(10);
+  t.same(
+    (await lines()).filter((line) => line === 'first' || line === 'second'),
+    ['first', 'second'],
+  );
+  scene.endScheduler();
+  await pass(5);
+  t.same(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 ended: ongoing']);
+  const { steps } = await ask<Incident>('incident', { id: 1 });
+  t.same(
+    steps.map(({ kind }) => kind),
+    ['command.given', 'component.ended', 'component.removed'],
+  );
+});
+
+await t.test('the incident of a failed component ends when it leaves the cluster', async (t) => {
+  const { components, pass, incidents, endScheduler } = await setUp();
+  endScheduler();
+  await pass(120);
+  t.same(await incidents(), ['scheduler-0 ended: ongoing']);
+  components.set(addressesOf('supervisor'));
+  await pass(5);
+  t.same(await incidents(), ['scheduler-0 ended: resolved']);
+});
+
+await t.test('it also ends if the component leaves while history-0 does not run', async (t) => {
+  const { components, pass, incidents, endScheduler, stopHistory, startHistory } = await setUp();
+  endScheduler();
+  await pass(120);
+  await stopHistory();
+  components.set(addressesOf('supervisor'));
+  await startHistory();
+  await pass(5);
+  t.same(await incidents(), ['scheduler-0 ended: resolved']);
+});

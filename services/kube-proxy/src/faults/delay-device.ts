@@ -1,0 +1,87 @@
+import { faultNames } from '@kubelab/network-policy';
+import type { World } from '@kubelab/world';
+import { networkCommand } from '../nftables/command.js';
+import { delayMark, type RelayPorts } from './fault-tables.js';
+import { relayAddress } from './packet-relay.adapter.js';
+
+/** Before the rules of VPN programs and the main table. */
+const rulePriority = 100;
+/** More than that of any pod. */
+const mtu = 9_000;
+
+/** The VXLAN device and the routes that lead a node's marked packets to the relay. */
+export class DelayDevice {
+  readonly name: string;
+  readonly #world: World;
+  readonly #routeTable: string;
+  readonly #podCidrs: readonly string[];
+
+  constructor(world: World, podCidrs: readonly string[]) {
+    const { name, routeTable } = faultNames(podCidrs.find((cidr) => !cidr.includes(':')) ?? '');
+    this.name = name;
+    this.#routeTable = routeTable;
+    this.#world = world;
+    this.#podCidrs = podCidrs;
+  }
+
+  /** Rejects with the text of `ip` or `bridge`. remove() then undoes the finished steps. */
+  async create({ device, relay }: RelayPorts): Promise<void> {
+    const { name } = this;
+    const id = 1 + this.#world.random.int(2 ** 24 - 1);
+    await this.#run(
+      `ip link add ${name} mtu ${mtu} type vxlan id ${id} dstport ${device} local 127.0.0.1 nolearning gbp`,
+    );
+    await this.#run(`ip link set ${name} arp off up`);
+    await this.#run(`bridge fdb append 00:00:00:00:00:00 dev ${name} dst ${relayAddress} port ${relay}`);
+    for (const cidr of this.#podCidrs) {
+      const table = `table ${this.#routeTable}`;
+      await this.#run(`${ipOf(cidr)} route replace ${cidr} dev ${name} ${table}`);
+      await this.#run(
+        `${ipOf(cidr)} rule add pref ${rulePriority} to ${cidr} fwmark ${delayMark}/${delayMark} ${table}`,
+      );
+    }
+  }
+
+  async exists(): Promise<boolean> {
+    return (await this.#indexes()).has(this.name);
+  }
+
+  /** The routes disappear with the device. */
+  async remove(): Promise<void> {
+    for (const ip of this.#podCidrs.map(ipOf)) {
+      const rules = await this.#run(`${ip} rule show table ${this.#routeTable}`);
+      if (rules !== '') await this.#run(`${ip} rule del table ${this.#routeTable}`);
+    }
+    await this.#run(`ip link del ${this.name}`);
+  }
+
+  /** Returns the index of the interface behind each address of the node's pods. */
+  async podInterfaces(): Promise<ReadonlyMap<string, number>> {
+    const indexes = await this.#indexes();
+    const found = new Map<string, number>();
+    for (const cidr of this.#podCidrs) {
+      // `10.64.1.2 dev kl-1234abcd0102 scope link src 10.64.1.1`
+      const routes = await this.#run(`${ipOf(cidr)} -o route show root ${cidr}`);
+      for (const [, address = '', device = ''] of routes.matchAll(/^([\da-f.:]+) dev (\S+)/gm)) {
+        const index = indexes.get(device);
+        if (index !== undefined) found.set(address, index);
+      }
+    }
+    return found;
+  }
+
+  async #indexes(): Promise<ReadonlyMap<string, number>> {
+    // `7: kl-1234abcd0102@if2: <BROADCAST,...`
+    const links = (await this.#run('ip -o link show')).matchAll(/^(\d+): ([^:@]+)/gm);
+    return new Map([...links].map(([, index, name = '']) => [name, Number(index)]));
+  }
+
+  #run(line: string): Promise<string> {
+    const [command = '', ...args] = line.split(' ');
+    return networkCommand(this.#world, command, args);
+  }
+}
+
+function ipOf(cidr: string): string {
+  return cidr.includes(':') ? 'ip -6' : 'ip -4';
+}

@@ -1,0 +1,148 @@
+import { isIP } from '@kubelab/api';
+import { hashOf, type NftSet, type NftTable } from '../nftables/table.js';
+import type { ActivePodFault } from './selected-pods.js';
+
+/** The bit of a packet's mark that routes it to the relay. The bits of `slotMask` name its fault. */
+export const delayMark = 0x2000;
+export const slotMask = 0xff;
+
+const families = [
+  { version: 4, ip: 'ip', type: 'ipv4_addr' },
+  { version: 6, ip: 'ip6', type: 'ipv6_addr' },
+] as const;
+type Family = (typeof families)[number];
+
+/** The UDP ports between which delayed packets travel. */
+export interface RelayPorts {
+  readonly device: number;
+  readonly relay: number;
+}
+
+export interface FaultTableInput {
+  readonly partitions: readonly ActivePodFault[];
+  /** By their slots. */
+  readonly delays: ReadonlyMap<number, ActivePodFault>;
+  /** Undefined without delays. */
+  readonly ports: RelayPorts | undefined;
+  readonly podCidrs: readonly string[];
+  /** The addresses of this node's pods, as far as the API knows them. */
+  readonly localPods: readonly string[];
+  /** The index of the interface behind each address of a pod of this node. */
+  readonly interfaces: ReadonlyMap<string, number>;
+}
+
+/** The name of a fault's chain, and the beginning of the names of its sets. */
+export function chainOf({ id }: ActivePodFault): string {
+  return `f${hashOf(id)}`;
+}
+
+/**
+ * Returns the table (family inet) that drops the packets of partitions and marks those of delays. Its chains
+ * run between the translations of a Service's address, so they see two pods in both directions. Pure.
+ */
+export function faultTable(input: FaultTableInput): NftTable {
+  const { partitions, delays, ports, localPods, interfaces } = input;
+  const sets = new Map<string, NftSet>();
+  const chains = new Map<string, readonly string[]>();
+  const hooks = new Map<string, string>();
+  const addHook = (hook: string, rules: readonly string[]) => {
+    const name = `${hook}-${hashOf(rules.join('\n'))}`;
+    chains.set(name, rules);
+    hooks.set(name, `type filter hook ${hook} priority -10; policy accept;`);
+  };
+  for (const { version, type } of families) {
+    const ofFamily = (addresses: Iterable<string>) =>
+      [...addresses].filter((address) => isIP(address) === version);
+    const addSet = (name: string, keys: readonly string[], keyType: string = type) =>
+      sets.set(`${name}${version}`, { type: keyType, elements: new Map(keys.map((key) => [key, ''])) });
+    addSet('known', ofFamily(localPods));
+    addSet('attached', ofFamily(interfaces.keys()));
+    addSet(
+      'itself',
+      ofFamily(localPods).map((address) => `${address} . ${address}`),
+      `${type} . ${type}`,
+    );
+    for (const active of [...partitions, ...delays.values()])
+      for (const side of ['from', 'to'] as const)
+        addSet(`${chainOf(active)}${side}`, ofFamily(active[side].addresses));
+  }
+  for (const active of partitions)
+    chains.set(
+      chainOf(active),
+      families.flatMap((family) => partitionRules(active, family, input.podCidrs)),
+    );
+  const itself = families.map(({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`);
+  addHook('forward', [...itself, ...partitions.map((active) => `jump ${chainOf(active)}`)]);
+  if (ports === undefined) return { sets, chains, hooks };
+  const longestFirst = [...delays].sort(([, a], [, b]) => b.delayMs - a.delayMs);
+  addHook('prerouting', [...itself, ...longestFirst.flatMap(([slot, active]) => delayRules(active, slot))]);
+  addHook('input', relayGuard(ports));
+  return { sets, chains, hooks };
+}
+
+/** Returns the matches for packets from `from` to `to`, and for those on the way back. */
+function directions(active: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
+  const [from, to] = [`@${chainOf(active)}from${version}`, `@${chainOf(active)}to${version}`];
+  return [`${ip} saddr ${from} ${ip} daddr ${to}`, `${ip} saddr ${to} ${ip} daddr ${from}`];
+}
+
+function partitionRules(active: ActivePodFault, family: Family, podCidrs: readonly string[]): string[] {
+  const { ip, version } = family;
+  const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
+  if (podCidr === undefined) return [];
+  const [forth, back] = directions(active, family);
+  const blocked =
+    active.fault.oneWay === true
+      ? [
+          `${forth} meta l4proto != tcp`,
+          `${forth} meta l4proto tcp ct direction original`,
+          `${back} meta l4proto tcp ct direction reply`,
+        ]
+      : [forth, back];
+  // A pod whose address is not in the API yet may belong to either side.
+  const unknown = ['from', 'to'].map(
+    (side) =>
+      `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainOf(active)}${side}${version} drop`,
+  );
+  // If nodes share a network, this table also sees pods of other nodes that reach themselves.
+  const local = ['saddr', 'daddr'].map((end) => `${ip} ${end} != ${podCidr}`).join(' ');
+  return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
+}
+
+/** Only the node of the receiving pod delays a packet. */
+function delayRules(active: ActivePodFault, slot: number): string[] {
+  const mark = `meta mark set meta mark and ${~slotMask >>> 0} or ${delayMark | slot}`;
+  return families.flatMap((family) =>
+    directions(active, family)
+      .slice(0, active.fault.oneWay === true ? 1 : 2)
+      .map((match) => `${family.ip} daddr @attached${family.version} ${match} ${mark} accept`),
+  );
+}
+
+/** The device and the relay listen on all addresses, but may only get packets from each other. */
+function relayGuard({ device, relay }: RelayPorts): string[] {
+  return [
+    `iif lo ip saddr 127.0.0.1 udp sport ${relay} udp dport ${device} accept`,
+    `meta nfproto ipv4 udp dport ${device} drop`,
+    `meta nfproto ipv4 udp dport ${relay} meta mark and ${delayMark} == 0 drop`,
+  ];
+}
+
+/**
+ * Returns the table (family netdev) that hands packets from the relay to their pods. They are not routed
+ * again, because they have already passed connection tracking, NetworkPolicies and translation. Pure.
+ */
+export function deliveryTable(device: string, interfaces: ReadonlyMap<string, number>): NftTable {
+  const sets = new Map<string, NftSet>();
+  for (const { version, type } of families) {
+    const own = [...interfaces].filter(([address]) => isIP(address) === version);
+    const elements = new Map(own.map(([address, index]) => [address, String(index)]));
+    sets.set(`pods${version}`, { type: `${type} : iface_index`, elements });
+  }
+  const rules = families.map(
+    ({ ip, version }) =>
+      `meta protocol ${ip} fwd ${ip} to ${ip} daddr device ${ip} daddr map @pods${version}`,
+  );
+  const hook = `type filter hook ingress device "${device}" priority 0; policy drop;`;
+  return { sets, chains: new Map([['deliver', rules]]), hooks: new Map([['deliver', hook]]) };
+}

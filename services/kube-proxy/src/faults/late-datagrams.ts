@@ -1,0 +1,44 @@
+import type { Timer, Timers } from '@kubelab/world';
+import type { ActivePodFault } from './selected-pods.js';
+
+/** Beyond these limits, packets and datagrams are dropped, as by a router whose queue is full. */
+const waitingMax = 20_000;
+const waitingBytesMax = 32 * 2 ** 20;
+
+interface Waiting {
+  readonly fault: ActivePodFault;
+  readonly bytes: number;
+  readonly send: () => void;
+  readonly timer: Timer;
+}
+
+/** The packets and datagrams of a node that wait for the end of their delay. */
+export class LateDatagrams {
+  readonly #timers: Timers;
+  readonly #waiting = new Set<Waiting>();
+  #bytes = 0;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  add(fault: ActivePodFault, bytes: number, send: () => void): void {
+    if (this.#waiting.size >= waitingMax || this.#bytes + bytes > waitingBytesMax) return;
+    const timer = this.#timers.setTimeout(() => this.#send(waiting), fault.delayMs);
+    const waiting: Waiting = { fault, bytes, send, timer };
+    this.#waiting.add(waiting);
+    this.#bytes += bytes;
+  }
+
+  /** Sends those of a healed fault at once. */
+  release(fault: ActivePodFault): void {
+    for (const waiting of this.#waiting) if (waiting.fault === fault) this.#send(waiting);
+  }
+
+  #send(waiting: Waiting): void {
+    waiting.timer.cancel();
+    this.#waiting.delete(waiting);
+    this.#bytes -= waiting.bytes;
+    waiting.send();
+  }
+}

@@ -1,0 +1,121 @@
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { networkCommand } from '../nftables/command.js';
+import { type LossNotice, TableWriter } from '../nftables/table-writer.js';
+import { DelayDevice } from './delay-device.js';
+import { chainOf, deliveryTable, faultTable, slotMask } from './fault-tables.js';
+import type { LateDatagrams } from './late-datagrams.js';
+import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
+import type { ActivePodFault } from './selected-pods.js';
+
+export interface PacketFaultsOptions extends LossNotice {
+  readonly world: World;
+  readonly log: Logger;
+  readonly podCidrs: readonly string[];
+  readonly datagrams: LateDatagrams;
+}
+
+/**
+ * Applies faults to the packets that the kernel forwards between pods. nftables drops those of partitions.
+ * Not every kernel has netem, and a redirection would miss established connections. So delayed packets make a
+ * detour through this process:
+ *
+ *     mark -> route -> VXLAN device -> UDP -> relay, which waits -> UDP -> VXLAN device -> pod's interface
+ */
+export class PacketFaults {
+  readonly #options: PacketFaultsOptions;
+  readonly #device: DelayDevice;
+  readonly #table: TableWriter;
+  readonly #delivery: TableWriter;
+  /** By the slots in their packets' marks. */
+  readonly #delays = new Map<number, ActivePodFault>();
+  /** The kernel's counters at the last look. */
+  readonly #dropped = new WeakMap<ActivePodFault, number>();
+  #relay: PacketRelay | undefined;
+  /** True at first, because a kube-proxy that was killed leaves its device. */
+  #mayHaveDevice = true;
+  /** The reason why packets cannot be delayed. Partitions still work. */
+  delayError: unknown;
+
+  constructor(options: PacketFaultsOptions) {
+    const { world, podCidrs } = options;
+    this.#options = options;
+    this.#device = new DelayDevice(world, podCidrs);
+    this.#table = new TableWriter(world, `inet ${this.#device.name}`, options);
+    this.#delivery = new TableWriter(world, `netdev ${this.#device.name}`, options);
+  }
+
+  /** Makes the kernel apply exactly these faults, and updates their hits. Calls must not overlap. */
+  async apply(faults: readonly ActivePodFault[], localPods: readonly string[]): Promise<void> {
+    const partitions = faults.filter(({ fault }) => fault.kind === 'podPartition');
+    const delays = this.#assignSlots(faults.filter(({ fault }) => fault.kind === 'podDelay'));
+    const interfaces = delays.size === 0 ? new Map<string, number>() : await this.#prepareDetour();
+    const { podCidrs } = this.#options;
+    const input = { partitions, delays, ports: this.#relay?.ports, podCidrs, localPods, interfaces };
+    await this.#table.write(faults.length === 0 ? undefined : faultTable(input));
+    if (delays.size === 0) await this.#removeDetour();
+    if (partitions.length > 0) await this.#countDrops(partitions);
+  }
+
+  #assignSlots(faults: readonly ActivePodFault[]): ReadonlyMap<number, ActivePodFault> {
+    const added = new Set(faults);
+    for (const [slot, active] of this.#delays) if (!added.delete(active)) this.#delays.delete(slot);
+    for (let slot = 1; slot <= slotMask; slot += 1) {
+      const [active] = added;
+      if (active === undefined || this.#delays.has(slot)) continue;
+      this.#delays.set(slot, active);
+      added.delete(active);
+    }
+    return this.#delays;
+  }
+
+  /** Returns the interfaces of the pods to which delayed packets can be delivered. */
+  async #prepareDetour(): Promise<ReadonlyMap<string, number>> {
+    try {
+      if (this.#relay === undefined || this.delayError !== undefined) await this.#createDetour();
+      const interfaces = await this.#device.podInterfaces();
+      await this.#delivery.write(deliveryTable(this.#device.name, interfaces));
+      this.delayError = undefined;
+      return interfaces;
+    } catch (error) {
+      this.delayError = error;
+      return new Map();
+    }
+  }
+
+  async #createDetour(): Promise<void> {
+    const { log, datagrams } = this.#options;
+    await this.#removeDetour();
+    this.#relay = await openPacketRelay(log, ({ slot, bytes }, send) => {
+      const active = this.#delays.get(slot);
+      if (active === undefined || active.isHealed) return send();
+      active.hits += 1;
+      datagrams.add(active, bytes, send);
+    });
+    this.#mayHaveDevice = true;
+    await this.#device.create(this.#relay.ports);
+  }
+
+  async #removeDetour(): Promise<void> {
+    this.#relay?.close();
+    this.#relay = undefined;
+    if (this.#mayHaveDevice && (await this.#device.exists()))
+      await this.#delivery.write(undefined).finally(() => this.#device.remove());
+    this.#mayHaveDevice = false;
+  }
+
+  async #countDrops(partitions: readonly ActivePodFault[]): Promise<void> {
+    const args = ['--terse', 'list', 'table', 'inet', this.#device.name];
+    const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
+    for (const active of partitions) {
+      const rules = chains.find((text) => text.startsWith(chainOf(active))) ?? '';
+      const dropped = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
+        (sum, [, count]) => sum + Number(count),
+        0,
+      );
+      // The counters begin anew when the table is written as a whole.
+      active.hits += Math.max(0, dropped - (this.#dropped.get(active) ?? 0));
+      this.#dropped.set(active, dropped);
+    }
+  }
+}

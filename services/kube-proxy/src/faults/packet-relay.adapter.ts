@@ -1,0 +1,61 @@
+import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
+import type { Logger } from '@kubelab/telemetry';
+import { type RelayPorts, slotMask } from './fault-tables.js';
+
+/**
+ * The broadcast address of the loopback interface. For an ordinary local address, the kernel would look for
+ * another VXLAN device and never send the datagram.
+ */
+export const relayAddress = '127.255.255.255';
+const loopback = '127.0.0.1';
+/** The system may allow less (net.core.rmem_max). Packets that do not fit are lost. */
+const receiveBufferBytes = 8 * 2 ** 20;
+/*
+ * A datagram has VXLAN's header (RFC 7348) and an Ethernet frame. With the extension for group policies, the
+ * bytes 2 and 3 of the header are the lower half of the packet's mark.
+ */
+const markOffset = 2;
+const plainFlags = 0x0800_0000;
+const sourceMacEnd = 19;
+
+export interface PacketRelay {
+  readonly ports: RelayPorts;
+  close(): void;
+}
+
+/** Receives the packets of a VXLAN device, and returns each to it when `hold` calls `send`. */
+export async function openPacketRelay(
+  log: Logger,
+  hold: (packet: { readonly slot: number; readonly bytes: number }, send: () => void) => void,
+): Promise<PacketRelay> {
+  // Finds a free port for the device. The relay's own port is taken on all addresses, so that no other
+  // program can send from it.
+  const probe = await bound();
+  const device = probe.address().port;
+  const socket = await bound().finally(() => probe.close());
+  let isClosed = false;
+  socket.on('error', (error) => log.warn({ error }, 'a delayed packet was lost'));
+  socket.on('message', (data, { address }) => {
+    if (address !== loopback || data.byteLength <= sourceMacEnd) return;
+    const slot = data.readUInt16BE(markOffset) & slotMask;
+    data.writeUInt32BE(plainFlags);
+    // The device drops frames from its own address.
+    data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
+    hold({ slot, bytes: data.byteLength }, () => isClosed || socket.send(data, device, loopback));
+  });
+  return {
+    ports: { device, relay: socket.address().port },
+    close: () => {
+      isClosed = true;
+      socket.close();
+    },
+  };
+}
+
+async function bound(): Promise<Socket> {
+  const socket = createSocket({ type: 'udp4', recvBufferSize: receiveBufferBytes });
+  socket.bind({ port: 0, exclusive: true });
+  await once(socket, 'listening');
+  return socket;
+}

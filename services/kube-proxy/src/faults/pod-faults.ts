@@ -1,0 +1,266 @@
+import type { Node, Pod } from '@kubelab/api';
+import { type DesiredFault, type FaultActivity, type PodNetworkFault, podFaultMethods } from '@kubelab/chaos';
+import type { Informer } from '@kubelab/client';
+import { type FaultList, faultService, type TableWatch } from '@kubelab/component';
+import { addressesOf, hasOwnNetwork, isOver } from '@kubelab/network-policy';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { WireService } from '@kubelab/wire';
+import type { Timer, World } from '@kubelab/world';
+import { hasPodNetworks } from '../policy/node-policies.js';
+import type { ProxiedConnection } from '../policy/permits.js';
+import { SocketOwners } from '../policy/socket-owners.adapter.js';
+import type { OpenLink } from '../proxy/link.js';
+import { FaultyLink, type LinkParts } from './faulty-link.js';
+import { LateDatagrams } from './late-datagrams.js';
+import { PacketFaults } from './packet-faults.js';
+import { ActivePodFault } from './selected-pods.js';
+
+/** Changes of pods within this time are applied together. */
+const syncDelayMs = 20;
+/** While there are faults, the kernel's counters and the pods' interfaces are read at this interval. */
+const resyncMs = 2_000;
+/** A new fault waits for the list of pods for this time. Then it gets a warning until the list is there. */
+const firstListMs = 10_000;
+
+type PodSource = Pick<Informer<Pod>, 'start' | 'stop' | 'list' | 'handle' | 'synced' | 'whenSynced'>;
+
+export interface PodFaultsOptions {
+  readonly world: World;
+  readonly telemetry: Telemetry;
+  readonly nodeName: string;
+  readonly proxyMode?: 'userspace' | 'nftables' | undefined;
+  /** Contains the object of this node. */
+  readonly nodes: Pick<Informer<Node>, 'get' | 'handle'>;
+  /** Returns a new informer for all pods. It only runs while there are faults. */
+  readonly followPods: () => PodSource;
+  readonly watch: TableWatch | undefined;
+}
+
+/** `hits` and `warnings` are always current. */
+export interface PodFaultHandle extends FaultActivity {
+  heal(): Promise<void>;
+}
+
+/** Applies the faults between pods on one node: to the proxy's connections, and to forwarded packets. */
+export class PodFaults implements FaultList<PodNetworkFault> {
+  readonly #options: PodFaultsOptions;
+  readonly #links: LinkParts;
+  /** The longest delay comes first. */
+  #faults: readonly ActivePodFault[] = [];
+  /** The faults that set() manages. Those of add() have their handles. */
+  #desired: readonly ActivePodFault[] = [];
+  #pods: PodSource | undefined;
+  #addresses: ReadonlySet<string> = new Set();
+  #localAddresses: readonly string[] = [];
+  /** Undefined unless the node's pods have networks of their own. */
+  #packets: PacketFaults | undefined;
+  #packetError: unknown;
+  #pending: Timer | undefined;
+  #resync: Timer | undefined;
+  #work: Promise<void> = Promise.resolve();
+  #isQueued = false;
+  #isStopped = false;
+  /** Resolves when the latest change of the faults is in effect. */
+  #changed: Promise<void> = Promise.resolve();
+
+  constructor(options: PodFaultsOptions) {
+    const { world, nodes } = options;
+    this.#options = options;
+    this.#links = {
+      world,
+      faults: () => this.#faults,
+      isPod: (address) => this.#addresses.has(address),
+      owners: new SocketOwners(world.clock),
+      datagrams: new LateDatagrams(world.timers),
+      waiters: new Set(),
+      hit: (active, connection) => this.#record(active, connection),
+    };
+    // The first sync also removes the rules of a kube-proxy that was killed.
+    nodes.handle({
+      changed: (node) => void (this.#packets === undefined && hasPodNetworks(node) && this.#soon()),
+    });
+  }
+
+  readonly openLink: OpenLink = (connection) =>
+    this.#faults.length === 0 ? undefined : new FaultyLink(this.#links, connection());
+
+  /** Resolves when the fault is in effect. Rejects with FaultError. `durationMs` is left to the caller. */
+  async add(id: string, fault: PodNetworkFault): Promise<PodFaultHandle> {
+    const active = new ActivePodFault({ id, fault });
+    await this.#change({ added: [active], healed: [] });
+    return this.#handleOf(active);
+  }
+
+  set(faults: readonly DesiredFault<PodNetworkFault>[]): Promise<void> {
+    const before = this.#desired;
+    this.#desired = faults.map(
+      (desired) => before.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
+    );
+    return this.#change({
+      added: this.#desired.filter((active) => !before.includes(active)),
+      healed: before.filter((active) => !this.#desired.includes(active)),
+    });
+  }
+
+  list(): readonly FaultActivity[] {
+    return this.#desired.map((active) => this.#handleOf(active));
+  }
+
+  service(): WireService {
+    return faultService(
+      podFaultMethods,
+      (fault) => fault.kind === 'podPartition' || fault.kind === 'podDelay',
+      this,
+    );
+  }
+
+  /** Heals all faults, because nobody could do it while this process is down. */
+  async stop(): Promise<void> {
+    const healed = this.#change({ added: [], healed: this.#faults });
+    this.#isStopped = true;
+    this.#pending?.cancel();
+    this.#resync?.cancel();
+    await Promise.all([healed, this.#work]);
+  }
+
+  #change({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
+    if (this.#isStopped || added.length + healed.length === 0) return this.#changed;
+    for (const active of healed) {
+      active.isHealed = true;
+      this.#links.datagrams.release(active);
+    }
+    const faults = [...this.#faults, ...added].filter(({ isHealed }) => !isHealed);
+    this.#faults = faults.sort((a, b) => (a.delayMs === b.delayMs ? 0 : b.delayMs - a.delayMs));
+    if (faults.length === 0) {
+      this.#pods?.stop();
+      this.#pods = undefined;
+    }
+    this.#changed = added.length === 0 ? this.#sync() : this.#whenPodsKnown().then(() => this.#sync());
+    return this.#changed;
+  }
+
+  #whenPodsKnown(): Promise<void> {
+    if (this.#pods === undefined) {
+      this.#pods = this.#options.followPods();
+      this.#pods.handle({
+        changed: (pod, old) => void (factsOf(pod) !== (old && factsOf(old)) && this.#soon()),
+        deleted: () => this.#soon(),
+      });
+      this.#pods.start();
+    }
+    const synced = this.#pods.whenSynced();
+    return new Promise((resolve) => {
+      const timer = this.#options.world.timers.setTimeout(resolve, firstListMs);
+      void synced.then(() => timer.cancel()).then(resolve);
+    });
+  }
+
+  #soon(): void {
+    if (this.#isStopped) return;
+    this.#pending ??= this.#options.world.timers.setTimeout(() => {
+      this.#pending = undefined;
+      void this.#sync();
+    }, syncDelayMs);
+  }
+
+  /** Selects the pods anew. The proxy's connections follow at once, and the kernel when this resolves. */
+  #sync(): Promise<void> {
+    const pods = this.#pods?.list().filter((pod) => !isOver(pod)) ?? [];
+    const separate = pods.filter(hasOwnNetwork);
+    this.#addresses = new Set(separate.flatMap(addressesOf));
+    this.#localAddresses = separate
+      .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
+      .flatMap(addressesOf);
+    for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
+    for (const wake of [...this.#links.waiters]) wake();
+    if (!this.#isQueued) this.#work = this.#work.then(() => this.#syncKernel());
+    this.#isQueued = true;
+    return this.#work;
+  }
+
+  async #syncKernel(): Promise<void> {
+    this.#isQueued = false;
+    const { world, telemetry, nodes, nodeName, watch } = this.#options;
+    const { log } = telemetry;
+    const node = nodes.get(nodeName);
+    const podCidrs = podCidrsOf(node);
+    const { datagrams } = this.#links;
+    if (hasPodNetworks(node) && podCidrs.length > 0)
+      this.#packets ??= new PacketFaults({
+        world,
+        log,
+        podCidrs,
+        datagrams,
+        watch,
+        lost: () => this.#soon(),
+      });
+    if (this.#packets === undefined) return;
+    try {
+      await this.#packets.apply(this.#faults, this.#localAddresses);
+      this.#packetError = undefined;
+    } catch (error) {
+      if (String(error) !== String(this.#packetError))
+        log.error({ error }, 'the rules for faults between pods could not be changed; it is retried');
+      this.#packetError = error;
+    }
+    this.#resync?.cancel();
+    if (!this.#isStopped && (this.#faults.length > 0 || this.#packetError !== undefined))
+      this.#resync = world.timers.setTimeout(() => void this.#sync(), resyncMs);
+  }
+
+  #handleOf(active: ActivePodFault): PodFaultHandle {
+    const warnings = () => (active.isHealed ? [] : this.#warnings(active));
+    return {
+      id: active.id,
+      get hits() {
+        return active.hits;
+      },
+      get warnings() {
+        return warnings();
+      },
+      heal: () => this.#change({ added: [], healed: [active] }),
+    };
+  }
+
+  #warnings({ fault, from, to }: ActivePodFault): string[] {
+    const { nodeName, proxyMode } = this.#options;
+    if (this.#pods?.synced !== true)
+      return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
+    const warnings = new Set([...from.warnings(), ...to.warnings()]);
+    const affected =
+      proxyMode === 'nftables'
+        ? 'nothing is affected'
+        : "only connections through Services are affected, not those to a pod's own address (headless Services)";
+    const error = this.#packetError ?? (fault.kind === 'podDelay' ? this.#packets?.delayError : undefined);
+    if (this.#packets === undefined)
+      warnings.add(`${affected}: that needs the runtime namespace and nftables`);
+    else if (error !== undefined)
+      warnings.add(`on ${nodeName}, ${affected}: ${String(error).split('\n')[0]}`);
+    return [...warnings];
+  }
+
+  #record(active: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
+    const { messages } = this.#options.telemetry;
+    active.hits += 1;
+    messages.record({
+      timeMs: messages.nowMs(),
+      direction: 'send',
+      from: client.address,
+      to: backend.host,
+      kind: `${protocol.toLowerCase()} ${active.fault.kind === 'podDelay' ? 'delayed' : 'blocked'} by a fault`,
+      key: active.id,
+      bytes: 0,
+      trace: undefined,
+    });
+  }
+}
+
+function podCidrsOf(node: Node | undefined): string[] {
+  const { podCIDR, podCIDRs = [] } = node?.spec ?? {};
+  return podCIDR === undefined ? [] : [...new Set([podCIDR, ...podCIDRs])];
+}
+
+/** The parts of a pod that faults depend on. */
+function factsOf(pod: Pod): string {
+  return JSON.stringify([pod.metadata.labels, pod.spec?.nodeName, addressesOf(pod), isOver(pod)]);
+}

@@ -1,0 +1,20 @@
+import type { ProxiedConnection } from '../policy/permits.js';
+
+export type Way = 'toBackend' | 'toClient';
+
+/** The faults between the client and the backend of one connection or flow. */
+export interface Link {
+  /** The current delay: 0 without a fault, Infinity while nothing may pass. */
+  delayMs(way: Way): number;
+  /** Calls `send` at once, later or never. */
+  passDatagram(way: Way, bytes: number, send: () => void): void;
+  /** Calls `then` once, later: after `waitMs` (may be Infinity), or earlier if the delay may have changed. */
+  wait(waitMs: number, then: () => void): { cancel(): void };
+  monotonicMs(): number;
+}
+
+/**
+ * Returns undefined while there are no faults. Calls back for the connection only if there are some, because
+ * its addresses cost system calls.
+ */
+export type OpenLink = (connection: () => ProxiedConnection) => Link | undefined;

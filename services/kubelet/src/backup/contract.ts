@@ -1,0 +1,36 @@
+/**
+ * The data of claims, for backups (docs/backup.md). A volume is named by its place in the archive:
+ * `volumes/NAME` for the local provisioner's, `disks/ID` for a disk of the cloud provider.
+ *
+ * Data travels as the entries of a tar archive, without the blocks that end one. The first entry is the
+ * volume's folder, and each folder is followed by all that it contains.
+ */
+export interface VolumeFolders {
+  /** Yields nothing if the volume has no folder, because no pod has used it. */
+  read(volume: string): AsyncIterable<Uint8Array>;
+  /**
+   * Unpacks the entries beside the volume's folder, which stays as it is. Returns the number of files whose
+   * owner could not be set.
+   */
+  stage(volume: string, entries: AsyncIterable<Uint8Array>): Promise<number>;
+  /** Deletes the result of stage(). */
+  unstage(volume: string): Promise<void>;
+  /** Replaces the folder by the staged one. No pod may use the volume. */
+  install(volume: string): Promise<void>;
+  /** Creates an empty folder for a volume that has none. */
+  provide(volume: string): Promise<void>;
+}
+
+/** The methods of a kubelet's wire port, for system:masters. Each takes { volume }. */
+export const volumeMethods = {
+  /** A stream of payloads from the kubelet. */
+  read: 'volumes.read',
+  /** A stream of payloads from the caller. The kubelet answers their end with { notOwned }. */
+  stage: 'volumes.stage',
+  unstage: 'volumes.unstage',
+  install: 'volumes.install',
+  provide: 'volumes.provide',
+} as const;
+
+export const isVolumePath = (path: string): boolean =>
+  /^(volumes|disks)\/[A-Za-z0-9][\w.-]{0,229}$/.test(path);

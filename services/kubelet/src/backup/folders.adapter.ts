@@ -1,0 +1,65 @@
+import { chmod, lstat, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import { isVolumePath, type VolumeFolders } from './contract.js';
+import { codeOf, packFolder } from './pack.adapter.js';
+import { unpackFolder } from './unpack.adapter.js';
+
+/** The folders that hold each sort of volume. */
+export interface VolumeRoots {
+  readonly volumes: string | undefined;
+  readonly disks: string | undefined;
+}
+
+export function volumeFolders(roots: VolumeRoots): VolumeFolders {
+  const pathsOf = (volume: string) => {
+    if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} names no volume`);
+    const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
+    if (root === undefined) throw new Error(`this node has no folder for ${dirname(volume)}`);
+    // Side by side, so that a rename stays in one folder of one file system.
+    const named = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
+    return { root, folder: named(''), staged: named('.staged-'), replaced: named('.replaced-') };
+  };
+  return {
+    read: (volume) => packFolder(pathsOf(volume).folder, volume),
+    stage: async (volume, entries) => {
+      const { root, staged } = pathsOf(volume);
+      await mkdir(root, { recursive: true, mode: 0o700 });
+      await removeFolder(staged);
+      return unpackFolder(entries, { folder: staged, volume });
+    },
+    unstage: (volume) => removeFolder(pathsOf(volume).staged),
+    provide: async (volume) => {
+      const { root, folder } = pathsOf(volume);
+      await mkdir(root, { recursive: true, mode: 0o700 });
+      // All users of a pod may write to a new volume.
+      if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
+    },
+    install: async (volume) => {
+      const { folder, staged, replaced } = pathsOf(volume);
+      await lstat(staged);
+      await removeFolder(replaced);
+      await rename(folder, replaced).catch((error: unknown) => {
+        if (codeOf(error) !== 'ENOENT') throw error;
+      });
+      await rename(staged, folder);
+      await removeFolder(replaced);
+    },
+  };
+}
+
+/** Only root can empty a read-only folder. */
+async function removeFolder(path: string): Promise<void> {
+  try {
+    await rm(path, { recursive: true, force: true });
+  } catch (error) {
+    if (codeOf(error) !== 'EACCES') throw error;
+    await makeWritable(path);
+    await rm(path, { recursive: true, force: true });
+  }
+}
+
+async function makeWritable(folder: string): Promise<void> {
+  await chmod(folder, 0o700);
+  for (const entry of await readdir(folder, { withFileTypes: true }))
+    if (entry.isDirectory()) await makeWritable(`${folder}/${entry.name}`);
+}

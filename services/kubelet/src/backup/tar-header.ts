@@ -1,0 +1,74 @@
+/** Names are bytes, so each character stands for one byte (Latin-1), as in readTar(). */
+export interface Header {
+  readonly path: string;
+  readonly type: keyof typeof flags;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtimeSeconds: number;
+  readonly sizeBytes?: number;
+  readonly target?: string;
+}
+
+export const blockBytes = 512;
+const nameBytes = 100;
+const flags = { file: '0', link: '1', symlink: '2', directory: '5', longName: 'L', longTarget: 'K' } as const;
+/** The start and the length of each number in a header. */
+const fields = { mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12] } as const;
+
+export const padding = (bytes: number): Buffer =>
+  Buffer.alloc((blockBytes - (bytes % blockBytes)) % blockBytes);
+
+/** Returns an entry's header in GNU's format, which has no limits for names, sizes and ids. */
+export function tarHeader(header: Header): Buffer {
+  const long = (type: 'longName' | 'longTarget', text: string) => {
+    if (text.length <= nameBytes) return [];
+    const data = Buffer.from(`${text}\0`, 'latin1');
+    const head = { path: '././@LongLink', type, mode: 0, uid: 0, gid: 0, mtimeSeconds: 0 };
+    return [blockOf({ ...head, sizeBytes: data.length }), data, padding(data.length)];
+  };
+  return Buffer.concat([
+    ...long('longTarget', header.target ?? ''),
+    ...long('longName', header.path),
+    blockOf(header),
+  ]);
+}
+
+function blockOf({ path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, target = '' }: Header): Buffer {
+  const block = Buffer.alloc(blockBytes);
+  block.write(path, 0, nameBytes, 'latin1');
+  writeNumber(block, fields.mode, mode & 0o7777);
+  writeNumber(block, fields.uid, uid);
+  writeNumber(block, fields.gid, gid);
+  writeNumber(block, fields.size, sizeBytes);
+  writeNumber(block, fields.mtime, Math.max(0, Math.floor(mtimeSeconds)));
+  block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
+  block.write(target, 157, nameBytes, 'latin1');
+  block.write('ustar  \0', 257, 'latin1');
+  const sum = block.reduce((total, byte) => total + byte, 0);
+  block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148, 'latin1');
+  return block;
+}
+
+/** A number that does not fit as octal digits is written in binary, and marked by its first bit. */
+function writeNumber(block: Buffer, [start, length]: readonly [number, number], value: number): void {
+  const digits = value.toString(8).padStart(length - 1, '0');
+  if (digits.length < length) block.write(digits, start, 'latin1');
+  else {
+    block.writeBigUInt64BE(BigInt(value), start + length - 8);
+    block.writeUInt8(0x80, start);
+  }
+}
+
+export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
+
+/** Reads them from a TarEntry's `header`, whose last block follows the extension headers. */
+export function attributesOf(header: Buffer): Attributes {
+  const block = header.subarray(-blockBytes);
+  const read = ([start, length]: readonly [number, number]) =>
+    block[start] === 0x80
+      ? block.subarray(start + 1, start + length).reduce((value, byte) => value * 256 + byte, 0)
+      : Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
+  const [uid, gid] = [read(fields.uid), read(fields.gid)];
+  return { mode: read(fields.mode) & 0o7777, uid, gid, mtimeSeconds: read(fields.mtime) };
+}

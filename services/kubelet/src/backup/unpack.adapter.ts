@@ -1,0 +1,136 @@
+import {
+  chmod,
+  type FileHandle,
+  lchown,
+  link,
+  lstat,
+  lutimes,
+  mkdir,
+  open,
+  rm,
+  symlink,
+} from 'node:fs/promises';
+import { readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
+import { EntryOrder } from './entry-order.js';
+import { codeOf } from './pack.adapter.js';
+import { attributesOf } from './tar-header.js';
+
+/** This user may not give files away, or the user namespace lacks the id. */
+const ownerCodes = ['EPERM', 'EINVAL'];
+
+/**
+ * Creates `folder` from the entries of a volume. No link is followed.
+ * Returns the number of entries whose owner could not be set.
+ */
+export async function unpackFolder(
+  chunks: AsyncIterable<Uint8Array>,
+  target: { readonly folder: string; readonly volume: string },
+): Promise<number> {
+  const unpacker = new Unpacker(target.folder, target.volume);
+  try {
+    for await (const part of readTar(chunks))
+      await (Buffer.isBuffer(part) ? unpacker.write(part) : unpacker.begin(part));
+    return await unpacker.end();
+  } finally {
+    await unpacker.close();
+  }
+}
+
+class Unpacker {
+  readonly #folder: Buffer;
+  readonly #volume: string;
+  readonly #order: EntryOrder;
+  #file: { readonly entry: TarEntry; readonly handle: FileHandle; position: number } | undefined;
+  #notOwned = 0;
+
+  constructor(folder: string, volume: string) {
+    this.#folder = Buffer.from(folder);
+    this.#volume = volume;
+    this.#order = new EntryOrder(volume);
+  }
+
+  async begin(entry: TarEntry): Promise<void> {
+    await this.#finishFile();
+    // A folder gets its mode last, because that may forbid writing.
+    for (const folder of this.#order.take(entry)) await this.#setAttributes(folder);
+    await this.#create(entry).catch(async (error: unknown) => {
+      if (codeOf(error) !== 'EEXIST' || entry.path === this.#volume) throw error;
+      // A file that a pod replaces while its folder is read can be listed twice.
+      await rm(this.#pathOf(entry.path), { recursive: true });
+      await this.#create(entry);
+    });
+  }
+
+  async #create(entry: TarEntry): Promise<void> {
+    const path = this.#pathOf(entry.path);
+    if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
+    else if (entry.type === 'file')
+      this.#file = { entry, handle: await open(path, 'wx', 0o600), position: 0 };
+    else if (entry.type === 'link') await link(await this.#linkedFile(entry), path);
+    else {
+      await symlink(Buffer.from(entry.target, 'latin1'), path);
+      await this.#setAttributes(entry);
+    }
+  }
+
+  /** Pieces of zeros become holes, so that a sparse file does not fill the disk. */
+  async write(piece: Buffer): Promise<void> {
+    const file = this.#file;
+    if (file === undefined) return;
+    const data = piece.subarray(0, file.entry.sizeBytes - file.position);
+    if (!data.equals(Buffer.alloc(data.length)))
+      for (let at = 0; at < data.length; )
+        at += (await file.handle.write(data, at, data.length - at, file.position + at)).bytesWritten;
+    file.position += data.length;
+  }
+
+  async end(): Promise<number> {
+    await this.#finishFile();
+    const folders = this.#order.end();
+    if (folders.length === 0) throw new TarError(`there are no entries of ${this.#volume}`);
+    for (const folder of folders) await this.#setAttributes(folder);
+    return this.#notOwned;
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.handle.close();
+    this.#file = undefined;
+  }
+
+  async #finishFile(): Promise<void> {
+    if (this.#file === undefined) return;
+    const { entry, handle } = this.#file;
+    await handle.truncate(entry.sizeBytes);
+    await this.close();
+    await this.#setAttributes(entry);
+  }
+
+  #pathOf(path: string): Buffer {
+    return Buffer.concat([this.#folder, Buffer.from(path.slice(this.#volume.length), 'latin1')]);
+  }
+
+  /** Returns the file that a hard link names, after checking that no symbolic link is on the way. */
+  async #linkedFile({ path, target }: TarEntry): Promise<Buffer> {
+    const parts = target.split('/');
+    for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {
+      const found = await lstat(this.#pathOf(parts.slice(0, length).join('/')));
+      if (!(length < parts.length ? found.isDirectory() : found.isFile()))
+        throw new TarError(`${shown(path)} is a hard link to something else than a file of its volume`);
+    }
+    return this.#pathOf(target);
+  }
+
+  async #setAttributes(entry: TarEntry): Promise<void> {
+    const path = this.#pathOf(entry.path);
+    const { mode, uid, gid, mtimeSeconds } = attributesOf(entry.header);
+    // A file that keeps this process's user must not run as that user.
+    let allowed = 0o7777;
+    await lchown(path, uid, gid).catch((error: unknown) => {
+      if (!ownerCodes.includes(codeOf(error))) throw error;
+      this.#notOwned += 1;
+      if (entry.type === 'file') allowed = 0o1777;
+    });
+    if (entry.type !== 'symlink') await chmod(path, mode & allowed);
+    await lutimes(path, mtimeSeconds, mtimeSeconds);
+  }
+}

@@ -1,0 +1,61 @@
+import { readdir, readlink, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { diskGuardPrefix } from '@kubelab/api/machine-disks';
+import { ignoring, type World, writeToPipe } from '@kubelab/world';
+import { csiPaths } from './paths.js';
+
+const script = fileURLToPath(new URL('../../../assets/disk-guard.sh', import.meta.url));
+const endPod = fileURLToPath(new URL('../end-pod-main.js', import.meta.url));
+const releasePollMs = 10;
+const releaseWaitMs = 5_000;
+
+/** Returns undefined unless the target path is one of this kubelet's pods and links to a disk. */
+async function guardOf(target: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
+  const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(target) ?? [];
+  const device = await readlink(target).catch(ignoring('ENOENT', 'EINVAL'));
+  if (uid === undefined || device === undefined) return undefined;
+  return { uid, pipe: `${dirname(device)}/${diskGuardPrefix}${uid}-${volume}` };
+}
+
+/** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it runs. */
+export async function ensureGuard(world: World, dataDirectory: string, target: string): Promise<void> {
+  const guard = await guardOf(target);
+  if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
+  await new Promise<void>((resolve, reject) => {
+    const started = world.processes.spawn({
+      command: '/bin/sh',
+      args: [script, guard.pipe, process.execPath, endPod, dataDirectory, guard.uid],
+      env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
+      workingDirectory: '/',
+      outputPath: `${dirname(target)}/guard.err`,
+      detached: true,
+      notice: () => {
+        resolve();
+        return true;
+      },
+    });
+    const ended = () =>
+      reject(new Error(`the guard of the disk did not start; see ${dirname(target)}/guard.err`));
+    started.then(({ exited }) => exited).then(ended, reject);
+  });
+}
+
+/** Ends the guard of a pod that has ended. Idempotent. */
+export async function releaseGuard({ clock, timers }: World, target: string): Promise<void> {
+  const guard = await guardOf(target);
+  if (guard === undefined) return;
+  const untilMs = clock.monotonicMs() + releaseWaitMs;
+  while ((await writeToPipe(guard.pipe, 'release\n')) && clock.monotonicMs() < untilMs)
+    await timers.sleep(releasePollMs);
+  await rm(guard.pipe, { force: true });
+}
+
+/** The same for all pods of a node. */
+export async function releaseGuards(world: World, dataDirectory: string): Promise<void> {
+  const { pods } = csiPaths(dataDirectory);
+  const namesIn = async (folder: string) => (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];
+  for (const uid of await namesIn(pods))
+    for (const volume of await namesIn(`${pods}/${uid}`))
+      await releaseGuard(world, `${pods}/${uid}/${volume}/mount`);
+}

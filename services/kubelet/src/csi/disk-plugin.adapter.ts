@@ -1,0 +1,54 @@
+import { readlink, rm, symlink } from 'node:fs/promises';
+import { diskDriver, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
+import { identityOf, type NodePlugin } from '@kubelab/wire/csi';
+import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
+import { ignoring, type World } from '@kubelab/world';
+import { ensureGuard, releaseGuard } from './disk-guard.adapter.js';
+
+interface DiskPluginOptions {
+  readonly world: World;
+  readonly nodeName: string;
+  readonly dataDirectory: string;
+  readonly diskDirectory: string;
+}
+
+/**
+ * Returns the node plugin for the disks of the cloud provider (`@kubelab/api/machine-disks`). A target path
+ * is a link to the node's device, which needs no right to mount. Runtimes make mounts read-only themselves.
+ */
+export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
+  return {
+    ...identityOf(diskDriver),
+    getInfo: () => ({ type: 'CSIPlugin', name: diskDriver, supportedVersions: ['1.0.0'] }),
+    notifyRegistrationStatus: () => ({}),
+    nodeGetInfo: () => ({ nodeId: nodeName }),
+    nodeGetCapabilities: () => ({}),
+    nodePublishVolume: async ({ volumeId, targetPath, volumeCapability }) => {
+      required({ volumeId, targetPath, volumeCapability });
+      const { data, device: deviceOn } = diskPaths(diskDirectory, volumeId);
+      if (!isDiskName(volumeId) || !(await world.disk.exists(data)))
+        throw new GrpcError(grpcCode.notFound, `there is no disk ${volumeId}`);
+      const device = deviceOn(nodeName);
+      const assertAttached = async () => {
+        if (!(await world.disk.exists(device)))
+          throw new GrpcError(grpcCode.failedPrecondition, `disk ${volumeId} is not attached to ${nodeName}`);
+      };
+      await assertAttached();
+      // The link is another one after the cluster's data directory was moved.
+      if ((await readlink(targetPath).catch(ignoring('ENOENT'))) !== device) {
+        await rm(targetPath, { force: true });
+        await symlink(device, targetPath);
+      }
+      await ensureGuard(world, dataDirectory, targetPath);
+      // The controller may have looked for guards before this one started.
+      await assertAttached();
+      return {};
+    },
+    nodeUnpublishVolume: async ({ volumeId, targetPath }) => {
+      required({ volumeId, targetPath });
+      await releaseGuard(world, targetPath);
+      await rm(targetPath, { force: true });
+      return {};
+    },
+  };
+}

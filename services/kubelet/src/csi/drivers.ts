@@ -1,0 +1,146 @@
+import { ApiError } from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import type { NodeClient } from '@kubelab/wire/csi';
+import { GrpcError } from '@kubelab/wire/grpc';
+import { ProtobufError } from '@kubelab/wire/protobuf';
+
+/** Kubernetes' limits for calls of the registration, and for all others. */
+const registrationTimeoutMs = 10_000;
+const callTimeoutMs = 120_000;
+
+export interface PluginSockets {
+  /** Returns the sockets in `plugins_registry`, each with a text that changes when it is created anew. */
+  list(): Promise<ReadonlyMap<string, string>>;
+  connect(path: string, timeoutMs: number): { readonly client: NodeClient; close(): void };
+}
+
+/** A node plugin that is registered. */
+export interface Driver {
+  readonly name: string;
+  readonly nodeId: string;
+  /** 0: no limit. */
+  readonly volumesMax: number;
+  readonly topology: Readonly<Record<string, string>>;
+  /** Values of `nodeCapability`. */
+  readonly capabilities: readonly number[];
+  readonly client: NodeClient;
+  close(): void;
+}
+
+/** The plugin cannot be accepted as it is. */
+export class RegistrationError extends Error {
+  override readonly name = 'RegistrationError';
+}
+
+interface DriversOptions {
+  readonly log: Logger;
+  readonly sockets: PluginSockets;
+  /** Writes the drivers to the API. Rejects with RegistrationError or ApiError. */
+  readonly publish: (drivers: readonly Driver[]) => Promise<void>;
+}
+
+/** The drivers of this node, by the sockets in `plugins_registry`. */
+export class Drivers {
+  readonly #options: DriversOptions;
+  readonly #bySocket = new Map<string, { readonly identity: string; readonly driver: Driver }>();
+
+  constructor(options: DriversOptions) {
+    this.#options = options;
+  }
+
+  /** Of two plugins with one name, as during an update, the later one counts. */
+  list(): Driver[] {
+    return latestOf([...this.#bySocket.values()].map(({ driver }) => driver));
+  }
+
+  find(name: string): Driver | undefined {
+    return this.list().find((driver) => driver.name === name);
+  }
+
+  /** Follows the sockets. Returns false if one could not be registered. One call at a time. */
+  async scan(): Promise<boolean> {
+    const sockets = await this.#options.sockets.list();
+    for (const [path, { identity, driver }] of this.#bySocket) {
+      if (sockets.get(path) === identity) continue;
+      this.#bySocket.delete(path);
+      driver.close();
+    }
+    let isComplete = true;
+    for (const [path, identity] of sockets)
+      if (!this.#bySocket.has(path) && !(await this.#register(path, identity))) isComplete = false;
+    return isComplete;
+  }
+
+  close(): void {
+    for (const { driver } of this.#bySocket.values()) driver.close();
+  }
+
+  async #register(path: string, identity: string): Promise<boolean> {
+    const { log, sockets, publish } = this.#options;
+    const { client, close } = sockets.connect(path, registrationTimeoutMs);
+    try {
+      const info = await client.getInfo({});
+      try {
+        const driver = await this.#describe({ ...info, endpoint: info.endpoint || path });
+        await publish(latestOf([...this.list(), driver])).catch((error: unknown) => {
+          driver.close();
+          throw error;
+        });
+        this.#bySocket.set(path, { identity, driver });
+      } catch (error) {
+        const message = `RegisterPlugin error -- plugin registration failed with err: ${reasonOf(error)}`;
+        await client.notifyRegistrationStatus({ pluginRegistered: false, error: message });
+        throw error;
+      }
+      await client.notifyRegistrationStatus({ pluginRegistered: true });
+      log.info({ driver: info.name, socket: path }, 'a CSI driver is registered');
+      return true;
+    } catch (error) {
+      log.warn({ socket: path, error: reasonOf(error) }, 'a plugin cannot be registered; it is retried');
+      return false;
+    } finally {
+      close();
+    }
+  }
+
+  async #describe(info: Awaited<ReturnType<NodeClient['getInfo']>>): Promise<Driver> {
+    const { type, name, endpoint, supportedVersions } = info;
+    if (type !== 'CSIPlugin') throw new RegistrationError(`no handler registered for plugin type: ${type}`);
+    if (!/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/i.test(name))
+      throw new RegistrationError(`${JSON.stringify(name)} is not a valid name of a CSI driver`);
+    if (!supportedVersions.some((version) => /^v?1(\.|$)/.test(version)))
+      throw new RegistrationError(
+        `none of the versions specified [${supportedVersions.join(' ')}] are supported`,
+      );
+    const { sockets } = this.#options;
+    const path = endpoint.replace(/^unix:\/\//, '');
+    // A plugin that hangs must not delay the registration of others for long.
+    const { client, close } = sockets.connect(path, registrationTimeoutMs);
+    try {
+      const { nodeId, maxVolumesPerNode: volumesMax, accessibleTopology } = await client.nodeGetInfo({});
+      if (nodeId === '') throw new RegistrationError('driverNodeID must not be empty');
+      const { capabilities } = await client.nodeGetCapabilities({});
+      return {
+        name,
+        nodeId,
+        volumesMax,
+        topology: accessibleTopology?.segments ?? {},
+        capabilities: capabilities.map(({ rpc }) => rpc?.type ?? 0),
+        ...sockets.connect(path, callTimeoutMs),
+      };
+    } finally {
+      close();
+    }
+  }
+}
+
+function latestOf(drivers: readonly Driver[]): Driver[] {
+  return [...new Map(drivers.map((driver) => [driver.name, driver])).values()];
+}
+
+/** Throws errors that are bugs. */
+function reasonOf(error: unknown): string {
+  for (const kind of [GrpcError, ProtobufError, ApiError, RegistrationError])
+    if (error instanceof kind) return error.message;
+  throw error;
+}

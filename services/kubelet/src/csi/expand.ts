@@ -1,0 +1,56 @@
+import { compareQuantities, type PersistentVolumeClaim, quantityValue } from '@kubelab/api';
+import type { Client, EventRecorder } from '@kubelab/client';
+import { nodeCapability } from '@kubelab/wire/csi';
+import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
+import type { CsiRequest } from '../pod/csi-contract.js';
+import { ConfigError } from '../pod/env.js';
+import { claimKind } from '../pod/volumes.js';
+import type { Driver } from './drivers.js';
+import { capabilityOf, secretsOf } from './requests.js';
+
+interface ExpandParts {
+  readonly client: Client;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly nodeName: string;
+}
+
+/**
+ * Expands the file system if the driver's controller has made the volume larger than its claim reports. A
+ * failure is an Event, and the pod runs with the old size.
+ */
+export async function expandIfDue(
+  { client, events, nodeName }: ExpandParts,
+  request: CsiRequest,
+  driver: Driver,
+  paths: { readonly volumePath: string; readonly stagingTargetPath: string | undefined },
+): Promise<void> {
+  if (request.bound === undefined || !driver.capabilities.includes(nodeCapability.expandVolume)) return;
+  const { claim, volume } = request.bound;
+  const { csi, capacity: { storage = '0' } = {} } = volume.spec ?? {};
+  if (compareQuantities(storage, claim.status?.capacity?.storage ?? storage) <= 0) return;
+  const record = (type: 'Normal' | 'Warning', reason: string, message: string) => {
+    for (const object of [request.pod, claim]) events.record(object, { type, reason, message });
+  };
+  try {
+    await driver.client.nodeExpandVolume({
+      ...paths,
+      volumeId: csi?.volumeHandle,
+      capacityRange: { requiredBytes: Math.ceil(quantityValue(storage)) },
+      volumeCapability: capabilityOf(request, driver),
+      secrets: await secretsOf(client, csi?.nodeExpandSecretRef),
+    });
+  } catch (error) {
+    if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;
+    const why = error instanceof GrpcError ? grpcErrorText(error) : error.message;
+    const message = `MountVolume.NodeExpandVolume failed for volume "${volume.metadata.name}" : ${why}`;
+    return record('Warning', 'VolumeResizeFailed', message);
+  }
+  const conditions = claim.status?.conditions?.filter(({ type }) => !type.includes('Resiz')) ?? [];
+  const status = { capacity: { storage }, conditions, allocatedResourceStatuses: null };
+  const { namespace, name, resourceVersion } = claim.metadata;
+  await client
+    .for<PersistentVolumeClaim>(claimKind)
+    .patch({ namespace, name, subresource: 'status' }, 'merge', { metadata: { resourceVersion }, status });
+  const message = `MountVolume.NodeExpandVolume succeeded for volume "${volume.metadata.name}" ${nodeName}`;
+  record('Normal', 'FileSystemResizeSuccessful', message);
+}

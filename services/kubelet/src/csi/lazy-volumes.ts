@@ -1,0 +1,71 @@
+import type { Timer } from '@kubelab/world';
+import { watchOnce } from '../log/watch.adapter.js';
+import type { CsiRequest, CsiVolumes } from '../pod/csi-contract.js';
+import type { CsiOptions, OpenVolumes } from './open.js';
+import { csiPaths } from './paths.js';
+
+/** For systems on which a folder cannot be watched. */
+const lookEveryMs = 5_000;
+
+/**
+ * Watches `plugins_registry`, and loads the code for CSI when the node first has a plugin or such a volume.
+ */
+export class LazyVolumes implements CsiVolumes {
+  readonly #options: CsiOptions;
+  #open: Promise<OpenVolumes> | undefined;
+  #watch: Timer | undefined;
+
+  constructor(options: CsiOptions) {
+    this.#options = options;
+  }
+
+  async start(): Promise<void> {
+    const { world, dataDirectory } = this.#options;
+    const { registry, pods } = csiPaths(dataDirectory);
+    await world.disk.makeDirectory(registry, { private: true });
+    await world.disk.makeDirectory(pods, { private: true });
+    if ((await world.disk.list(pods)).length > 0) await this.#load();
+    await this.#look();
+  }
+
+  async stop(): Promise<void> {
+    this.#watch?.cancel();
+    await (await this.#open)?.close();
+  }
+
+  async setUp(request: CsiRequest): Promise<string> {
+    return (await this.#load()).volumes.setUp(request);
+  }
+
+  async tearDown(key: string, keptUid?: string): Promise<void> {
+    await (await this.#open)?.volumes.tearDown(key, keptUid);
+  }
+
+  async areIntact(uid: string): Promise<boolean | undefined> {
+    return (await this.#open)?.volumes.areIntact(uid);
+  }
+
+  #load(): Promise<OpenVolumes> {
+    this.#open ??= import('./open.js')
+      .then(({ openVolumes }) => openVolumes(this.#options))
+      .catch((error: unknown) => {
+        this.#open = undefined;
+        throw error;
+      });
+    return this.#open;
+  }
+
+  async #look(): Promise<void> {
+    const { world, log, dataDirectory } = this.#options;
+    const { registry } = csiPaths(dataDirectory);
+    const again = () => void this.#look();
+    const cancel = watchOnce(registry, again);
+    this.#watch = cancel === undefined ? world.timers.setTimeout(again, lookEveryMs) : { cancel };
+    try {
+      if (this.#open !== undefined || (await world.disk.list(registry)).length > 0)
+        (await this.#load()).rescan();
+    } catch (error) {
+      log.warn({ error, registry }, 'the plugins cannot be registered');
+    }
+  }
+}

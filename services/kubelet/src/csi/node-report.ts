@@ -1,0 +1,66 @@
+import { type CSINode, deepEqual, type Node, nodeKind } from '@kubelab/api';
+import { controllerAttachesAnnotation, csiNodeKind } from '@kubelab/api/csi-volumes';
+import { type Client, isNotFound } from '@kubelab/client';
+import { type Driver, RegistrationError } from './drivers.js';
+
+const nodeIdsAnnotation = 'csi.volume.kubernetes.io/nodeid';
+
+/**
+ * Writes the drivers to the Node (ids and topology labels) and to its CSINode. Labels stay when a driver
+ * goes.
+ */
+export async function publishDrivers(
+  client: Client,
+  name: string,
+  drivers: readonly Driver[],
+): Promise<void> {
+  const nodes = client.for<Node>(nodeKind);
+  const { metadata } = await nodes.get(undefined, name);
+  const labels = { ...metadata.labels };
+  for (const [key, value] of drivers.flatMap(({ topology }) => Object.entries(topology))) {
+    const known = Object.hasOwn(labels, key) ? labels[key] : value;
+    if (known !== value)
+      throw new RegistrationError(
+        `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${known}"`,
+      );
+    labels[key] = value;
+  }
+  const ids = JSON.stringify(Object.fromEntries(drivers.map((driver) => [driver.name, driver.nodeId])));
+  const annotations = {
+    ...metadata.annotations,
+    [controllerAttachesAnnotation]: 'true',
+    [nodeIdsAnnotation]: ids,
+  };
+  if (!deepEqual([labels, annotations], [metadata.labels, metadata.annotations])) {
+    const own = { [controllerAttachesAnnotation]: 'true', [nodeIdsAnnotation]: ids };
+    const topology = Object.fromEntries(drivers.flatMap((driver) => Object.entries(driver.topology)));
+    await nodes.patch({ name }, 'merge', { metadata: { labels: topology, annotations: own } });
+  }
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid: metadata.uid ?? '' }];
+  const spec = {
+    drivers: drivers.map((driver) => ({
+      name: driver.name,
+      nodeID: driver.nodeId,
+      topologyKeys: Object.keys(driver.topology).sort(),
+      ...(driver.volumesMax > 0 ? { allocatable: { count: Math.min(driver.volumesMax, 2 ** 31 - 1) } } : {}),
+    })),
+  };
+  const csiNodes = client.for<CSINode>(csiNodeKind);
+  try {
+    await csiNodes.patch({ name }, 'merge', { metadata: { ownerReferences }, spec });
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    await csiNodes.create({
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'CSINode',
+      metadata: { name, ownerReferences },
+      spec,
+    });
+  }
+}
+
+/** Writes `volumesInUse`, and returns the version of the Node that has them. */
+export function reportInUse(client: Client, name: string, volumes: readonly string[]): Promise<Node> {
+  const status = { volumesInUse: volumes.length === 0 ? null : volumes };
+  return client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', { status });
+}

@@ -1,0 +1,53 @@
+import { diskDriver } from '@kubelab/api/machine-disks';
+import { nodeCalls } from '@kubelab/wire/csi';
+import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
+import type { CsiVolumes } from '../pod/csi-contract.js';
+import { diskPlugin } from './disk-plugin.adapter.js';
+import { csiPaths } from './paths.js';
+import { pluginSockets } from './sockets.adapter.js';
+import { VolumeManager, type VolumeManagerOptions } from './volume-manager.js';
+
+export interface CsiOptions extends Omit<VolumeManagerOptions, 'sockets' | 'startDriver'> {
+  /** The folder of the cloud provider's disks. Undefined: this node has no plugin for them. */
+  readonly diskDirectory?: string | undefined;
+}
+
+export interface OpenVolumes {
+  readonly volumes: CsiVolumes;
+  /** Reports a change in `plugins_registry`. */
+  rescan(): void;
+  close(): Promise<void>;
+}
+
+/**
+ * Starts the volume manager. The node plugin for disks runs in this process from its first use, and registers
+ * through its socket like any other.
+ */
+export async function openVolumes(options: CsiOptions): Promise<OpenVolumes> {
+  const { world, dataDirectory, diskDirectory, nodeName } = options;
+  const { registry } = csiPaths(dataDirectory);
+  const socket = `${registry}/disk.sock`;
+  let server: ReturnType<typeof serveGrpc> | undefined;
+  const startDriver = async (name: string) => {
+    if (name !== diskDriver || diskDirectory === undefined) return false;
+    const plugin = diskPlugin({ world, dataDirectory, diskDirectory, nodeName });
+    server ??= serveGrpc(socket, exchangeOf(nodeCalls, plugin)).catch((error: unknown) => {
+      server = undefined;
+      throw error;
+    });
+    await server;
+    return true;
+  };
+  // A kubelet that was killed has left it.
+  await world.disk.remove(socket);
+  const volumes = new VolumeManager({ ...options, sockets: pluginSockets(registry), startDriver });
+  await volumes.start();
+  return {
+    volumes,
+    rescan: () => volumes.rescan(),
+    close: async () => {
+      volumes.stop();
+      await (await server)?.close();
+    },
+  };
+}

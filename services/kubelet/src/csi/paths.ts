@@ -1,0 +1,20 @@
+import { createHash } from 'node:crypto';
+import type { CsiVolumeId } from '@kubelab/api/csi-volumes';
+
+export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/**
+ * The folders of CSI below a kubelet's data directory. Unlike in Kubernetes, target paths are not in the
+ * folders of pods, which runtimes delete with all their content.
+ */
+export function csiPaths(dataDirectory: string) {
+  const own = `${dataDirectory}/plugins/kubernetes.io/csi`;
+  return {
+    own,
+    registry: `${dataDirectory}/plugins_registry`,
+    /** Has `UID/VOLUME/mount`, and `vol_data.json` beside that. */
+    pods: `${own}/pods`,
+    staging: ({ driver, volumeHandle }: CsiVolumeId) =>
+      `${own}/${driver}/${sha256(volumeHandle)}/globalmount`,
+  };
+}

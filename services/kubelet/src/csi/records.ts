@@ -1,0 +1,75 @@
+import type { CsiVolumeId } from '@kubelab/api/csi-volumes';
+import type { World } from '@kubelab/world';
+import { readRecord, writeRecord } from '../runtime/process/files.js';
+
+/**
+ * The content of `vol_data.json`: a volume of a pod that may be staged or published. It is written before the
+ * first call of the driver and removed after the last, so a restarted kubelet can release the volume.
+ */
+export interface MountRecord extends CsiVolumeId {
+  readonly podKey: string;
+  readonly podUid: string;
+  /** The volume's name in the pod. */
+  readonly name: string;
+  readonly isStaged: boolean;
+  readonly isAttached: boolean;
+}
+
+type Place = Pick<MountRecord, 'podUid' | 'name'>;
+
+export class MountRecords {
+  readonly #world: World;
+  readonly #directory: string;
+  readonly #byFolder = new Map<string, MountRecord>();
+
+  /** `directory` is `pods` of `csiPaths`. */
+  constructor(world: World, directory: string) {
+    this.#world = world;
+    this.#directory = directory;
+  }
+
+  async load(): Promise<void> {
+    const { disk } = this.#world;
+    await disk.makeDirectory(this.#directory);
+    for (const podUid of await disk.list(this.#directory))
+      for (const name of await disk.list(`${this.#directory}/${podUid}`)) {
+        const folder = this.#folderOf({ podUid, name });
+        const record = await readRecord<MountRecord>(this.#world, `${folder}/vol_data.json`);
+        if (record !== undefined) this.#byFolder.set(folder, record);
+      }
+  }
+
+  list(): MountRecord[] {
+    return [...this.#byFolder.values()];
+  }
+
+  targetOf(place: Place): string {
+    return `${this.#folderOf(place)}/mount`;
+  }
+
+  async add(record: MountRecord): Promise<void> {
+    const folder = this.#folderOf(record);
+    if (this.#byFolder.has(folder)) return;
+    await this.#world.disk.makeDirectory(folder);
+    await writeRecord(this.#world, `${folder}/vol_data.json`, record);
+    this.#byFolder.set(folder, record);
+  }
+
+  async remove(record: MountRecord): Promise<void> {
+    await removeUnmounted(this.#world, this.targetOf(record));
+    this.#byFolder.delete(this.#folderOf(record));
+    const ofPod = `${this.#directory}/${record.podUid}`;
+    if ((await this.#world.disk.list(ofPod)).length === 0) await this.#world.disk.remove(ofPod);
+  }
+
+  #folderOf({ podUid, name }: Place): string {
+    return `${this.#directory}/${podUid}/${name}`;
+  }
+}
+
+/** Removes a mount point with the folder around it. Rejects if it has files, which belong to the volume. */
+export async function removeUnmounted({ disk }: World, path: string): Promise<void> {
+  if ((await disk.exists(path)) && (await disk.list(path)).length > 0)
+    throw new Error(`the driver has left files in ${path}, so the volume may still be mounted`);
+  await disk.remove(path.slice(0, path.lastIndexOf('/')));
+}

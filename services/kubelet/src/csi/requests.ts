@@ -1,0 +1,132 @@
+import { type CSIDriverSpec, type Secret, type SecretReference, secretKind, timestamp } from '@kubelab/api';
+import type { CsiVolumeId } from '@kubelab/api/csi-volumes';
+import { type Client, isNotFound } from '@kubelab/client';
+import { type AccessMode, accessModeOf, nodeCapability, type VolumeCapabilityInput } from '@kubelab/wire/csi';
+import type { CsiRequest } from '../pod/csi-contract.js';
+import { ConfigError } from '../pod/env.js';
+import type { Driver } from './drivers.js';
+import { sha256 } from './paths.js';
+
+/* Translates the objects of the API into the fields of a driver's requests. */
+
+const prefix = 'csi.storage.k8s.io';
+
+/** The parts that a persistent volume and one in the pod itself have in common. */
+export interface CsiSource extends CsiVolumeId {
+  /** Its name in Events. */
+  readonly title: string;
+  readonly mode: 'Persistent' | 'Ephemeral';
+  readonly fsType: string;
+  readonly isReadOnly: boolean;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly publishSecret: SecretReference | undefined;
+}
+
+export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
+  const { uid, namespace = 'default' } = pod.metadata;
+  const persistent = bound?.volume.spec?.csi;
+  const { driver = '', fsType = '', volumeAttributes = {} } = persistent ?? volume.csi ?? {};
+  const ownSecret = volume.csi?.nodePublishSecretRef;
+  return {
+    driver,
+    volumeHandle: persistent?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
+    title: bound?.volume.metadata.name ?? volume.name,
+    mode: bound === undefined ? 'Ephemeral' : 'Persistent',
+    fsType,
+    isReadOnly: (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true,
+    attributes: volumeAttributes,
+    publishSecret: persistent?.nodePublishSecretRef ?? (ownSecret && { ...ownSecret, namespace }),
+  };
+}
+
+export function capabilityOf(request: CsiRequest, { capabilities }: Driver): VolumeCapabilityInput {
+  const { accessModes = [], mountOptions } = request.bound?.volume.spec ?? {};
+  const [first] = accessModes;
+  let mode: AccessMode = accessModeOf(accessModes.slice(0, 1));
+  if (mode === 'SINGLE_NODE_WRITER' && capabilities.includes(nodeCapability.singleNodeMultiWriter))
+    mode = first === 'ReadWriteOncePod' ? 'SINGLE_NODE_SINGLE_WRITER' : 'SINGLE_NODE_MULTI_WRITER';
+  const group = request.pod.spec?.securityContext?.fsGroup;
+  const volumeMountGroup = capabilities.includes(nodeCapability.volumeMountGroup)
+    ? group?.toString()
+    : undefined;
+  return {
+    accessMode: { mode },
+    mount: { fsType: sourceOf(request).fsType, mountFlags: mountOptions, volumeMountGroup },
+  };
+}
+
+/** Whether the kubelet gives the volume's files to the pod's fsGroup. Pure. */
+export function needsGroup(
+  request: CsiRequest,
+  driver: Driver,
+  settings: CSIDriverSpec | undefined,
+): boolean {
+  const { isReadOnly, fsType } = sourceOf(request);
+  const policy = settings?.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
+  if (isReadOnly || policy === 'None' || driver.capabilities.includes(nodeCapability.volumeMountGroup))
+    return false;
+  const modes = request.bound?.volume.spec?.accessModes ?? ['ReadWriteOnce'];
+  return policy === 'File' || (fsType !== '' && modes.some((mode) => mode.startsWith('ReadWriteOnce')));
+}
+
+/** Returns the context and the secrets for NodePublishVolume. */
+export async function publicationOf(
+  client: Client,
+  request: CsiRequest,
+  settings: CSIDriverSpec | undefined,
+) {
+  const { attributes, mode, publishSecret } = sourceOf(request);
+  const { metadata, spec } = request.pod;
+  const podInfo = {
+    [`${prefix}/pod.name`]: metadata.name,
+    [`${prefix}/pod.namespace`]: metadata.namespace ?? '',
+    [`${prefix}/pod.uid`]: metadata.uid ?? '',
+    [`${prefix}/serviceAccount.name`]: spec?.serviceAccountName ?? '',
+    [`${prefix}/ephemeral`]: String(mode === 'Ephemeral'),
+  };
+  const tokens = await tokensOf(request, settings);
+  const areSecret = settings?.serviceAccountTokenInSecrets === true;
+  return {
+    volumeContext: {
+      ...attributes,
+      ...(settings?.podInfoOnMount ? podInfo : {}),
+      ...(areSecret ? {} : tokens),
+    },
+    secrets: { ...(await secretsOf(client, publishSecret)), ...(areSecret ? tokens : {}) },
+  };
+}
+
+async function tokensOf(
+  request: CsiRequest,
+  settings: CSIDriverSpec | undefined,
+): Promise<Record<string, string>> {
+  const tokens = new Map<string, object>();
+  for (const wanted of settings?.tokenRequests ?? []) {
+    const token = await request.token(wanted);
+    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
+    tokens.set(wanted.audience, { token, expirationTimestamp: timestamp(exp * 1000) });
+  }
+  return tokens.size === 0
+    ? {}
+    : { [`${prefix}/serviceAccount.tokens`]: JSON.stringify(Object.fromEntries(tokens)) };
+}
+
+/** Rejects with ConfigError if the Secret does not exist. */
+export async function secretsOf(
+  client: Client,
+  reference: SecretReference | undefined,
+): Promise<Record<string, string>> {
+  if (reference === undefined) return {};
+  const { namespace, name = '' } = reference;
+  try {
+    const { data = {} } = await client.for<Secret>(secretKind).get(namespace, name);
+    return Object.fromEntries(
+      Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
+    );
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    throw new ConfigError(
+      `kubernetes.io/csi: failed to find the secret ${name} in the namespace ${namespace}`,
+    );
+  }
+}

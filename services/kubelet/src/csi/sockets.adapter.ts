@@ -1,0 +1,23 @@
+import { readdir, stat } from 'node:fs/promises';
+import { nodeCalls } from '@kubelab/wire/csi';
+import { clientOf, GrpcChannel } from '@kubelab/wire/grpc';
+import { ignoring } from '@kubelab/world';
+import type { PluginSockets } from './drivers.js';
+
+export function pluginSockets(registry: string): PluginSockets {
+  return {
+    list: async () => {
+      const sockets = new Map<string, string>();
+      for (const name of (await readdir(registry).catch(ignoring('ENOENT'))) ?? []) {
+        const path = `${registry}/${name}`;
+        const found = name.startsWith('.') ? undefined : await stat(path).catch(ignoring('ENOENT'));
+        if (found?.isSocket()) sockets.set(path, `${found.ino} ${found.mtimeMs}`);
+      }
+      return sockets;
+    },
+    connect: (path, timeoutMs) => {
+      const channel = new GrpcChannel(path);
+      return { client: clientOf(nodeCalls, channel.exchange(timeoutMs)), close: () => channel.close() };
+    },
+  };
+}

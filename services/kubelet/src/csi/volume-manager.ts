@@ -1,0 +1,320 @@
+import {
+  type CSIDriver,
+  type CSIDriverSpec,
+  deepEqual,
+  type Node,
+  nodeKind,
+  type VolumeAttachment,
+} from '@kubelab/api';
+import {
+  attachmentName,
+  csiDriverKind,
+  uniqueVolumeName,
+  volumeAttachmentKind,
+} from '@kubelab/api/csi-volumes';
+import { type Client, type EventRecorder, Informer, keyOf, runWorkers, WorkQueue } from '@kubelab/client';
+import type { Logger } from '@kubelab/telemetry';
+import { nodeCapability } from '@kubelab/wire/csi';
+import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
+import type { World } from '@kubelab/world';
+import { type CsiRequest, type CsiVolumes, VolumePending } from '../pod/csi-contract.js';
+import { ConfigError } from '../pod/env.js';
+import { applyGroup, effectiveOwner, volumeOwnerOf } from '../pod/volume-owner.adapter.js';
+import { type Driver, Drivers, type PluginSockets } from './drivers.js';
+import { expandIfDue } from './expand.js';
+import { publishDrivers, reportInUse } from './node-report.js';
+import { csiPaths } from './paths.js';
+import { type MountRecord, MountRecords, removeUnmounted } from './records.js';
+import { type CsiSource, capabilityOf, needsGroup, publicationOf, secretsOf, sourceOf } from './requests.js';
+import { Turns } from './turns.js';
+
+/** A socket that does not answer is tried again after this time, which doubles up to the limit. */
+const scanRetryMinMs = 100;
+const scanRetryMaxMs = 30_000;
+
+export interface VolumeManagerOptions {
+  readonly world: World;
+  readonly log: Logger;
+  readonly client: Client;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly nodeName: string;
+  readonly dataDirectory: string;
+  readonly sockets: PluginSockets;
+  /** Starts the driver if it is built in. Returns whether it is. */
+  readonly startDriver: (name: string) => Promise<boolean>;
+  /** Has the pod with this key reconciled. */
+  readonly wake: (podKey: string) => void;
+}
+
+/** One volume of a pod on its way to the driver. */
+interface Mounting {
+  readonly request: CsiRequest;
+  readonly source: CsiSource;
+  readonly settings: CSIDriverSpec | undefined;
+  readonly driver: Driver;
+  readonly record: MountRecord;
+}
+
+/**
+ * Stages and publishes volumes with the node's drivers, and reports them as in use. It reports a volume
+ * before it mounts it, and mounts it only if that same version of the Node lists it as attached. So the
+ * attach/detach controller cannot take a volume that is being mounted.
+ */
+export class VolumeManager implements CsiVolumes {
+  readonly #options: VolumeManagerOptions;
+  readonly #records: MountRecords;
+  readonly #drivers: Drivers;
+  readonly #node: Informer<Node>;
+  readonly #settings: Informer<CSIDriver>;
+  readonly #queue: WorkQueue;
+  readonly #turns = new Turns();
+  /** The publish contexts of the target paths that this process has published. */
+  readonly #published = new Map<string, Readonly<Record<string, string>>>();
+  /** The keys of pods that wait for an attachment. */
+  readonly #waiting = new Set<string>();
+  #scanRetryMs = scanRetryMinMs;
+
+  constructor(options: VolumeManagerOptions) {
+    this.#options = options;
+    const { world, log, client, nodeName, dataDirectory, sockets } = options;
+    this.#records = new MountRecords(world, csiPaths(dataDirectory).pods);
+    this.#drivers = new Drivers({
+      log,
+      sockets,
+      publish: (drivers) => publishDrivers(client, nodeName, drivers),
+    });
+    this.#node = new Informer(client, nodeKind, { world, log, fieldSelector: `metadata.name=${nodeName}` });
+    this.#settings = new Informer(client, csiDriverKind, { world, log });
+    this.#queue = new WorkQueue(world);
+  }
+
+  async start(): Promise<void> {
+    const { log, wake } = this.#options;
+    await this.#records.load();
+    this.#node.handle({
+      changed: (node, old) => {
+        // A Node that was deleted is registered again without drivers and volumes.
+        if (old === undefined) this.rescan();
+        if (!deepEqual(node.status?.volumesInUse ?? [], this.#inUse())) this.#queue.add('use');
+        if (deepEqual(node.status?.volumesAttached, old?.status?.volumesAttached)) return;
+        for (const key of this.#waiting) wake(key);
+        this.#waiting.clear();
+      },
+    });
+    this.#node.start();
+    this.#settings.start();
+    const reconcile = async (key: string) =>
+      key === 'use' ? void (await this.#report()) : this.#keepDrivers();
+    void runWorkers(this.#queue, reconcile, { workers: 2, log, name: 'volume-manager' });
+    // Their pods may be gone.
+    for (const { podKey } of this.#records.list()) wake(podKey);
+  }
+
+  stop(): void {
+    this.#queue.stop();
+    this.#node.stop();
+    this.#settings.stop();
+    this.#drivers.close();
+  }
+
+  rescan(): void {
+    this.#scanRetryMs = scanRetryMinMs;
+    this.#queue.add('drivers');
+  }
+
+  async setUp(request: CsiRequest): Promise<string> {
+    if (!this.#settings.synced || !this.#node.synced) throw this.#pending(request);
+    const source = sourceOf(request);
+    const settings = this.#settings.get(source.driver)?.spec;
+    const isPersistent = source.mode === 'Persistent';
+    const driver = await explained(
+      isPersistent ? 'MountVolume.MountDevice' : 'MountVolume.SetUp',
+      source.title,
+      () => {
+        assertMode(source, settings);
+        return this.#driver(source.driver);
+      },
+    );
+    const record = {
+      podKey: keyOf(request.pod),
+      podUid: request.pod.metadata.uid ?? '',
+      name: request.volume.name,
+      driver: source.driver,
+      volumeHandle: source.volumeHandle,
+      isStaged: isPersistent && driver.capabilities.includes(nodeCapability.stageUnstageVolume),
+      isAttached: isPersistent && settings?.attachRequired !== false,
+    };
+    const volumePath = this.#records.targetOf(record);
+    await this.#turns.take(uniqueVolumeName(source), async () => {
+      const mounting = { request, source, settings, driver, record };
+      const known = this.#published.get(volumePath);
+      if (known === undefined || !(await this.#options.world.disk.exists(volumePath)))
+        await this.#mount(mounting);
+      else if (settings?.requiresRepublish === true) await this.#publish(mounting, known);
+      await expandIfDue(this.#options, request, driver, {
+        volumePath,
+        stagingTargetPath: this.#stagingOf(record),
+      });
+    });
+    return volumePath;
+  }
+
+  async tearDown(key: string, keptUid?: string): Promise<void> {
+    for (const record of this.#records.list())
+      if (record.podKey === key && record.podUid !== keptUid)
+        await this.#turns.take(uniqueVolumeName(record), () => this.#unmount(record));
+  }
+
+  async areIntact(uid: string): Promise<boolean | undefined> {
+    const records = this.#records.list().filter(({ podUid }) => podUid === uid);
+    for (const record of records)
+      if (!(await this.#options.world.disk.exists(this.#records.targetOf(record)))) return false;
+    return records.length > 0 ? true : undefined;
+  }
+
+  async #mount(mounting: Mounting): Promise<void> {
+    const { request, source, settings, driver, record } = mounting;
+    const { world, client } = this.#options;
+    const target = this.#records.targetOf(record);
+    this.#published.delete(target);
+    if (record.isAttached) this.#assertAttached(request, this.#node.get(this.#options.nodeName));
+    await this.#records.add(record);
+    const publishContext = record.isAttached ? await this.#claimAttachment(mounting) : {};
+    const stagingTargetPath = this.#stagingOf(record);
+    if (stagingTargetPath !== undefined)
+      await explained('MountVolume.MountDevice', source.title, async () => {
+        await world.disk.makeDirectory(stagingTargetPath);
+        await driver.client.nodeStageVolume({
+          volumeId: source.volumeHandle,
+          publishContext,
+          stagingTargetPath,
+          volumeCapability: capabilityOf(request, driver),
+          secrets: await secretsOf(client, request.bound?.volume.spec?.csi?.nodeStageSecretRef),
+          volumeContext: source.attributes,
+        });
+      });
+    await this.#publish(mounting, publishContext);
+    const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
+    // Programs such as postgres restrict their files again, so the group is only applied before the first
+    // use.
+    if (gid !== undefined && needsGroup(request, driver, settings) && !(await request.isInUse?.(target)))
+      await applyGroup(target, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+    this.#published.set(target, publishContext);
+  }
+
+  /** Reports the volume as in use, and returns the publish context of its attachment. */
+  async #claimAttachment({ request, source }: Mounting): Promise<Readonly<Record<string, string>>> {
+    const { client, nodeName } = this.#options;
+    this.#assertAttached(request, await this.#report());
+    const { metadata, status } = await client
+      .for<VolumeAttachment>(volumeAttachmentKind)
+      .get(undefined, attachmentName(source, nodeName));
+    if (metadata.deletionTimestamp !== undefined || status?.attached !== true) throw this.#pending(request);
+    return status.attachmentMetadata ?? {};
+  }
+
+  #assertAttached(request: CsiRequest, node: Node | undefined): void {
+    const wanted = uniqueVolumeName(sourceOf(request));
+    if (!node?.status?.volumesAttached?.some(({ name }) => name === wanted)) throw this.#pending(request);
+  }
+
+  #pending({ pod, volume }: CsiRequest): VolumePending {
+    this.#waiting.add(keyOf(pod));
+    return new VolumePending(`volume "${volume.name}" is not attached yet`);
+  }
+
+  #publish(mounting: Mounting, publishContext: Readonly<Record<string, string>>): Promise<unknown> {
+    const { request, source, settings, driver, record } = mounting;
+    return explained('MountVolume.SetUp', source.title, async () =>
+      driver.client.nodePublishVolume({
+        volumeId: source.volumeHandle,
+        publishContext,
+        stagingTargetPath: this.#stagingOf(record),
+        targetPath: this.#records.targetOf(record),
+        volumeCapability: capabilityOf(request, driver),
+        readonly: source.isReadOnly,
+        ...(await publicationOf(this.#options.client, request, settings)),
+      }),
+    );
+  }
+
+  async #unmount(record: MountRecord): Promise<void> {
+    const { volumeHandle: volumeId, name } = record;
+    const targetPath = this.#records.targetOf(record);
+    this.#published.delete(targetPath);
+    const { client } = await explained('UnmountVolume.TearDown', name, () => this.#driver(record.driver));
+    await explained('UnmountVolume.TearDown', name, () =>
+      client.nodeUnpublishVolume({ volumeId, targetPath }),
+    );
+    const stagingTargetPath = this.#stagingOf(record);
+    const users = this.#records.list().filter((other) => this.#stagingOf(other) === stagingTargetPath);
+    if (stagingTargetPath !== undefined && users.length === 1) {
+      await explained('UnmountDevice', name, () => client.nodeUnstageVolume({ volumeId, stagingTargetPath }));
+      await removeUnmounted(this.#options.world, stagingTargetPath);
+    }
+    await this.#records.remove(record);
+    if (record.isAttached) this.#queue.add('use');
+  }
+
+  #stagingOf(record: MountRecord): string | undefined {
+    return record.isStaged ? csiPaths(this.#options.dataDirectory).staging(record) : undefined;
+  }
+
+  #inUse(): string[] {
+    const attached = this.#records.list().filter(({ isAttached }) => isAttached);
+    return [...new Set(attached.map(uniqueVolumeName))].sort();
+  }
+
+  #report(): Promise<Node> {
+    const { client, nodeName } = this.#options;
+    return this.#turns.take('use', () => reportInUse(client, nodeName, this.#inUse()));
+  }
+
+  /** Rejects with ConfigError if the driver is not registered. */
+  async #driver(name: string): Promise<Driver> {
+    if (this.#drivers.find(name) === undefined) {
+      const isBuiltIn = await this.#options.startDriver(name);
+      // Otherwise it only waits for a scan that is in progress, as after a restart.
+      await this.#turns.take('drivers', async () => isBuiltIn && this.#drivers.scan());
+    }
+    const driver = this.#drivers.find(name);
+    if (driver !== undefined) return driver;
+    throw new ConfigError(
+      `kubernetes.io/csi: driver name ${name} not found in the list of registered CSI drivers`,
+    );
+  }
+
+  #keepDrivers(): Promise<{ requeueAfterMs: number } | undefined> {
+    const { client, nodeName } = this.#options;
+    return this.#turns.take('drivers', async () => {
+      const isComplete = await this.#drivers.scan();
+      await publishDrivers(client, nodeName, this.#drivers.list());
+      const requeueAfterMs = this.#scanRetryMs;
+      this.#scanRetryMs = Math.min(scanRetryMaxMs, requeueAfterMs * 2);
+      return isComplete ? undefined : { requeueAfterMs };
+    });
+  }
+}
+
+function assertMode({ driver, mode }: CsiSource, settings: CSIDriverSpec | undefined): void {
+  const modes = settings?.volumeLifecycleModes ?? ['Persistent'];
+  if (modes.includes(mode)) return;
+  const why =
+    settings === undefined
+      ? 'no CSIDriver object'
+      : `only supports [${modes.map((name) => `"${name}"`).join(' ')}]`;
+  throw new ConfigError(
+    `kubernetes.io/csi: volume mode "${mode}" not supported by driver ${driver} (${why})`,
+  );
+}
+
+/** Turns the refusal of a step into a ConfigError with the text of Kubernetes' Event. */
+async function explained<T>(step: string, volume: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;
+    const why = error instanceof GrpcError ? grpcErrorText(error) : error.message;
+    throw new ConfigError(`${step} failed for volume "${volume}" : ${why}`);
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * Pod rules give the settings of runtime/hollow/life.ts to pods that a test cannot annotate
+ * (docs/simulated-nodes.md). A rule's field `readyDelay` stands for the annotation `ready-delay`, and so on.
+ */
+import {
+  type Container,
+  isObject,
+  lineOfField,
+  matchesSelector,
+  type Pod,
+  parseFirstDocument,
+  parseQuantity,
+  yamlNodes,
+} from '@kubelab/api';
+import { UserFileError } from '@kubelab/world';
+import { type Annotations, hollowDomain, hollowSetting, parseDuration } from '../runtime/hollow/life.js';
+
+/** The limit for one list of rules. */
+const rulesMax = 200;
+const patternLengthMax = 512;
+const logLengthMax = 4_096;
+
+interface Match {
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly container?: string;
+  readonly image?: string;
+}
+
+export interface ParsedRule {
+  readonly match: Match;
+  /** By the keys of the annotations, without their domain. */
+  readonly settings: Annotations;
+}
+
+interface FieldType {
+  readonly wanted: string;
+  accepts(value: unknown): boolean;
+}
+
+const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
+const duration: FieldType = {
+  wanted: 'a time such as 500ms, 5s or 1m30s',
+  accepts: (value) => isScalar(value) && parseDuration(String(value)) !== undefined,
+};
+const quantity: FieldType = {
+  wanted: 'a quantity such as 250m or 64Mi',
+  accepts: (value) =>
+    isScalar(value) && !String(value).startsWith('-') && parseQuantity(String(value)) !== undefined,
+};
+const flag: FieldType = { wanted: 'true or false', accepts: (value) => typeof value === 'boolean' };
+const numberUpTo = (max: number): FieldType => ({
+  wanted: `a whole number from 0 to ${max}`,
+  accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max,
+});
+const textUpTo = (max: number): FieldType => ({
+  wanted: `a text of at most ${max} characters`,
+  accepts: (value) => typeof value === 'string' && value.length <= max,
+});
+
+const matchFields: Readonly<Record<keyof Match, FieldType>> = {
+  namespace: textUpTo(patternLengthMax),
+  name: textUpTo(patternLengthMax),
+  labels: {
+    wanted: 'a map of texts',
+    accepts: (value) => isObject(value) && Object.values(value).every((label) => typeof label === 'string'),
+  },
+  container: textUpTo(patternLengthMax),
+  image: textUpTo(patternLengthMax),
+};
+
+const ruleFields: Readonly<Record<string, FieldType>> = {
+  match: { wanted: 'a map', accepts: isObject },
+  startDelay: duration,
+  imagePullFails: flag,
+  ready: flag,
+  readyDelay: duration,
+  runDuration: {
+    wanted: `${duration.wanted}, or forever`,
+    accepts: (value) => value === 'forever' || duration.accepts(value),
+  },
+  exitCode: numberUpTo(255),
+  oomKilled: flag,
+  failures: numberUpTo(999_999),
+  stopDelay: duration,
+  log: textUpTo(logLengthMax),
+  cpuUsage: quantity,
+  memoryUsage: quantity,
+};
+
+/** Parses a list of rules in YAML or JSON. An empty text has no rules. Throws UserFileError. */
+export function parsePodRules(text: string): ParsedRule[] {
+  const rules = parseFirstDocument(text) ?? [];
+  const [node, second] = yamlNodes(text);
+  if (!Array.isArray(rules) || rules.length > rulesMax || second !== undefined)
+    throw new UserFileError({}, `the rules must be a single list with at most ${rulesMax} entries`);
+  return rules.map((rule: unknown, index) => {
+    const refuse = (path: string, reason: string) =>
+      new UserFileError(
+        { line: node && lineOfField(node, `${index}.${path}`) },
+        `rule ${index + 1}: ${reason}`,
+      );
+    if (!isObject(rule)) throw refuse('', 'a rule must be a map');
+    checkFields(rule, ruleFields, refuse);
+    const { match: given, ...fields } = rule;
+    const match = isObject(given) ? given : {};
+    checkFields(match, matchFields, (field, reason) => refuse(`match.${field}`, `match: ${reason}`));
+    const settings = Object.entries(fields).map(([field, value]) => [
+      field.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
+      String(value),
+    ]);
+    if (settings.length === 0) throw refuse('', 'a rule needs a behaviour, such as ready: false');
+    return { match, settings: Object.fromEntries(settings) };
+  });
+}
+
+function checkFields(
+  given: object,
+  types: Readonly<Record<string, FieldType>>,
+  refuse: (field: string, reason: string) => Error,
+): void {
+  for (const [field, value] of Object.entries(given)) {
+    const type = Object.hasOwn(types, field) ? types[field] : undefined;
+    if (type === undefined)
+      throw refuse(
+        field,
+        `there is no field '${field.slice(0, 80)}'; there are: ${Object.keys(types).join(', ')}`,
+      );
+    if (!type.accepts(value))
+      throw refuse(field, `${field} must be ${type.wanted}, not ${JSON.stringify(value).slice(0, 80)}`);
+  }
+}
+
+/**
+ * Returns the pod's annotations together with those that the rules stand for. For each setting, a later rule
+ * overrides an earlier one, and the pod's own annotation overrides all rules.
+ */
+export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Record<string, string> {
+  const { annotations: own = {}, namespace = '', name, labels = {} } = pod.metadata;
+  const annotations = { ...own };
+  const ofPod = rules.filter(
+    ({ match }) =>
+      fits(match.namespace, namespace) &&
+      fits(match.name, name) &&
+      matchesSelector({ matchLabels: match.labels ?? {} }, labels),
+  );
+  if (ofPod.length === 0) return annotations;
+  const annotate = (container: Container, candidates: readonly ParsedRule[]) => {
+    for (const [key, value] of Object.entries(settingsOf(container, candidates))) {
+      const prefix = key === 'start-delay' ? '' : `${container.name}.`;
+      if (hollowSetting(own, key, container.name) === undefined)
+        annotations[`${prefix}${hollowDomain}/${key}`] = value;
+    }
+  };
+  const withContainer = ofPod.filter(({ match }) => match.container !== undefined);
+  for (const container of pod.spec?.initContainers ?? []) annotate(container, withContainer);
+  for (const container of pod.spec?.containers ?? []) annotate(container, ofPod);
+  return annotations;
+}
+
+function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[]): Annotations {
+  const merged: Record<string, string> = {};
+  for (const { match, settings } of rules)
+    if (fits(match.container, name) && fits(match.image, image)) Object.assign(merged, settings);
+  // The annotation `exit-code` alone does not end a container that would run forever.
+  if (merged['exit-code'] !== undefined && merged.failures === undefined) merged['run-duration'] ??= '1s';
+  return merged;
+}
+
+/** In a pattern, `*` stands for any text. A regular expression could take exponential time. */
+function fits(pattern: string | undefined, text: string): boolean {
+  if (pattern === undefined) return true;
+  const [first = '', ...middle] = pattern.split('*');
+  const last = middle.pop();
+  if (last === undefined) return text === first;
+  let position = first.length;
+  for (const part of middle) {
+    const found = text.indexOf(part, position);
+    if (found < 0) return false;
+    position = found + part.length;
+  }
+  return text.startsWith(first) && text.slice(position).endsWith(last);
+}

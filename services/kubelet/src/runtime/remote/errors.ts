@@ -1,0 +1,13 @@
+import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
+import { RuntimeError } from '../cri.js';
+
+export class NotFoundError extends RuntimeError {}
+/** The runtime did not answer in time. */
+export class LateError extends RuntimeError {}
+
+export function asRuntimeError(error: unknown): never {
+  if (!(error instanceof GrpcError)) throw error;
+  if (error.code === grpcCode.notFound) throw new NotFoundError(error.message);
+  if (error.code === grpcCode.deadlineExceeded) throw new LateError(error.message);
+  throw new RuntimeError(error.message);
+}

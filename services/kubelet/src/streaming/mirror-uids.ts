@@ -1,0 +1,18 @@
+import type { StreamHandler } from '@kubelab/wire';
+
+type Handlers = Readonly<Record<string, StreamHandler>>;
+
+/** An apiserver names a static pod by the uid of its mirror, but the runtime knows only the pod's own. */
+export function withRuntimeUids(handlers: Handlers, runtimeUid: (uid: string) => string): Handlers {
+  const translating =
+    (handler: StreamHandler): StreamHandler =>
+    (stream, request, context) => {
+      const { head } = request;
+      if (typeof head !== 'object' || head === null || !('uid' in head))
+        return handler(stream, request, context);
+      return handler(stream, { ...request, head: { ...head, uid: runtimeUid(String(head.uid)) } }, context);
+    };
+  return Object.fromEntries(
+    Object.entries(handlers).map(([method, handler]) => [method, translating(handler)]),
+  );
+}

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import type { Node, Pod } from '@kubelab/api';
+import { PodFaults } from '@kubelab/kube-proxy';
+import { faultNames, packetFilterCondition } from '@kubelab/network-policy';
+import { silentTelemetry } from '@kubelab/telemetry';
+import type { Test } from 'tap';
+import { world } from '../cluster.js';
+import type { Probe } from './prober.js';
+import { runScript } from './run-script.js';
+
+const openMs = 30_000;
+const closedMs = 200;
+
+export interface PodNetworks {
+  /** Begins with x/a, x/b, x/c and y/a, which are on two nodes in turn. */
+  readonly pods: readonly Pod[];
+  readonly nodes: readonly { readonly name: string; readonly podCidr: string }[];
+  probe(from: Pod, probes: readonly Probe[]): Promise<readonly boolean[]>;
+}
+
+function faultsOf({ name, podCidr }: PodNetworks['nodes'][number], pods: readonly Pod[]): PodFaults {
+  const node: Node = {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name },
+    spec: { podCIDR: podCidr },
+    status: { conditions: [{ type: packetFilterCondition, status: 'True' }] },
+  };
+  const nothing = () => undefined;
+  return new PodFaults({
+    world,
+    telemetry: silentTelemetry(world, 'kube-proxy', name),
+    nodeName: name,
+    nodes: { get: () => node, handle: nothing },
+    followPods: () => ({
+      start: nothing,
+      stop: nothing,
+      handle: nothing,
+      list: () => [...pods],
+      synced: true,
+      whenSynced: async () => undefined,
+    }),
+    watch: undefined,
+  });
+}
+
+/** Tests kube-proxy's faults with real packets. */
+export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
+  const [a, b, c, other] = pods;
+  assert.ok(a && b && c && other);
+  const proxies = nodes.map((node) => faultsOf(node, pods));
+  t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
+  const set = (...faults: Parameters<PodFaults['set']>[0]) =>
+    Promise.all(proxies.map((proxy) => proxy.set(faults)));
+  const ask = (from: Pod, targets: readonly Pod[], how: Partial<Probe>) =>
+    probe(
+      from,
+      targets.map(({ status }) => ({
+        address: status?.podIP ?? '',
+        port: 80,
+        protocol: 'TCP',
+        waitMs: openMs,
+        ...how,
+      })),
+    );
+  const between = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
+  t.same(await ask(a, [b, c], { isKept: true }), [true, true]);
+
+  const delayMs = 150;
+  await set({ id: 'f1', fault: { kind: 'podDelay', ...between, delayMs } });
+  t.same(
+    proxies.flatMap((proxy) => proxy.list()[0]?.warnings),
+    [],
+  );
+  for (const [target, how] of [
+    [b, { isKept: true }],
+    [c, {}],
+    [b, { protocol: 'UDP' }],
+  ] as const) {
+    const startedMs = performance.now();
+    t.same(await ask(a, [target], how), [true]);
+    t.ok(performance.now() - startedMs > 1.5 * delayMs, `both directions are late: ${JSON.stringify(how)}`);
+  }
+
+  await set({ id: 'f2', fault: { kind: 'podPartition', ...between } });
+  t.same(await ask(a, [other], {}), [true], 'a partition spares other pods');
+  t.same(await ask(b, [c], {}), [true], 'and pods of one side');
+  t.same(await ask(b, [a], { protocol: 'UDP', waitMs: closedMs }), [false]);
+  t.same(
+    await ask(a, [b, c], { isKept: true, waitMs: closedMs }),
+    [false, false],
+    'established connections stop',
+  );
+  await set();
+  t.same(await ask(a, [b, c], { isKept: true }), [true, true], 'and continue');
+
+  await set({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
+  t.same(await ask(b, [a], { isKept: true }), [true], 'one way: the other side connects');
+  t.same(await ask(a, [b, c], { isKept: true, waitMs: closedMs }), [false, false]);
+
+  await set();
+  const left = await runScript(world, 'nft list tables; ip -o link; ip rule', []);
+  for (const name of nodes.flatMap(({ podCidr }) => Object.values(faultNames(podCidr))))
+    t.notOk(left.includes(name), 'healing leaves nothing in the kernel');
+}

@@ -1,0 +1,101 @@
+import { resolve } from 'node:path';
+import { ApiError, isObject, type Pod, parseFirstDocument, podKind } from '@kubelab/api';
+import { Client, connectApiserver, splitKey, watchableProcess } from '@kubelab/client';
+import { hostProgram, isKubernetesProgram, kubeconfigOf, type ProgramConfig } from '@kubelab/client/program';
+import { type RunningComponent, requireOperator } from '@kubelab/component';
+import { noBytes, serveWire, WireError, type WireService } from '@kubelab/wire';
+import { readUserFile, type World, withFileName } from '@kubelab/world';
+import type { DecisionsAnswer } from './record/why-service.js';
+import { leaseName, type SchedulerConfig } from './start.js';
+
+/** Runs another program in a scheduler's place. `configPath` is the cluster's configuration, or empty. */
+export async function startProgram(
+  world: World,
+  config: SchedulerConfig,
+  { program: given, configPath }: { readonly program: ProgramConfig; readonly configPath: string },
+): Promise<RunningComponent> {
+  const { telemetry, links, tls, name } = config;
+  const context = { world, telemetry, links };
+  const transport = connectApiserver(context, { addresses: config.apiservers, tls });
+  const program = isKubernetesProgram(given, leaseName) ? await configured(world, given, configPath) : given;
+  let isActive = () => false;
+  const services = [config.debug, whyService(new Client(transport), program, () => isActive())];
+  const server = await serveWire(context, { address: config.listen, tls, services });
+  const { address } = watchableProcess(context, { name, address: server.address, tls });
+  const options = { world, telemetry, transport, tls, name, address, program };
+  const hosted = await hostProgram({ ...options, lease: leaseName, kubernetesFlags: {} });
+  isActive = () => hosted.role() === 'active';
+  return {
+    ...hosted,
+    address: server.address,
+    stop: async () => {
+      await hosted.stop();
+      await server.close();
+      await transport.close();
+    },
+  };
+}
+
+/**
+ * With a file of configuration, kube-scheduler ignores --kubeconfig. So it gets a copy of the user's file, or
+ * else of the cluster's, that names the kubeconfig.
+ */
+export async function configured(
+  { disk }: Pick<World, 'disk'>,
+  program: ProgramConfig,
+  clusterPath: string,
+): Promise<ProgramConfig> {
+  const args = program.args.flatMap((text) =>
+    text.startsWith('--config=') ? text.split(/=(.*)/s, 2) : text,
+  );
+  const at = args.indexOf('--config');
+  const [, ownPath] = at < 0 ? [] : args.splice(at, 2);
+  if (at < 0 && clusterPath === '') return program;
+  if (at >= 0 && !ownPath?.startsWith('/')) throw new Error('--config needs the absolute path of a file');
+  const path = ownPath ?? clusterPath;
+  const parsed = await readUserFile(disk, path)
+    .then(parseFirstDocument)
+    .catch((error: unknown) => Promise.reject(withFileName(path, error)));
+  if (!isObject(parsed)) throw new Error(`${path} is not a KubeSchedulerConfiguration`);
+  const connection = isObject(parsed.clientConnection) ? parsed.clientConnection : {};
+  const clientConnection = { ...connection, kubeconfig: kubeconfigOf(program) };
+  const copy = resolve(program.directory, 'configuration.json');
+  await disk.makeDirectory(program.directory, { private: true });
+  await disk.writeFileAtomic(copy, JSON.stringify({ ...parsed, clientConnection }));
+  return { ...program, args: [...args, `--config=${copy}`] };
+}
+
+/** The program records no decisions. For a pod that has a node, `kubelab why` then finds who bound it. */
+function whyService(client: Client, { path }: ProgramConfig, isActive: () => boolean): WireService {
+  const refuse = (): never => {
+    if (!isActive()) throw new WireError('failedPrecondition', 'this scheduler does not lead');
+    throw new WireError(
+      'invalidArgument',
+      `the active scheduler is ${path}, which does not explain its decisions; 'kubectl describe pod' shows its Events`,
+    );
+  };
+  return {
+    authorize: requireOperator,
+    unary: {
+      'debug.whatIf': refuse,
+      'debug.decisions': async ({ head }) => {
+        if (!isActive() || !isObject(head)) return refuse();
+        const { namespace, name } = splitKey(String(head.pod));
+        const pod = await client
+          .for<Pod>(podKind)
+          .get(namespace, name)
+          .catch((error: unknown) => {
+            if (!(error instanceof ApiError)) throw error;
+            if (error.code !== 404) throw new WireError('unavailable', error.message);
+          });
+        const { nodeName: node = '', schedulerName: scheduler = '' } = pod?.spec ?? {};
+        if (pod !== undefined && node === '') return refuse();
+        const answer: DecisionsAnswer = {
+          decisions: [],
+          pod: pod === undefined ? null : { node, scheduler },
+        };
+        return { head: answer, payload: noBytes };
+      },
+    },
+  };
+}

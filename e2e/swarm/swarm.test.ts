@@ -194,7 +194,9 @@ for (const victim of machines.toReversed()) {
     await untilServed(others);
     t.comment(`they answer after ${secondsSince(killedMs)}`);
     t.same(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
-    t.match(await survivor.run('docker', 'node', 'ls'), /Leader/, 'Swarm has a leader');
+    // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
+    const listNodes = () => survivor.run('docker', 'node', 'ls');
+    t.match(await until('Swarm answers', listNodes, patience), /Leader/, 'Swarm has a leader');
 
     const bootedMs = performance.now();
     await victim.boot();

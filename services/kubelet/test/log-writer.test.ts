@@ -10,10 +10,20 @@ import { readRecord } from '../src/runtime/process/files.js';
 import { shimCommand } from '../src/runtime/shim.js';
 import { freshDirectory, log, world } from './cluster.js';
 
-/** Waits without a limit, because the writer may be slow on a busy machine. */
+/** logDrained() waits for a second at most, and the writer may be slow on a busy machine. */
 async function drained(directory: string): Promise<void> {
-  while (existsSync(`${directory}/stdout`) || existsSync(`${directory}/stderr`))
+  for (let tries = 0; existsSync(`${directory}/stdout`) || existsSync(`${directory}/stderr`); tries += 1) {
+    if (tries === 90) throw new Error(`the log writer has not removed the pipes in ${directory}`);
     await logDrained(world, directory);
+  }
+}
+
+/** Resolves when the writer has closed its pipes. On a busy machine, that is long after the signal. */
+async function killWriter(dataDirectory: string): Promise<void> {
+  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
+  if (known === undefined) throw new Error('no log writer runs');
+  process.kill(known.pid, 'SIGKILL');
+  while (existsSync(`/proc/${known.pid}`)) await world.timers.sleep(5);
 }
 
 async function writerOf(t: Test) {
@@ -77,8 +87,7 @@ t.test('when a log writer is killed, another one continues without losing lines'
   const { directory, ended } = run(`echo before; while [ ! -e ${go} ]; do sleep 0.02; done; echo after`);
   const text = () => logTail(world, `${directory}/log`, 10);
   while ((await text()) !== 'before\n') await world.timers.sleep(10);
-  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
-  process.kill(known?.pid ?? 0, 'SIGKILL');
+  await killWriter(dataDirectory);
   const second = run('echo said while nobody wrote');
   appendFileSync(go, '');
   await world.timers.sleep(200);
@@ -87,6 +96,18 @@ t.test('when a log writer is killed, another one continues without losing lines'
   await Promise.all([directory, second.directory].map(drained));
   t.equal(await text(), 'before\nafter\n');
   t.equal(await logTail(world, `${second.directory}/log`, 10), 'said while nobody wrote\n');
+});
+
+t.test('a new log writer removes the pipes of a container that ended while the old one died', async (t) => {
+  const { dataDirectory, writer } = await writerOf(t);
+  await killWriter(dataDirectory);
+  const directory = `${dataDirectory}/pods/p/containers/ended_0`;
+  mkdirSync(directory, { recursive: true });
+  execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: directory });
+  appendFileSync(`${directory}/piped`, '');
+  await writer.ensure();
+  await drained(directory);
+  t.same(readdirSync(directory), ['log', 'piped']);
 });
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {

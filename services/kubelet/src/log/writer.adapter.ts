@@ -153,6 +153,8 @@ export class LogWriter {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
         if (ino === undefined || this.#taken.has(`${path} ${ino}`)) continue;
         pipes.push({ stream, path, key: `${path} ${ino}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
+        // Linux reports the end of a pipe only to a reader that has seen a writer. The container may be gone.
+        closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.
       // The shim waits for this folder: once it exists, no output is lost when the shim ends.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from './behaviour.js';
-import { type Node, script, TestPod, textOf, world } from './harness.js';
+import { type Node, script, TestPod, textOf, uniqueName, world } from './harness.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
@@ -102,7 +102,7 @@ export const files: readonly Behaviour[] = [
   {
     name: 'emptyDir of medium Memory: a tmpfs, deleted when the pod has ended',
     run: async (node) => {
-      const pod = create(node, 'in-memory', {
+      const pod = create(node, uniqueName('in-memory'), {
         ...never,
         volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
         containers: [
@@ -113,7 +113,7 @@ export const files: readonly Behaviour[] = [
         ],
       });
       assert.equal(await pod.output(), 'kept\ntmpfs\n');
-      const left = async () => (await world.disk.list('/dev/shm')).includes('kubelab-uid-in-memory');
+      const left = async () => (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
       for (let n = 0; n < 100 && (await left()); n += 1) await world.timers.sleep(50);
       assert.ok(!(await left()), 'a pod that is over holds no memory');
     },

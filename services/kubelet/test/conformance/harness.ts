@@ -296,3 +296,9 @@ export function script(text: string, more: Partial<Container> = {}): Container {
 }
 
 export { world };
+
+/**
+ * For pods with memory volumes. These lie in the machine's /dev/shm under the pod's uid, which comes from its
+ * name here, and the suites of several runtimes run at the same time.
+ */
+export const uniqueName = (name: string): string => `${name}-${world.random.int(1_000_000_000)}`;

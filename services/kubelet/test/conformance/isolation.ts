@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from './behaviour.js';
-import { type Node, script, TestPod, textOf, world } from './harness.js';
+import { type Node, script, TestPod, textOf, uniqueName, world } from './harness.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
@@ -260,7 +260,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'readOnlyRootFilesystem, with writable volumes',
     not: { process: 'containers see and change the machine’s files' },
     run: async (node) => {
-      const pod = create(node, 'read-only-root', {
+      const pod = create(node, uniqueName('read-only-root'), {
         ...never,
         volumes: [
           { name: 'tmp', emptyDir: {} },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import type { Behaviour } from './behaviour.js';
-import { script, TestPod, world } from './harness.js';
+import { script, TestPod, uniqueName, world } from './harness.js';
 
 const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
@@ -12,8 +12,9 @@ export const nodeServices: readonly Behaviour[] = [
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
     not: { process: 'only if the kubelet may mount; otherwise a pod beyond sizeLimit is evicted' },
     run: async (node) => {
+      const prefix = uniqueName('sized');
       const look = (name: string, emptyDir: object, limits: Record<string, string>) =>
-        create(node, name, {
+        create(node, `${prefix}-${name}`, {
           ...never,
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
           volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
@@ -25,12 +26,13 @@ export const nodeServices: readonly Behaviour[] = [
           ],
         }).output();
       const found = await Promise.all([
-        look('sized-volume', { sizeLimit: '100Mi' }, {}),
-        look('sized-pod', {}, { memory: '64Mi' }),
+        look('volume', { sizeLimit: '100Mi' }, {}),
+        look('pod', {}, { memory: '64Mi' }),
       ]);
       assert.deepEqual(found, ['2000\n100\n', '2000\n64\n']);
       await node.dropPods();
-      const isMounted = async () => (await readFile('/proc/self/mountinfo', 'utf8')).includes('uid-sized-');
+      const isMounted = async () =>
+        (await readFile('/proc/self/mountinfo', 'utf8')).includes(`uid-${prefix}-`);
       await eventually(async () => !(await isMounted()));
     },
   },

@@ -50,8 +50,8 @@ export interface ComposeCluster {
   wrapper(args: readonly string[], input?: string): Promise<Result>;
   /** The stock kubectl. */
   readonly kubectl: Kubectl;
-  /** Waits until all components are ready. */
-  untilReady(): Promise<void>;
+  /** Waits until all components are ready, and returns the output of `kubelab status`. */
+  untilReady(): Promise<string>;
   /** Removes the containers, the network and the volumes. */
   remove(): Promise<void>;
 }
@@ -102,9 +102,7 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
     wrapper: (args, input) =>
       run(join(checkout, 'kubelab'), args, { cwd: checkout, env, input, timeoutMs: 2 * patienceMs }),
     kubectl: createKubectl(findKubectls().at(-1) ?? 'kubectl', { kubeconfig, cacheDirectory: scratch }),
-    untilReady: async () => {
-      await until('all components are ready', () => kubelab('status'), { timeoutMs: patienceMs });
-    },
+    untilReady: () => until('all components are ready', () => kubelab('status'), { timeoutMs: patienceMs }),
     remove: async () => {
       await compose('down', '--volumes', '--remove-orphans', '--timeout=1');
       rmSync(scratch, { recursive: true, force: true });

@@ -153,10 +153,9 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
   });
   t.teardown(second.remove);
   await second.compose('up', '--detach');
-  await second.untilReady();
-  const status = await second.kubelab('status');
+  const status = await second.untilReady();
   t.same([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
-  t.match(await cluster.kubelab('status'), '6443 is ready', 'the first one goes on');
+  t.match(await cluster.untilReady(), '6443 is ready', 'the first one goes on');
   await cluster.compose('stop');
 
   await t.test('the tour works from the checkout, with stock kubectl and moved ports', async (t) => {

@@ -56,7 +56,7 @@ const growsAndShrinks: Row = {
     await until('status names the remedy', namesRemedy, { timeoutMs: patienceMs });
     await change(t, cluster, 'finish', 'all changes are complete');
 
-    const status = await kubelab('status');
+    const status = await cluster.untilReady();
     t.same(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.same([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');

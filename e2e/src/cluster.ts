@@ -11,6 +11,8 @@ export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..')
 const cli = join(root, 'dist/kubelab.mjs');
 /** When a test is killed, its cluster needs up to this long to notice, end its pods and free its ports. */
 const lateEndMs = 30_000;
+/** `status` waits 0.7 s for each component. On a busy machine, a healthy one can miss that. */
+const silenceRetries = 2;
 const portTaken = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
 
 export interface ComponentState {
@@ -57,11 +59,12 @@ export function testCluster(options: { port: number; nodes?: number }): TestClus
     run(process.execPath, [cli, '--data', dataDirectory, ...args], { timeoutMs: 180_000 });
   const kubelab = (...args: readonly string[]) =>
     mustRun(process.execPath, [cli, '--data', dataDirectory, ...args], { timeoutMs: 180_000 });
-  const components = async () => {
+  const components = async (retries = silenceRetries): Promise<ComponentState[]> => {
     // If the cluster is not ready, the command exits with 1, but still prints the state.
     const { stdout } = await kubelabResult('status', '-o', 'json');
     const parsed: { components: ComponentState[] } = JSON.parse(stdout);
-    return parsed.components;
+    const hasSilent = parsed.components.some(({ state }) => state === 'unresponsive');
+    return hasSilent && retries > 0 ? components(retries - 1) : parsed.components;
   };
   const find = async (what: string, matches: (component: ComponentState) => boolean) => {
     const found = (await components()).find(matches);

@@ -114,7 +114,9 @@ const filesOf = () =>
   );
 
 t.test('a second cluster in the folder of a running one is refused, and changes nothing', async (t) => {
-  const before = filesOf();
+  const pids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
+  await cluster.untilReady();
+  const [before, pidsBefore] = [filesOf(), await pids()];
   for (const detach of [[], ['--detach']]) {
     const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detach);
     t.equal(code, 1);
@@ -124,7 +126,8 @@ t.test('a second cluster in the folder of a running one is refused, and changes 
     );
   }
   t.same(filesOf(), before);
-  t.ok((await cluster.components()).every(({ ready }) => ready));
+  await cluster.untilReady();
+  t.same(await pids(), pidsBefore, 'the same processes run');
 });
 
 t.test('pods and data of a cluster that does not answer are kept', async (t) => {

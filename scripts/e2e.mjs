@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
-import { runTests } from './tests.mjs';
+import { runTests, testEnvironment } from './tests.mjs';
 
 const usage = `usage: npm run e2e -- containers           the cluster in docker compose; needs a Docker engine
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
@@ -18,7 +18,7 @@ if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
 const file = `e2e/dist/${suite}/${suite}.test.js`;
 const limitSeconds = 2400;
-const env = { ...process.env, ...environments[suite]() };
+const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
   // runTests ends a process group with SIGKILL, after which isolate.sh could not clean up.
   must('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { prepare, root } from './prepare.mjs';
 import { pathWithTestPrograms } from './test-programs.mjs';
-import { runTests } from './tests.mjs';
+import { runTests, testEnvironment } from './tests.mjs';
 
 const usage = `usage: npm test [-- [--jobs=N] [--long] [--again=N] WORD...]
 
@@ -32,24 +32,16 @@ if (files.length === 0) {
 // Each starts a whole cluster, which then mostly waits: it leaves time for the unit tests beside it. Long tests
 // have no others beside them, because some start a browser or load their cluster.
 const how = {
-  ...{ jobs: Number(values.jobs), again: Number(values.again), limitSeconds: 480 },
-  ...{
-    waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
-    waitingJobs: Number(values.jobs),
-    groupOf: partOf,
-    env: environment(),
-  },
+  jobs: Number(values.jobs),
+  again: Number(values.again),
+  limitSeconds: 480,
+  waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
+  waitingJobs: Number(values.jobs),
+  groupOf: partOf,
+  env: { ...testEnvironment(), PATH: pathWithTestPrograms(process.env.PATH) },
 };
 const failed = await runTests(files, how);
 process.exit(failed.length === 0 ? 0 : 1);
-
-function environment() {
-  // Tests start kubectl and etcdctl thousands of times. With fewer garbage collections, each needs less CPU time.
-  const env = { GOGC: '400', ...process.env, PATH: pathWithTestPrograms(process.env.PATH) };
-  // Each start of Node.js would read this file, which takes 60 ms. Only long tests fetch packages.
-  if (!files.some(isLong)) delete env.NODE_EXTRA_CA_CERTS;
-  return env;
-}
 
 function argumentsOrUsage() {
   const text = { type: 'string' };

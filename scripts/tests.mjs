@@ -7,6 +7,15 @@ const shownMax = 15;
 /** Lines of TAP that say that all is well. */
 const fine = /^\s*(ok \d+|1\.\.\d+|# Subtest|# time=|TAP version|$)/;
 
+/** Returns this process's environment, changed so that the thousands of commands in tests start cheaply. */
+export function testEnvironment() {
+  // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them (e2e/src/npm.ts).
+  const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
+  const forNpm = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
+  // With fewer garbage collections, kubectl, etcdctl and docker need less processor time.
+  return { GOGC: '400', ...rest, ...forNpm };
+}
+
 /**
  * Runs `files`, prints a line of TAP for each as it ends, with all that went wrong, and sums up; what a
  * single one says is printed as it says it. Answers the files that failed.

@@ -15,27 +15,47 @@ interface Harm {
   mend(): Promise<unknown>;
 }
 
-/** The commands of docs/compose.md. */
-async function harmsOf(cluster: ComposeCluster, service: string, ownNetwork: boolean): Promise<Harm[]> {
-  const { compose, network } = cluster;
-  const id = await cluster.container(service);
-  const start = () => compose('start', service);
+/** A container under test. */
+interface Victim {
+  /** Its name, or for `kubelab which` the leader or the active instance, if the kind has one. */
+  readonly target: string;
+  readonly ownNetwork: boolean;
+}
+
+/** A victim with the service of Compose that its target stands for at present. */
+type Chosen = Victim & { readonly service: string };
+
+/** The commands of docs/compose.md. Each hits all victims together. */
+async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Promise<Harm[]> {
+  const services = victims.map(({ service }) => service);
+  const compose = (command: string) => () => cluster.compose(command, ...services);
+  const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
   const harms: Harm[] = [
-    { title: 'kill', harm: () => compose('kill', service), mend: start },
-    { title: 'stop', harm: () => compose('stop', service), mend: start },
-    { title: 'pause', harm: () => pause(cluster, service), mend: () => compose('unpause', service) },
+    { title: 'kill', harm: compose('kill'), mend: compose('start') },
+    { title: 'stop', harm: compose('stop'), mend: compose('start') },
+    { title: 'pause', harm: pauseAll, mend: compose('unpause') },
   ];
   // It is the same as stop and start, unless others have to notice the short absence.
-  if (/^(etcd-raft|machine|node)-/.test(service))
-    harms.push({ title: 'restart', harm: () => compose('restart', service), mend: async () => undefined });
-  if (!ownNetwork) return harms;
-  const ip = await docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', id);
+  if (services.some((service) => /^(etcd-raft|machine|node)-/.test(service)))
+    harms.push({ title: 'restart', harm: compose('restart'), mend: async () => undefined });
+  const connected = await Promise.all(
+    victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => addressOf(cluster, service)),
+  );
+  if (connected.length === 0) return harms;
+  const { network } = cluster;
   const disconnect = {
     title: 'disconnect',
-    harm: () => docker('network', 'disconnect', network, id),
-    mend: () => docker('network', 'connect', '--ip', ip.trim(), network, id),
+    harm: () => Promise.all(connected.map(({ id }) => docker('network', 'disconnect', network, id))),
+    mend: () =>
+      Promise.all(connected.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
   };
   return [...harms, disconnect];
+}
+
+async function addressOf(cluster: ComposeCluster, service: string): Promise<{ id: string; ip: string }> {
+  const id = await cluster.container(service);
+  const ip = await docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', id);
+  return { id, ip: ip.trim() };
 }
 
 /**
@@ -54,12 +74,6 @@ async function pause(cluster: ComposeCluster, service: string): Promise<void> {
   await cluster.compose('pause', service);
 }
 
-interface Victim {
-  /** For `kubelab which`: the leader or the active instance, if the kind has one. */
-  readonly target: string;
-  readonly ownNetwork: boolean;
-}
-
 function victimOf(instance: Instance): Victim {
   const { kind, elected } = instance.description;
   const target = kind === 'etcd-raft' ? 'leader' : elected ? `active ${kind}` : instance.name;
@@ -75,6 +89,14 @@ const victims: readonly Victim[] = [
   { target: 'machine-2', ownNetwork: true },
   { target: 'supervisor', ownNetwork: true },
 ];
+
+/** Neither writes nor requests pass through these. They fail together, which saves minutes. */
+const together = [/^active /, /^(dns|chaos|history|dashboard)-/];
+const groups: readonly (readonly Victim[])[] = [
+  ...victims.filter(({ target }) => !together.some((kinds) => kinds.test(target))).map((victim) => [victim]),
+  ...together.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
+];
+const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith('active ');
 
 export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   const credentials = credentialsOf(cluster.kubeconfig);
@@ -101,24 +123,30 @@ function untilTakenOver(cluster: ComposeCluster, role: string, former: string): 
   return until(`another one is the ${role}`, isOther, { timeoutMs: patienceMs });
 }
 
-const everyKind = victims.map(
-  ({ target, ownNetwork }, index): Row => ({
-    title: `Docker's faults on ${target}, under load`,
+const everyKind = groups.map(
+  (group, index): Row => ({
+    title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {
-      const isRole = target === 'leader' || target.startsWith('active ');
-      const service = isRole ? await holderOf(cluster, target) : target;
+      const chosen: Chosen[] = [];
+      for (const victim of group)
+        chosen.push({
+          ...victim,
+          service: isRole(victim) ? await holderOf(cluster, victim.target) : victim.target,
+        });
+      const hits = (name: string) => chosen.some(({ service }) => service === name);
       const { writes, requests } = startLoad(cluster, `w${index}`);
       t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
       const outages: string[] = [];
-      for (const { title, harm, mend } of await harmsOf(cluster, service, ownNetwork)) {
+      for (const { title, harm, mend } of await harmsOf(cluster, chosen)) {
         await harm();
         const harmedMs = performance.now();
         // These two have the published ports, and exist only once.
-        if (service !== 'endpoint-0') await goesOn(`after ${title}, writes`, writes, harmedMs);
-        if (service !== 'load-balancer-0') await goesOn(`after ${title}, requests`, requests, harmedMs);
+        if (!hits('endpoint-0')) await goesOn(`after ${title}, writes`, writes, harmedMs);
+        if (!hits('load-balancer-0')) await goesOn(`after ${title}, requests`, requests, harmedMs);
         // A silent holder of a Lease keeps it for 15 s, which the simulation checks (sim/test).
-        if (isRole && (title === 'kill' || target === 'leader') && title !== 'restart')
-          await untilTakenOver(cluster, target, service);
+        for (const { target, service } of chosen.filter(isRole))
+          if ((title === 'kill' || target === 'leader') && title !== 'restart')
+            await untilTakenOver(cluster, target, service);
         await mend();
         const mendedMs = performance.now();
         await cluster.untilReady();
@@ -131,7 +159,7 @@ const everyKind = victims.map(
       t.same(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, and ends with it.
-      if (service === 'chaos-0') await cluster.kubelab('verdict', 'start');
+      if (hits('chaos-0')) await cluster.kubelab('verdict', 'start');
       await untilClean(cluster);
       t.pass('the verdict is clean');
     },

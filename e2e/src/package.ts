@@ -1,11 +1,11 @@
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from './cluster.js';
-import { mustRun } from './run.js';
+import { npm } from './npm.js';
 
 /** Writes the package of this checkout to `file`. Its files are in the folder `package` of the archive. */
 export async function packKubelab(file: string): Promise<void> {
   const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(file)];
-  const printed = await mustRun('npm', args, { cwd: root, timeoutMs: 300_000 });
+  const printed = await npm(root, ...args);
   renameSync(join(dirname(file), printed.trim().split('\n').at(-1) ?? ''), file);
 }

@@ -11,6 +11,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { root } from '../src/cluster.js';
+import { npm } from '../src/npm.js';
+import { packKubelab } from '../src/package.js';
 import { mustRun } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/turns.js';
 
@@ -31,7 +33,7 @@ async function installed(t: Test, name: string, source: string): Promise<string>
   const project = join(folder, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
-  await mustRun('npm', ['install', '--no-audit', '--no-fund', source], { cwd: project, ...patience });
+  await npm(project, 'install', '--no-audit', '--no-fund', source);
   const packages = readdirSync(join(project, 'node_modules')).filter((one) => !one.startsWith('.'));
   t.same(packages, ['kubelab'], 'it brings no other package');
   return project;
@@ -51,10 +53,9 @@ async function works(t: Test, project: string): Promise<void> {
 }
 
 t.test('the file of npm pack contains the command, the library and its types', async (t) => {
-  const pack = ['pack', '--ignore-scripts', '--json', '--pack-destination', folder];
-  await mustRun('npm', pack, { cwd: root, ...patience });
-  const file = readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? '';
-  const project = await installed(t, 'from-file', join(folder, file));
+  const file = join(folder, 'kubelab.tgz');
+  await packKubelab(file);
+  const project = await installed(t, 'from-file', file);
   await works(t, project);
 
   const kubelab = (...args: string[]) =>

@@ -13,7 +13,9 @@ const steps = [
     name: 'dead code and unused dependencies',
     command: bin('knip'),
     args: [
-      ...['--no-progress', '--no-config-hints', '--include'],
+      '--no-progress',
+      '--no-config-hints',
+      '--include',
       'files,exports,dependencies,unlisted,unresolved,duplicates',
     ],
   },

@@ -30,7 +30,9 @@ function valueFields(name) {
   return (messages[name] ?? '').split(' ').flatMap((entry) => {
     const [, field = '', type = ''] = /^\d+([^:]+):(.+)$/.exec(entry) ?? [];
     if (field !== '^') return values.has(type) ? [field] : [];
-    const found = [scope, 'meta/v1', 'core/v1'].find((one) => messages[`${one}.${type}`] !== undefined);
+    const found = [scope, 'meta/v1', 'core/v1'].find(
+      (candidate) => messages[`${candidate}.${type}`] !== undefined,
+    );
     return found === undefined ? [] : valueFields(`${found}.${type}`);
   });
 }

@@ -80,7 +80,7 @@ function fieldsOf(definition) {
       options.push(`merge=${property['x-kubernetes-patch-merge-key']}`);
     if (property['x-kubernetes-patch-strategy'] !== undefined)
       options.push(`strategy=${property['x-kubernetes-patch-strategy']}`);
-    if (Array.isArray(property.enum) && property.enum.every((one) => /^[\w.:/-]+$/.test(String(one))))
+    if (Array.isArray(property.enum) && property.enum.every((value) => /^[\w.:/-]+$/.test(String(value))))
       options.push(`enum=${property.enum.join('|')}`);
     if (isTellingDefault(property.default)) options.push(`default=${JSON.stringify(property.default)}`);
     return [name, typeOf(property), ...options].join(' ');
@@ -143,7 +143,7 @@ for (const [path, operations] of Object.entries(paths ?? {})) {
 function schemaOf({ group, version, kind }) {
   return Object.keys(schema).find((name) =>
     definitions[name]['x-kubernetes-group-version-kind']?.some(
-      (one) => one.group === group && one.version === version && one.kind === kind,
+      (type) => type.group === group && type.version === version && type.kind === kind,
     ),
   );
 }

@@ -79,11 +79,11 @@ function typeOf(go, scope) {
   if (aliases.has(go)) return aliases.get(go);
   const name = go.split('.').at(-1);
   if (special.has(name)) return name;
-  const scopes = go.includes('.') ? [...sources.keys()].filter((one) => one !== scope) : [scope];
+  const scopes = go.includes('.') ? [...sources.keys()].filter((other) => other !== scope) : [scope];
   const order = ['meta/v1', 'core/v1', ...scopes];
-  for (const one of go.includes('.') ? order : scopes) {
-    if (structs.has(`${one}.${name}`)) return name;
-    if (aliases.has(`${one}.${name}`)) return typeOf(aliases.get(`${one}.${name}`), one);
+  for (const candidate of go.includes('.') ? order : scopes) {
+    if (structs.has(`${candidate}.${name}`)) return name;
+    if (aliases.has(`${candidate}.${name}`)) return typeOf(aliases.get(`${candidate}.${name}`), candidate);
   }
   throw new Error(`the type ${go} in ${scope} is not known`);
 }

@@ -13,8 +13,8 @@ const texts = /^(licen[cs]e|copying|notice|copyright)/i;
  */
 export function licensesOf(modules) {
   const packages = [...new Set(modules.flatMap(packageOf))].map(read);
-  const ids = new Map(packages.map((one) => [`${one.name} ${one.version}`, one]));
-  const parts = [...ids].sort(([a], [b]) => (a < b ? -1 : 1)).map(([id, one]) => partOf(id, one));
+  const ids = new Map(packages.map((bundled) => [`${bundled.name} ${bundled.version}`, bundled]));
+  const parts = [...ids].sort(([a], [b]) => (a < b ? -1 : 1)).map(([id, bundled]) => partOf(id, bundled));
   return `This program contains the following packages.\n\n${parts.join('\n')}`;
 }
 
@@ -33,7 +33,7 @@ function read(folder) {
   const text = files.map(
     (file) => readFileSync(join(folder, file), 'utf8').split('\n# Licenses of bundled')[0],
   );
-  return { name, version, license, text: text.map((one) => one.trim()).join('\n\n') };
+  return { name, version, license, text: text.map((part) => part.trim()).join('\n\n') };
 }
 
 function partOf(id, { license, text }) {

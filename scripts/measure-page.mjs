@@ -79,7 +79,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
   const perEdge = Math.max(1, Math.round(Number(rate) / framesPerSecond / edges.length));
   const names = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
-  const told = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
+  const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
   // The page gets the cluster's real states, but not its traffic.
   server.onMessage((text) => {
@@ -89,7 +89,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
     const flow = [];
     const count = Math.round(Number(rate) / framesPerSecond / perEdge);
     for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % kinds.length, perEdge, 400);
-    socket.send(JSON.stringify({ traffic: { ...(isFirst ? names : told), flow } }));
+    socket.send(JSON.stringify({ traffic: { ...(isFirst ? names : noNewNames), flow } }));
     isFirst = false;
   }, 1_000 / framesPerSecond);
   socket.onClose(() => clearInterval(timer));

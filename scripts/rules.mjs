@@ -39,23 +39,37 @@ const ranks = [
  */
 const layers = {
   'services/apiserver/src/': [
-    ...['request', 'storage', 'protobuf', 'auth', 'cel', 'webhook', 'admission', 'registry', 'printers'],
-    ...['openapi', 'crd', 'flow', 'streaming', 'kubelets', 'endpoints', 'faults', 'aggregation', 'transport'],
+    'request',
+    'storage',
+    'protobuf',
+    'auth',
+    'cel',
+    'webhook',
+    'admission',
+    'registry',
+    'printers',
+    'openapi',
+    'crd',
+    'flow',
+    'streaming',
+    'kubelets',
+    'endpoints',
+    'faults',
+    'aggregation',
+    'transport',
   ],
   'services/kubelet/src/': [
-    ...[
-      'machine',
-      'log',
-      'runtime',
-      'stats',
-      'probes',
-      'pod',
-      'csi',
-      'node',
-      'streaming',
-      'hollow',
-      'backup',
-    ],
+    'machine',
+    'log',
+    'runtime',
+    'stats',
+    'probes',
+    'pod',
+    'csi',
+    'node',
+    'streaming',
+    'hollow',
+    'backup',
   ],
 };
 
@@ -146,7 +160,7 @@ function checkDocs() {
       if (!files.some((file) => file.endsWith(`/${path}`)))
         report(name, lineOf(index), `names ${path}, which does not exist`);
     for (const { member, path, index } of namedMembers(text)) {
-      const own = files.filter((one) => one.endsWith(`/${path}`));
+      const own = files.filter((file) => file.endsWith(`/${path}`));
       if (own.length > 0 && !own.some((file) => isDefined(member.split('.').at(-1), file)))
         report(name, lineOf(index), `names ${member}, which ${path} does not define`);
     }

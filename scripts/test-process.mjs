@@ -35,11 +35,11 @@ export async function runFile(file, { limitSeconds, env, live, daemons }) {
   );
   const { code, cpuSeconds } = await process_.ended;
   clearTimeout(hangs);
-  const said = (what) => Number(output.match(new RegExp(`^# \\{ .*${what}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
+  const countOf = (what) => Number(output.match(new RegExp(`^# \\{ .*${what}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
   const tookMs = performance.now() - startedMs;
   // tap exits with 0 if `t.before()` fails while several tests wait for it.
   const ok = code === 0 && !/^not ok /m.test(output);
-  return { file, ok, output, tookMs, cpuSeconds, passed: said('pass'), failed: said('fail') };
+  return { file, ok, output, tookMs, cpuSeconds, passed: countOf('pass'), failed: countOf('fail') };
 }
 
 /**
@@ -105,7 +105,9 @@ export const leftOpenCode = 7;
 function startTests(args, { env, onText, daemons }) {
   const [shell, ...shellArguments] = timed;
   const child = spawn(shell, [...shellArguments, process.execPath, ...nodeFlags, ...args], {
-    ...{ cwd: root, env, detached: true },
+    cwd: root,
+    env,
+    detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   });
   daemons.watch(child.pid);

@@ -33,10 +33,10 @@ export async function runTests(files, options) {
   const how = { limitSeconds, env, live: files.length === 1, daemons };
   const tell = (result, last) => {
     results.push(result);
-    const told = `${results.length} - ${result.file} # ${timesOf(result)}, ${result.passed} passed`;
-    if (result.ok) return console.log(`ok ${told}`);
+    const summary = `${results.length} - ${result.file} # ${timesOf(result)}, ${result.passed} passed`;
+    if (result.ok) return console.log(`ok ${summary}`);
     const wrong = result.output.split('\n').filter((line) => !fine.test(line));
-    console.log([...wrong, `not ok ${told}`].map((line) => (last ? line : `# ${line}`)).join('\n'));
+    console.log([...wrong, `not ok ${summary}`].map((line) => (last ? line : `# ${line}`)).join('\n'));
   };
   const runAll = async (groups, workers, last) => {
     const broken = [];
@@ -73,7 +73,7 @@ export async function runTests(files, options) {
     const first = broken;
     broken = [];
     for (const file of first) broken.push(...(await runAll([[file]], 1, true)));
-    for (const file of first.filter((one) => !broken.includes(one)))
+    for (const file of first.filter((name) => !broken.includes(name)))
       console.log(`# FLAKY: ${file} failed, and passed alone: the test or the code needs mending`);
   }
   daemons.stop();
@@ -103,8 +103,8 @@ const timesOf = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CP
 /** Shows where the time of a run went. */
 function tellSlowest(results) {
   if (results.length === 1) return;
-  const cpuSeconds = results.reduce((sum, one) => sum + one.cpuSeconds, 0);
+  const cpuSeconds = results.reduce((sum, result) => sum + result.cpuSeconds, 0);
   console.log(`# most processor time, of ${cpuSeconds.toFixed(0)} s in all:`);
   const most = results.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, shownMax);
-  for (const one of most) console.log(`#   ${one.file}: ${timesOf(one)}`);
+  for (const result of most) console.log(`#   ${result.file}: ${timesOf(result)}`);
 }

@@ -52,8 +52,11 @@ export interface PkiFiles {
 export function pkiFiles(directory: string): PkiFiles {
   const file = (name: string) => join(directory, name);
   return {
-    ...{ ca: file('ca.crt'), cert: file('etcd-raft-0.crt'), key: file('etcd-raft-0.key') },
-    ...{ clientCert: file(`${adminName}.crt`), clientKey: file(`${adminName}.key`) },
+    ca: file('ca.crt'),
+    cert: file('etcd-raft-0.crt'),
+    key: file('etcd-raft-0.key'),
+    clientCert: file(`${adminName}.crt`),
+    clientKey: file(`${adminName}.key`),
   };
 }
 
@@ -101,11 +104,25 @@ export function startMember(options: MemberOptions): Promise<StoreProcess> {
   const { name, dataDirectory, pki, ports, flags = [] } = options;
   const args = [
     join(root, 'dist/etcd-raft.mjs'),
-    ...['--name', name, '--listen', `127.0.0.1:${ports.peer}`],
-    ...['--listen-client', `127.0.0.1:${ports.client}`],
-    ...['--ca-file', pki.ca, '--cert-file', pki.cert, '--key-file', pki.key],
-    ...['--data-dir', dataDirectory, '--log-level', 'warn'],
-    ...['--initial-cluster', initialClusterOf(options), ...flags],
+    '--name',
+    name,
+    '--listen',
+    `127.0.0.1:${ports.peer}`,
+    '--listen-client',
+    `127.0.0.1:${ports.client}`,
+    '--ca-file',
+    pki.ca,
+    '--cert-file',
+    pki.cert,
+    '--key-file',
+    pki.key,
+    '--data-dir',
+    dataDirectory,
+    '--log-level',
+    'warn',
+    '--initial-cluster',
+    initialClusterOf(options),
+    ...flags,
   ];
   const endpoint = `https://127.0.0.1:${ports.client}`;
   return started(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTls(pki) });
@@ -120,8 +137,15 @@ export async function restoreMember(
   const { name, dataDirectory, snapshot, restoreFlags = [] } = options;
   const result = await run(process.execPath, [
     join(root, 'dist/etcd-raft-restore.mjs'),
-    ...['--snapshot', snapshot, '--name', name, '--data-dir', dataDirectory],
-    ...['--initial-cluster', initialClusterOf(options), ...restoreFlags],
+    '--snapshot',
+    snapshot,
+    '--name',
+    name,
+    '--data-dir',
+    dataDirectory,
+    '--initial-cluster',
+    initialClusterOf(options),
+    ...restoreFlags,
   ]);
   if (result.code !== 0) throw new Error(result.stderr);
   return result;
@@ -141,14 +165,31 @@ export function startEtcd(
     pki === undefined
       ? []
       : [
-          ...['--cert-file', pki.cert, '--key-file', pki.key],
-          ...['--trusted-ca-file', pki.ca, '--client-cert-auth=true'],
+          '--cert-file',
+          pki.cert,
+          '--key-file',
+          pki.key,
+          '--trusted-ca-file',
+          pki.ca,
+          '--client-cert-auth=true',
         ];
   const args = [
-    ...['--name', name, '--data-dir', dataDirectory, '--unsafe-no-fsync=true'],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-    ...['--initial-cluster', `${name}=${peer}`, ...tls],
+    '--name',
+    name,
+    '--data-dir',
+    dataDirectory,
+    '--unsafe-no-fsync=true',
+    '--listen-client-urls',
+    client,
+    '--advertise-client-urls',
+    client,
+    '--listen-peer-urls',
+    peer,
+    '--initial-advertise-peer-urls',
+    peer,
+    '--initial-cluster',
+    `${name}=${peer}`,
+    ...tls,
   ];
   return started('etcd', args, { ETCDCTL_ENDPOINTS: client, ...(pki === undefined ? {} : clientTls(pki)) });
 }
@@ -167,8 +208,8 @@ async function started(
   environment: Readonly<Record<string, string>>,
 ): Promise<StoreProcess> {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'] });
-  const said: Buffer[] = [];
-  child.stderr.on('data', (chunk: Buffer) => said.push(chunk));
+  const errors: Buffer[] = [];
+  child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
   const etcdctl = createEtcdctl(environment);
   const impatient = createEtcdctl({ ...environment, ETCDCTL_COMMAND_TIMEOUT: '1s' });
   const store = { etcdctl, stop: () => ended(child) };
@@ -176,7 +217,7 @@ async function started(
     await until(
       `${command} answers`,
       async () => {
-        if (child.exitCode !== null) throw new Error(Buffer.concat(said).toString());
+        if (child.exitCode !== null) throw new Error(Buffer.concat(errors).toString());
         const { code, stderr } = await impatient.result('endpoint', 'status');
         if (code !== 0) throw new Error(stderr);
         return true;

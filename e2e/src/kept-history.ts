@@ -14,8 +14,18 @@ interface Cluster {
 
 /** The kinds of steps from a killed node to the recovery, without those of whoever killed it. */
 export const nodeChain = [
-  ...['component.ended', 'node.missed', 'node.lost', 'node.notReady', 'node.tainted', 'pod.evicted'],
-  ...['pod.created', 'pod.bound', 'pod.started', 'pod.ready', 'endpoint.added', 'proxy.added'],
+  'component.ended',
+  'node.missed',
+  'node.lost',
+  'node.notReady',
+  'node.tainted',
+  'pod.evicted',
+  'pod.created',
+  'pod.bound',
+  'pod.started',
+  'pod.ready',
+  'endpoint.added',
+  'proxy.added',
 ];
 
 export const mainChainOf = ({ steps }: Incident): string[] =>

@@ -57,11 +57,15 @@ export async function startRealControlPlane(flags: readonly string[] = []): Prom
   };
   const output = run('kube-apiserver', apiserver, [
     `--etcd-servers=http://127.0.0.1:${ports.client}`,
-    ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
+    '--bind-address=127.0.0.1',
+    '--advertise-address=127.0.0.1',
+    `--secure-port=${port}`,
     // The Endpoints of the Service `kubernetes` may not have a loopback address.
     '--endpoint-reconciler-type=none',
-    ...[`--tls-cert-file=${file('apiserver.crt')}`, `--tls-private-key-file=${file('apiserver.key')}`],
-    ...[`--client-ca-file=${file('ca.crt')}`, '--authorization-mode=Node,RBAC'],
+    `--tls-cert-file=${file('apiserver.crt')}`,
+    `--tls-private-key-file=${file('apiserver.key')}`,
+    `--client-ca-file=${file('ca.crt')}`,
+    '--authorization-mode=Node,RBAC',
     '--service-account-issuer=https://kubernetes.default.svc',
     `--service-account-key-file=${file('tokens.key')}`,
     `--service-account-signing-key-file=${file('tokens.key')}`,

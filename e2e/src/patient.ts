@@ -63,11 +63,11 @@ export class Patient {
   }
 
   component(name: string): Promise<Component> {
-    return this.#find(`called ${name}`, (one) => one.name === name);
+    return this.#find(`called ${name}`, (component) => component.name === name);
   }
 
   withRole(kind: string, role: string): Promise<Component> {
-    return this.#find(`${role} ${kind}`, (one) => one.kind === kind && one.role === role);
+    return this.#find(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
   }
 
   async suffers(name: string): Promise<Suffered> {

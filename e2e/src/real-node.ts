@@ -53,8 +53,21 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
   const pid = childOf(childOf(holder.pid ?? 0));
   const inside = (line: string) => [
-    ...['--target', String(pid), '--mount', '--net', '--uts', '--ipc', '--cgroup', '--pid', '--'],
-    ...['env', '-i', `PATH=${programs.join(':')}:/usr/sbin:/usr/bin:/sbin:/bin`, 'TMPDIR=/run', 'sh', '-ec'],
+    '--target',
+    String(pid),
+    '--mount',
+    '--net',
+    '--uts',
+    '--ipc',
+    '--cgroup',
+    '--pid',
+    '--',
+    'env',
+    '-i',
+    `PATH=${programs.join(':')}:/usr/sbin:/usr/bin:/sbin:/bin`,
+    'TMPDIR=/run',
+    'sh',
+    '-ec',
     `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${line}`,
   ];
   const daemons: Background[] = [];

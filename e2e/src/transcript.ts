@@ -87,7 +87,7 @@ export function mismatch(
   const pattern = expected.map((line) => (line.trim() === '...' ? '...' : linePattern(line, namespace)));
   if (matches(pattern, printed, 0, 0)) return undefined;
   // Only for the message: the first line that differs before any `...`.
-  const differs = pattern.findIndex((one, index) => one === '...' || !fits(one, printed[index]));
+  const differs = pattern.findIndex((line, index) => line === '...' || !fits(line, printed[index]));
   return `line ${differs + 1}: expected ${expected[differs] ?? 'no more'}, printed ${printed[differs] ?? 'no more'}`;
 }
 
@@ -103,9 +103,9 @@ function matches(
   at: number,
   from: number,
 ): boolean {
-  const one = pattern[at];
-  if (one === undefined) return from === printed.length;
-  if (one !== '...') return fits(one, printed[from]) && matches(pattern, printed, at + 1, from + 1);
+  const expected = pattern[at];
+  if (expected === undefined) return from === printed.length;
+  if (expected !== '...') return fits(expected, printed[from]) && matches(pattern, printed, at + 1, from + 1);
   for (let next = from; next <= printed.length; next += 1)
     if (matches(pattern, printed, at + 1, next)) return true;
   return false;

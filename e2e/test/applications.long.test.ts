@@ -37,8 +37,12 @@ const images = {
     programs: ['/usr/sbin/nginx'],
     files: {
       ...accounts,
-      ...{ 'etc/nginx.conf': nginxConfiguration, 'var/www/index.html': 'welcome\n' },
-      ...{ 'var/lib/nginx/.keep': '', 'var/log/nginx/.keep': '', 'var/lock/.keep': '', 'run/.keep': '' },
+      'etc/nginx.conf': nginxConfiguration,
+      'var/www/index.html': 'welcome\n',
+      'var/lib/nginx/.keep': '',
+      'var/log/nginx/.keep': '',
+      'var/lock/.keep': '',
+      'run/.keep': '',
     },
     config: { Cmd: ['/usr/sbin/nginx', '-c', '/etc/nginx.conf', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
   },
@@ -91,11 +95,15 @@ require('http').createServer((request, answer) => {
 
 const part = (name: string, port: number, replicas: number, container: object, service: object = {}) => [
   {
-    ...{ apiVersion: 'v1', kind: 'Service', metadata: { name } },
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name },
     spec: { selector: { app: name }, ports: [{ port }], ...service },
   },
   {
-    ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name } },
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
     spec: {
       replicas,
       selector: { matchLabels: { app: name } },

@@ -27,7 +27,8 @@ t.test('an unusable data directory is refused with one line', async (t) => {
     'up',
     '--detach',
     // Otherwise, a machine that allows no containers adds a note.
-    ...['--runtime', 'process'],
+    '--runtime',
+    'process',
     '--data',
     join(folder, 'file/inside'),
   );

@@ -41,7 +41,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
   );
   t.match(await kubectl('get', 'csr', 'jane'), /Approved,Issued/);
   writeFileSync(at('jane.crt'), Buffer.from(certificate, 'base64'));
-  const told = await mustRun('openssl', [
+  const details = await mustRun('openssl', [
     'x509',
     '-in',
     at('jane.crt'),
@@ -50,9 +50,9 @@ t.test('a certificate request that kubectl approves results in a working certifi
     '-ext',
     'extendedKeyUsage',
   ]);
-  t.match(told, /O\s*=\s*testers, CN\s*=\s*jane/);
-  t.match(told, /TLS Web Client Authentication/);
-  t.notMatch(told, /Server Authentication/);
+  t.match(details, /O\s*=\s*testers, CN\s*=\s*jane/);
+  t.match(details, /TLS Web Client Authentication/);
+  t.notMatch(details, /Server Authentication/);
 
   const pair = [`--client-certificate=${at('jane.crt')}`, `--client-key=${at('jane.key')}`];
   await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...pair);

@@ -112,9 +112,9 @@ t.test('disks and clocks', async () => {
 
 t.test('pods', async (t) => {
   const before = await echoPods();
-  const said = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
-  const gone = before.filter((pod) => said.includes(pod.replace('pod/', '')));
-  t.equal(gone.length, 2, said.trim());
+  const output = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
+  const gone = before.filter((pod) => output.includes(pod.replace('pod/', '')));
+  t.equal(gone.length, 2, output.trim());
   await eventually('others take their place', async () => {
     const now = await echoPods();
     return now.length === before.length && gone.every((pod) => !now.includes(pod));
@@ -136,6 +136,6 @@ t.test('after all faults the cluster is ready, and clients have seen only correc
   await patient.untilVerdictIsClean(t);
   const report: unknown = JSON.parse(await cluster.kubelab('chaos', 'report', 'f1', '-o', 'json'));
   t.match(report, { faultId: 'f1', leaderlessMs: Number, lostWrites: 0, failedRequests: Number });
-  const told = await cluster.kubelab('chaos', 'report', 'f1');
-  t.match(told, /^kill leader: observed for .*\n {2}without a leader for [\d.]+ m?s; /);
+  const reportText = await cluster.kubelab('chaos', 'report', 'f1');
+  t.match(reportText, /^kill leader: observed for .*\n {2}without a leader for [\d.]+ m?s; /);
 });

@@ -410,15 +410,15 @@ t.test('exec, attach, logs and ports of a pod', async (t) => {
   t.equal(err(), 'err\n');
 
   const logs = new PassThrough();
-  const said = collected(logs);
+  const logText = collected(logs);
   const following = await new Log(config).log(namespace, 'box', 'side', logs, { follow: true });
-  await until('the log begins', async () => said().includes('begin'), { timeoutMs: patienceMs });
+  await until('the log begins', async () => logText().includes('begin'), { timeoutMs: patienceMs });
   const [heard, typed] = [new PassThrough(), new PassThrough()];
   const text = collected(heard);
   const attached = await new Attach(config).attach(namespace, 'box', 'side', heard, null, typed, false);
   typed.write('hello\n');
   await until('the container answers', async () => text().includes('got hello'), { timeoutMs: patienceMs });
-  await until('the log goes on', async () => said().includes('got hello'), { timeoutMs: patienceMs });
+  await until('the log goes on', async () => logText().includes('got hello'), { timeoutMs: patienceMs });
   attached.close();
   following.abort();
 

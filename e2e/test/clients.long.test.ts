@@ -165,7 +165,8 @@ t.test(
     const address = '127.0.0.1:19090';
     const prometheus = runInBackground(await fetchPrometheus(), [
       `--config.file=${write('prometheus.yml', JSON.stringify({ scrape_configs: jobs }))}`,
-      ...[`--storage.tsdb.path=${join(folder, 'series')}`, `--web.listen-address=${address}`],
+      `--storage.tsdb.path=${join(folder, 'series')}`,
+      `--web.listen-address=${address}`,
     ]);
     t.teardown(() => prometheus.stop());
     const untilFound = (wanted: Readonly<Record<string, number>>) =>

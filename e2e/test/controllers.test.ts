@@ -55,8 +55,8 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
 
   await t.test('the job ran each index once', async (t) => {
     await kubectl('wait', '--for=condition=Complete', 'job/work', '--timeout=60s');
-    const said = await kubectl('logs', '-l', 'job-name=work', '--prefix=false');
-    t.same(said.trim().split('\n').sort(), ['index 0', 'index 1', 'index 2']);
+    const logs = await kubectl('logs', '-l', 'job-name=work', '--prefix=false');
+    t.same(logs.trim().split('\n').sort(), ['index 0', 'index 1', 'index 2']);
   });
 
   await t.test('the StatefulSet created its pods in order', async (t) => {

@@ -252,7 +252,7 @@ t.test('custom resources with kubectl', async (t) => {
           'spec.maintenancePort in body must be of type integer,string: "boolean"',
         ],
       ];
-      for (const [spec, said] of cases) t.match(await refused(database('small', spec)), said);
+      for (const [spec, message] of cases) t.match(await refused(database('small', spec)), message);
       t.match(await kubectl('get', 'pgc', '--field-selector=spec.mode=primary', '-o', 'name'), /small/);
       const ready = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
       await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', ready);

@@ -196,8 +196,8 @@ t.test('a component is killed on the page, which shows its recovery', async (t) 
   await page.locator('[data-component=scheduler-0] .node-restarts').waitFor({ timeout: patienceMs });
   await page.locator('[data-component=scheduler-0].node-running').waitFor({ timeout: patienceMs });
   t.not((await cluster.component('scheduler-0')).pid, before, 'another process');
-  const told = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was started again)/ });
-  await told.first().waitFor({ timeout: patienceMs });
+  const notice = page.locator('.happenings li', { hasText: /scheduler-0 (is back after|was started again)/ });
+  await notice.first().waitFor({ timeout: patienceMs });
   await open('#/chaos');
   await page.locator('.fault-past', { hasText: 'scheduler-0' }).first().waitFor();
 });
@@ -283,9 +283,9 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
     await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     const submit = page.locator('.fault-submit');
-    const said = page.locator('.chaos-message', { hasText: `${await submit.textContent()}: done` });
+    const confirmation = page.locator('.chaos-message', { hasText: `${await submit.textContent()}: done` });
     await submit.click();
-    const [id = ''] = /f\d+/.exec((await said.textContent()) ?? '') ?? [];
+    const [id = ''] = /f\d+/.exec((await confirmation.textContent()) ?? '') ?? [];
     const hasText = `${id} ·`;
     if (healedBy !== undefined) {
       const active = page.locator('.fault-active', { hasText });
@@ -424,12 +424,12 @@ t.test('by keyboard: every button of the page has a name', async (t) => {
       .evaluateAll((all) =>
         all
           .filter(
-            (one) =>
-              (one.textContent ?? '').trim() === '' &&
-              !one.hasAttribute('aria-label') &&
-              one.closest('label') === null,
+            (control) =>
+              (control.textContent ?? '').trim() === '' &&
+              !control.hasAttribute('aria-label') &&
+              control.closest('label') === null,
           )
-          .map((one) => one.outerHTML),
+          .map((control) => control.outerHTML),
       );
     t.same(nameless, [], view);
   }

@@ -57,8 +57,8 @@ let urls: readonly string[] = [];
 let load: ServiceLoad;
 
 function noneFailed(t: Test, during: string): void {
-  const said = load.failures().map(({ what }) => what);
-  t.same(said, [], `no request failed ${during} (${load.answered()} were answered)`);
+  const errors = load.failures().map(({ what }) => what);
+  t.same(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
 }
 
 async function nodesOfPods(): Promise<string[]> {
@@ -147,8 +147,8 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   await kubectl('wait', '--for=condition=Ready=Unknown', 'node/node-1', '--timeout=30s');
   const failures = load.failures();
   const afterMs = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
-  const told = failures.map(({ what }, at) => `${afterMs[at]} ms: ${what}`).join('\n');
-  t.ok(Math.max(0, ...afterMs) < outageMsMax, `failed after the kill:\n${told}`);
+  const timeline = failures.map(({ what }, at) => `${afterMs[at]} ms: ${what}`).join('\n');
+  t.ok(Math.max(0, ...afterMs) < outageMsMax, `failed after the kill:\n${timeline}`);
   const known = failures.length;
 
   await cluster.kubelab('start', 'node-1', '--whole-node');

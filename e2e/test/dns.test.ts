@@ -12,7 +12,9 @@ const patience = { timeoutMs: 60_000, everyMs: 50 };
 const labels = { app: 'echo' };
 const containers = [{ name: 'echo', image: 'kubelab/echo', ports: [{ containerPort: 8080 }] }];
 const service = (name: string, spec: object) => ({
-  ...{ apiVersion: 'v1', kind: 'Service', metadata: { name } },
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
   spec: { selector: labels, ports: [{ name: 'http', port: 8080 }], ...spec },
 });
 const objects = [

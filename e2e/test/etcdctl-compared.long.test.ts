@@ -49,12 +49,12 @@ async function tell(store: StoreProcess, { args, input = '' }: Command): Promise
   const { code, stdout, stderr } = await run('etcdctl', named, { env: store.etcdctl.environment, input });
   const [, granted] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
   if (args.includes('grant') && granted !== undefined) leases.set(store, [...known, granted]);
-  const plain = (said: string) =>
+  const plain = (output: string) =>
     (leases.get(store) ?? [])
       .reduce(
         (text, id, at) =>
           text.replaceAll(id, `LEASE${at}`).replaceAll(String(BigInt(`0x${id}`)), `LEASE${at}`),
-        said,
+        output,
       )
       .replaceAll(/"(cluster_id|member_id|raft_term)":\d+/g, '"$1":0')
       .replaceAll(/"(ClusterID|MemberID|RaftTerm|Lease)" : \d+/g, '"$1" : 0')
@@ -86,9 +86,13 @@ const command = (...args: readonly string[]): Command => ({ args });
 const words = (line: string): Command => ({ args: line.split(' ') });
 
 async function same(t: Tap, commands: readonly Command[]): Promise<void> {
-  for (const one of commands) {
-    const [own, etcd] = await Promise.all(stores.map((store) => tell(store, one)));
-    t.same(own, etcd, `etcdctl ${one.args.join(' ').slice(0, 100)} ${(one.input ?? '').slice(0, 60)}`);
+  for (const command of commands) {
+    const [own, etcd] = await Promise.all(stores.map((store) => tell(store, command)));
+    t.same(
+      own,
+      etcd,
+      `etcdctl ${command.args.join(' ').slice(0, 100)} ${(command.input ?? '').slice(0, 60)}`,
+    );
   }
 }
 
@@ -141,7 +145,7 @@ t.test('keys', async (t) => {
       { args: ['put', 'fits'], input: 'x'.repeat(1_400_000) },
       words('del fits'),
       words('endpoint hashkv -w json'),
-    ].filter((one) => one.args[1] !== 'hashkv'),
+    ].filter((command) => command.args[1] !== 'hashkv'),
   );
 });
 

@@ -149,9 +149,17 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
 
   const other = await member('real');
   await plain(
-    ...['snapshot', 'restore', path('own.db'), '--name', other.name, '--data-dir', other.dataDirectory],
-    ...['--initial-cluster', `${other.name}=${etcdPeerUrl(other)}`],
-    ...['--initial-advertise-peer-urls', etcdPeerUrl(other)],
+    'snapshot',
+    'restore',
+    path('own.db'),
+    '--name',
+    other.name,
+    '--data-dir',
+    other.dataDirectory,
+    '--initial-cluster',
+    `${other.name}=${etcdPeerUrl(other)}`,
+    '--initial-advertise-peer-urls',
+    etcdPeerUrl(other),
   );
   await verify(t, await keep(startEtcd(other)), filled);
 

@@ -172,13 +172,13 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
   );
   const status: EndpointStatus[] = await json('endpoint', 'status');
   t.equal(status.length, 3);
-  t.equal(new Set(status.map((one) => one.Status.leader)).size, 1);
-  for (const { Status: one } of status) {
-    t.match(one.version, /^3\.\d+\.\d+$/);
-    t.ok(one.header.revision > 1 && one.header.member_id > 0);
-    t.ok(one.raftTerm > 0 && one.raftTerm === one.header.raft_term);
-    t.ok(one.raftIndex >= one.raftAppliedIndex && one.raftAppliedIndex > 0);
-    t.ok(one.dbSize >= one.dbSizeInUse && one.dbSizeInUse > 0);
+  t.equal(new Set(status.map((endpoint) => endpoint.Status.leader)).size, 1);
+  for (const { Status: memberStatus } of status) {
+    t.match(memberStatus.version, /^3\.\d+\.\d+$/);
+    t.ok(memberStatus.header.revision > 1 && memberStatus.header.member_id > 0);
+    t.ok(memberStatus.raftTerm > 0 && memberStatus.raftTerm === memberStatus.header.raft_term);
+    t.ok(memberStatus.raftIndex >= memberStatus.raftAppliedIndex && memberStatus.raftAppliedIndex > 0);
+    t.ok(memberStatus.dbSize >= memberStatus.dbSizeInUse && memberStatus.dbSizeInUse > 0);
   }
   t.match(await etcdctl('endpoint', 'status', '-w', 'table'), /ENDPOINT.*IS LEADER/);
   const { revision } = (await json('put', 'c', '1')).header;
@@ -195,7 +195,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
     'members hash alike',
     async () => {
       const hashes: { HashKV: { hash: number } }[] = await json('endpoint', 'hashkv');
-      return new Set(hashes.map((one) => one.HashKV.hash)).size === 1 && hashes.length === 3;
+      return new Set(hashes.map((answer) => answer.HashKV.hash)).size === 1 && hashes.length === 3;
     },
     { timeoutMs: 10_000 },
   );
@@ -204,8 +204,8 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
 t.test('member list, transfer of leadership, add and remove of a member that never started', async (t) => {
   t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
   const status: EndpointStatus[] = await json('endpoint', 'status');
-  const follower = status.find((one) => one.Status.leader !== one.Status.header.member_id);
-  const leader = status.find((one) => one.Status.leader === one.Status.header.member_id);
+  const follower = status.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
+  const leader = status.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
   const line = (await etcdctl('member', 'list'))
     .split('\n')
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
@@ -240,7 +240,9 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
   // Use the value that etcdctl printed, but with addresses in the form of kubelab's flag.
   const [, all = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added) ?? [];
   const learner = await startMember({
-    ...{ name, ports, initialCluster: all.replaceAll('https://', '') },
+    name,
+    ports,
+    initialCluster: all.replaceAll('https://', ''),
     dataDirectory: join(cluster.dataDirectory, name),
     pki: pkiFiles(join(cluster.dataDirectory, 'pki')),
     flags: ['--initial-cluster-state', 'existing'],
@@ -284,19 +286,19 @@ t.test('lock, elect, make-mirror', async (t) => {
   const mirror = runInBackground(
     'etcdctl',
     [
-      ...['make-mirror', '--prefix', 'from/', '--dest-prefix', 'to/'],
-      ...[
-        '--dest-cacert',
-        etcdctl.environment.ETCDCTL_CACERT ?? '',
-        '--dest-cert',
-        etcdctl.environment.ETCDCTL_CERT ?? '',
-      ],
-      ...[
-        '--dest-key',
-        etcdctl.environment.ETCDCTL_KEY ?? '',
-        '--dest-insecure-transport=false',
-        endpoint.replace('https://', ''),
-      ],
+      'make-mirror',
+      '--prefix',
+      'from/',
+      '--dest-prefix',
+      'to/',
+      '--dest-cacert',
+      etcdctl.environment.ETCDCTL_CACERT ?? '',
+      '--dest-cert',
+      etcdctl.environment.ETCDCTL_CERT ?? '',
+      '--dest-key',
+      etcdctl.environment.ETCDCTL_KEY ?? '',
+      '--dest-insecure-transport=false',
+      endpoint.replace('https://', ''),
     ],
     { env: etcdctl.environment },
   );

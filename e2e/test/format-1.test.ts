@@ -24,7 +24,9 @@ for (const [folder, backend] of [
     cpSync(join(released, folder), dataDirectory, { recursive: true });
     const member = async () =>
       startMember({
-        ...{ name: 'etcd-raft-0', dataDirectory, ports: await freePorts() },
+        name: 'etcd-raft-0',
+        dataDirectory,
+        ports: await freePorts(),
         pki: await memberPki(join(scratch, 'pki')),
         initialCluster: 'etcd-raft-0=127.0.0.1:26461',
         flags: ['--backend', backend],

@@ -35,7 +35,7 @@ spec:
 
 t.test('images from a registry', async (t) => {
   const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
-  for (const one of missing) t.comment(`the namespace runtime wants ${one}`);
+  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
   if (missing.length > 0) {
     t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     return;
@@ -127,12 +127,12 @@ t.test('images from a registry', async (t) => {
     );
     await apply(deployment('private', 'registry.example/team/private'));
     await running('private', 2);
-    const told = execFileSync('sh', ['-c', 'cat "$1"/logs/*', 'sh', cluster.dataDirectory], {
+    const logs = execFileSync('sh', ['-c', 'cat "$1"/logs/*', 'sh', cluster.dataDirectory], {
       encoding: 'latin1',
       maxBuffer: 2 ** 28,
     });
     const events = await cluster.kubelab('kubectl', 'get', 'events', '-o', 'json');
     t.match(events, /pull access denied/);
-    for (const text of [told, events]) t.notMatch(text, new RegExp(`${password}|${allowed.slice(6)}`));
+    for (const text of [logs, events]) t.notMatch(text, new RegExp(`${password}|${allowed.slice(6)}`));
   });
 });

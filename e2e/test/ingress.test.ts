@@ -62,27 +62,34 @@ async function findPorts(): Promise<Ports | false> {
   const { code, stdout } = await cluster.kubectl().result(args);
   if (code !== 0) return false;
   const found: { ports: { name: string; port: number }[] } = JSON.parse(stdout);
-  const portOf = (name: string) => found.ports.find((one) => one.name === name)?.port ?? 0;
+  const portOf = (name: string) => found.ports.find((port) => port.name === name)?.port ?? 0;
   return { http: portOf('http'), https: portOf('https') };
 }
 
 const meta = (name: string) => ({ name, namespace: 'default' });
 const path = (text: string, name: string) => ({
-  ...{ path: text, pathType: 'Prefix' },
+  path: text,
+  pathType: 'Prefix',
   backend: { service: { name, port: { number: 80 } } },
 });
 const service = (name: string, spec: object = {}) => ({
-  ...{ apiVersion: 'v1', kind: 'Service', metadata: meta(name) },
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: meta(name),
   spec: { ports: [{ port: 80 }], ...spec },
 });
 const slice = (name: string, port: number) => ({
-  ...{ apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', addressType: 'IPv4' },
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  addressType: 'IPv4',
   metadata: { ...meta(name), labels: { 'kubernetes.io/service-name': name } },
   endpoints: [{ addresses: ['127.0.0.1'] }],
   ports: [{ name: '', port }],
 });
 const ingress = (name: string, spec: object) => ({
-  ...{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: meta(name) },
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'Ingress',
+  metadata: meta(name),
   spec,
 });
 
@@ -204,12 +211,16 @@ t.test('a LoadBalancer Service is served at its address, and follows changes of 
 t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', async (t) => {
   const kubectl = cluster.kubectl();
   const policy = (rules: readonly object[]) => ({
-    ...{ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: meta('web') },
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: meta('web'),
     spec: { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress'], ingress: rules },
   });
   // The test's own server plays a pod that no node runs.
   await apply({
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...meta('web'), labels: { app: 'web' } } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...meta('web'), labels: { app: 'web' } },
     spec: { schedulerName: 'nobody', containers: [{ name: 'web', image: 'web' }] },
   });
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });

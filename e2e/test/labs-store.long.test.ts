@@ -19,10 +19,17 @@ t.test('the labs are listed with their purpose', async (t) => {
   t.same(
     labs.map(({ name }) => name),
     [
-      ...['expired-certificate', 'full-disk', 'leader-failover', 'lost-database', 'lost-node'],
+      'expired-certificate',
+      'full-disk',
+      'leader-failover',
+      'lost-database',
+      'lost-node',
       'moving-disk',
       'rolling-update',
-      ...['slow-disk', 'split-brain-that-is-not', 'stuck-rollout', 'watch-storm'],
+      'slow-disk',
+      'split-brain-that-is-not',
+      'stuck-rollout',
+      'watch-storm',
     ],
   );
   for (const { name, title, goal, look, steps } of labs) {

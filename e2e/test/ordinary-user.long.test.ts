@@ -126,7 +126,9 @@ const manifest = JSON.stringify({
         restartPolicy: 'Never',
         containers: [
           {
-            ...{ name: 'hungry', image: 'kubelab/node', args: ['-e', hungry] },
+            name: 'hungry',
+            image: 'kubelab/node',
+            args: ['-e', hungry],
             resources: { limits: { memory: '96Mi' } },
           },
         ],
@@ -151,8 +153,18 @@ const manifest = JSON.stringify({
 
 const up = () =>
   kubelab(
-    ...['up', '--detach', '--runtime', 'namespace', '--nodes', '1', '--ip-families', 'ipv4,ipv6'],
-    ...['--port', String(port), '--until-exit-of', String(process.pid)],
+    'up',
+    '--detach',
+    '--runtime',
+    'namespace',
+    '--nodes',
+    '1',
+    '--ip-families',
+    'ipv4,ipv6',
+    '--port',
+    String(port),
+    '--until-exit-of',
+    String(process.pid),
   );
 
 t.test('an ordinary user can run real containers', async (t) => {

@@ -34,7 +34,7 @@ async function installed(t: Test, name: string, source: string): Promise<string>
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
   await npm(project, 'install', '--no-audit', '--no-fund', source);
-  const packages = readdirSync(join(project, 'node_modules')).filter((one) => !one.startsWith('.'));
+  const packages = readdirSync(join(project, 'node_modules')).filter((entry) => !entry.startsWith('.'));
   t.same(packages, ['kubelab'], 'it brings no other package');
   return project;
 }

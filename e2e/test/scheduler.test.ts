@@ -37,7 +37,7 @@ const nodeOf = async (name: string) => (await cluster.kubectl().json('get', 'pod
 const messageOf = async (name: string) => {
   const pod = await cluster.kubectl().json('get', 'pod', name);
   const conditions = kubeJson({ items: pod.at('status.conditions') ?? [] }).items();
-  return conditions.find((one) => one.at('type') === 'PodScheduled')?.at('message');
+  return conditions.find((condition) => condition.at('type') === 'PodScheduled')?.at('message');
 };
 
 t.test('the scheduler decides, explains, and continues after a kill', { timeout: 240_000 }, async (t) => {
@@ -104,7 +104,7 @@ t.test('a pod with a higher priority replaces one with a lower priority', { time
   await apply(podOf('high', { priorityClassName: 'system-cluster-critical' }, most));
   const where = await until('a place', async () => nodeOf('high'), patience);
   const left = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
-  const staying = left.items().filter((one) => one.at('metadata.deletionTimestamp') === undefined);
+  const staying = left.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
   t.equal(staying.length, 1, 'one of the two went');
   t.not(staying[0]?.at('spec.nodeName'), where);
   t.match(

@@ -64,11 +64,11 @@ async function atTerminal(kubectl: Kubectl, args: readonly string[], when: RegEx
   await child.resize({ columns: 87, rows: 29 });
   const timer = setTimeout(() => child.kill('SIGKILL'), patienceMs);
   let text = '';
-  let told = false;
+  let hasTyped = false;
   for await (const chunk of child.stdout) {
     text += Buffer.from(chunk).toString();
-    if (told || !when.test(text)) continue;
-    told = true;
+    if (hasTyped || !when.test(text)) continue;
+    hasTyped = true;
     await child.write(Buffer.from(input));
   }
   clearTimeout(timer);
@@ -91,8 +91,8 @@ t.test('exec: output, errors, input, exit code', async (t) => {
     t.equal(ended.code, 7, `${name}: exit code`);
     t.equal(ended.stdout, 'green\n');
     t.equal(ended.stderr, 'bad\ncommand terminated with exit code 7\n');
-    const told = await kubectl.result(['exec', '-i', ...main, '--', 'sha256sum'], megabyte);
-    t.match(told.stdout, sum, `${name}: all of the input, and its end`);
+    const hashed = await kubectl.result(['exec', '-i', ...main, '--', 'sha256sum'], megabyte);
+    t.match(hashed.stdout, sum, `${name}: all of the input, and its end`);
     const echoed = await kubectl.result(['exec', '-i', ...main, '--', 'cat'], megabyte);
     t.equal(echoed.stdout, megabyte, `${name}: all of the output`);
     const named = await kubectl.result(
@@ -134,9 +134,12 @@ t.test('attach: output from now on', async (t) => {
 t.test('run -i and run -it: input for a container, and its exit code', async (t) => {
   for (const { name, kubectl } of versions()) {
     const run = ['run', 'asked', '--rm', '--restart=Never', '--image=busybox'];
-    const told = await kubectl.result([...run, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'], 'this\n');
-    t.match(told.stdout, /got this/, name);
-    t.equal(told.code, 4, name);
+    const attached = await kubectl.result(
+      [...run, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'],
+      'this\n',
+    );
+    t.match(attached.stdout, /got this/, name);
+    t.equal(attached.code, 4, name);
     const script = 'read line; echo "line: $line"; stty size; exit 6';
     const { text, code } = await atTerminal(
       kubectl,
@@ -207,8 +210,8 @@ t.test('users who can only read pods cannot run commands in them', async (t) => 
   const rule = ['--verb=get', '--resource=pods', '--resource=pods/exec'];
   await kubectl('create', 'role', 'reader', ...rule);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
-  for (const { name, kubectl: one } of versions()) {
-    const refused = await one.result(['exec', ...main, '--as=reader', '--', 'id']);
+  for (const { name, kubectl: client } of versions()) {
+    const refused = await client.result(['exec', ...main, '--as=reader', '--', 'id']);
     t.equal(refused.code, 1, name);
     t.match(refused.stderr, /cannot create resource "pods\/exec"/, name);
   }

@@ -76,13 +76,18 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   const steps = way.map(({ name }) => name).reverse();
   t.match(steps[0], /^kubelab trace apply/, 'it began with the apply');
   const wanted = [
-    ...[/^apply /, /^PATCH /, /^store txn$/, /^watch /, /^reconcile /],
-    ...[/^proxy rules$/, /^first proxied byte$/],
+    /^apply /,
+    /^PATCH /,
+    /^store txn$/,
+    /^watch /,
+    /^reconcile /,
+    /^proxy rules$/,
+    /^first proxied byte$/,
   ];
   let from = 0;
-  for (const one of wanted) {
-    const at = steps.findIndex((name, index) => index >= from && one.test(name));
-    t.ok(at >= from, `${one} is on the way from the request to the first byte`);
+  for (const pattern of wanted) {
+    const at = steps.findIndex((name, index) => index >= from && pattern.test(name));
+    t.ok(at >= from, `${pattern} is on the way from the request to the first byte`);
     from = at + 1;
   }
   const components = new Set(spans.map(({ component }) => component));
@@ -93,9 +98,21 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     'every kind of component has its part',
   );
   for (const name of [
-    ...['admission mutate', 'admission validate', 'raft propose', 'raft append+fsync', 'raft commit'],
-    ...['raft apply', 'scheduling cycle', 'bind', 'container start', 'probe readiness', 'proxy rules'],
-    ...['reconcile deployment', 'reconcile replicaset', 'reconcile endpointslice', 'reconcile kubelet'],
+    'admission mutate',
+    'admission validate',
+    'raft propose',
+    'raft append+fsync',
+    'raft commit',
+    'raft apply',
+    'scheduling cycle',
+    'bind',
+    'container start',
+    'probe readiness',
+    'proxy rules',
+    'reconcile deployment',
+    'reconcile replicaset',
+    'reconcile endpointslice',
+    'reconcile kubelet',
   ])
     t.ok(
       spans.some((span) => span.name === name),
@@ -108,21 +125,26 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   const spans = spansOf(await cluster.kubelab('trace', 'apply', '-f', manifestOf('calm', 1), '-o', 'json'));
   checkConnected(t, spans);
   const txn = spans.find(({ name }) => name === 'store txn');
-  const durable = spans.filter((one) => one.name === 'raft append+fsync' && one.parentSpanId === txn?.spanId);
+  const durable = spans.filter(
+    (span) => span.name === 'raft append+fsync' && span.parentSpanId === txn?.spanId,
+  );
   t.equal(new Set(durable.map(({ instance }) => instance)).size, 3, 'each member tells of its own fsync');
   const cycle = spans.find(({ name }) => name === 'scheduling cycle');
   const timings = Object.keys(cycle?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
-  const told = await cluster.kubelab('trace', 'deployment/calm');
+  const changes = await cluster.kubelab('trace', 'deployment/calm');
   t.match(
-    told,
+    changes,
     /^ +\d+ {2}[\d:.]{12} {2}kubelab-trace .*created\n +apiserver-\d: PATCH deployments by kubernetes-admin\n/m,
   );
-  t.match(told, /status\.readyReplicas = 1/, 'what changed');
-  t.match(told, /controller-manager-\d: reconcile deployment, after replicasets default\/calm-\S+ changed/);
+  t.match(changes, /status\.readyReplicas = 1/, 'what changed');
   t.match(
-    told,
+    changes,
+    /controller-manager-\d: reconcile deployment, after replicasets default\/calm-\S+ changed/,
+  );
+  t.match(
+    changes,
     /How revision \d+ came to be: \d+ ms in \d+ steps\n.* container start /s,
     'and the way to it',
   );
@@ -139,7 +161,14 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   // Cordon all nodes until the leader is dead, so that the kill always happens before the pod starts.
   await kubectl('cordon', 'node-1', 'node-2');
   const apply = cluster.kubelab(
-    ...['trace', 'apply', '-f', manifestOf('stormy', 1), '--timeout', '120', '-o', 'json'],
+    'trace',
+    'apply',
+    '-f',
+    manifestOf('stormy', 1),
+    '--timeout',
+    '120',
+    '-o',
+    'json',
   );
   const pod = async () => (await kubectl('get', 'pods', '-l', 'app=stormy', '-o', 'name')) !== '';
   await until('the pod waits for a node', pod, { timeoutMs: 60_000 });
@@ -154,10 +183,22 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
 
 t.test('messages are shown live; without a match, the filter says what passes', async (t) => {
   const follow = cluster.kubelabInBackground(
-    ...['trace', '--follow', '--from', 'etcd-raft', '--kind', 'appendentries'],
+    'trace',
+    '--follow',
+    '--from',
+    'etcd-raft',
+    '--kind',
+    'appendentries',
   );
   const silent = cluster.kubelabInBackground(
-    ...['trace', '--follow', '--from', 'apiserver', '--to', 'etcd-raft', '--kind', 'AppendEntries'],
+    'trace',
+    '--follow',
+    '--from',
+    'apiserver',
+    '--to',
+    'etcd-raft',
+    '--kind',
+    'AppendEntries',
   );
   await until('an entry is sent', async () => /AppendEntries/.test(follow.output().stdout), {
     timeoutMs: 60_000,

@@ -104,7 +104,7 @@ describe('the operator, in a cluster', () => {
 
   const deployment = async (name: string): Promise<V1Deployment | undefined> => {
     const { items } = await apps.listNamespacedDeployment({ namespace });
-    return items.find((one) => one.metadata?.name === name);
+    return items.find((object) => object.metadata?.name === name);
   };
 
   test('a site becomes a Deployment, and that becomes pods', async () => {
@@ -126,11 +126,11 @@ describe('the operator, in a cluster', () => {
       return items.length === 2 ? items : undefined;
     });
     assert.equal(pods[0]?.spec?.volumes?.[0]?.configMap?.name, 'docs');
-    const told = await eventually('a status', async () => {
+    const message = await eventually('a status', async () => {
       const { metadata } = await core.readNamespacedConfigMap({ name: 'docs', namespace });
       return metadata?.annotations?.[statusAnnotation];
     });
-    assert.equal(told, '2 wanted');
+    assert.equal(message, '2 wanted');
   });
 
   test('a ConfigMap without the label is not its business', async () => {
@@ -184,11 +184,11 @@ describe('the operator, in a cluster', () => {
     const annotations = { [replicasAnnotation]: 'lots' };
     const metadata = { name: 'odd', labels: { [siteLabel]: 'true' }, annotations };
     await core.createNamespacedConfigMap({ namespace, body: site('odd', { metadata }) });
-    const told = await eventually('a status', async () => {
+    const message = await eventually('a status', async () => {
       const found = await core.readNamespacedConfigMap({ name: 'odd', namespace });
       return found.metadata?.annotations?.[statusAnnotation];
     });
-    assert.equal(told, "example.com/replicas is 0 to 99, not 'lots'");
+    assert.equal(message, "example.com/replicas is 0 to 99, not 'lots'");
     assert.equal(await deployment('odd'), undefined);
     await core.patchNamespacedConfigMap({
       name: 'odd',

@@ -60,14 +60,14 @@ t.test('after the end of a container, its complete output is there, separated by
   const reader = new LogReader(world, `${directory}/log`);
   t.teardown(() => reader.close());
   const entries = await reader.next();
-  const said = entries.map(({ stream, content }) => `${stream} ${Buffer.from(content).toString()}`);
+  const lines = entries.map(({ stream, content }) => `${stream} ${Buffer.from(content).toString()}`);
   t.same(
-    said.filter((one) => one.startsWith('stdout')),
+    lines.filter((line) => line.startsWith('stdout')),
     ['stdout one\n', 'stdout three\n', 'stdout four'],
     'who opens its output anew, as /dev/stdout, does not begin the log anew',
   );
   t.same(
-    said.filter((one) => one.startsWith('stderr')),
+    lines.filter((line) => line.startsWith('stderr')),
     ['stderr two\n'],
   );
 });

@@ -20,8 +20,9 @@ export const confinement: readonly Behaviour[] = [
     refusedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
     run: async (node) => {
       const look = [
-        ...['set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new'],
-        ...['stat -c "%u:%g %n" /usr /data /etc/hosts /data/new', 'echo complete; exec sleep 300'],
+        'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
+        'stat -c "%u:%g %n" /usr /data /etc/hosts /data/new',
+        'echo complete; exec sleep 300',
       ];
       const own = (name: string) =>
         create(node, name, {

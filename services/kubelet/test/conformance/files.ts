@@ -8,7 +8,8 @@ const create = TestPod.create;
 
 function put(node: Node, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
   const object: KubeObject & { data: Record<string, string> } = {
-    ...{ apiVersion: 'v1', kind: kind === 'secrets' ? 'Secret' : 'ConfigMap' },
+    apiVersion: 'v1',
+    kind: kind === 'secrets' ? 'Secret' : 'ConfigMap',
     metadata: { name, namespace: 'default' },
     data:
       kind === 'configmaps'
@@ -44,7 +45,8 @@ export const files: readonly Behaviour[] = [
         serviceAccountName: 'default',
         containers: [
           {
-            ...{ name: 'main', command: ['env'] },
+            name: 'main',
+            command: ['env'],
             env: [
               { name: 'A', value: 'one' },
               { name: 'B', value: '$(A)-two' },
@@ -140,7 +142,8 @@ export const files: readonly Behaviour[] = [
           ],
           containers: [
             {
-              ...{ name: 'main', workingDir: '/secret' },
+              name: 'main',
+              workingDir: '/secret',
               command: ['sh', '-c', 'cat $0 $1; echo; ls $2; stat -L -c %a word; cat word'],
               args: ['/etc/conf/a.conf', '/about/labels', '/both'],
               volumeMounts: [
@@ -169,7 +172,8 @@ export const files: readonly Behaviour[] = [
         volumes: [{ name: 'host', hostPath: { path: host, type: 'Directory' } }],
         containers: [
           {
-            ...{ name: 'main', command: ['cp', '/deep/file', '/all/answer'] },
+            name: 'main',
+            command: ['cp', '/deep/file', '/all/answer'],
             volumeMounts: [
               { name: 'host', mountPath: '/deep', subPath: 'below/deep' },
               { name: 'host', mountPath: '/all' },
@@ -273,7 +277,8 @@ export const files: readonly Behaviour[] = [
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('exec sleep 60', {
-            ...{ volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' },
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            workingDir: '/data',
             env: [
               { name: 'COLOUR', value: 'green' },
               { name: 'dotted.name', value: 'kept' },
@@ -304,7 +309,8 @@ export const files: readonly Behaviour[] = [
       await pod.ready();
       const talk = await pod.talk(
         [
-          ...['sh', '-c'],
+          'sh',
+          '-c',
           'test -t 0 && test -t 1 && until /usr/bin/stty size | grep -v "^0 0"; do sleep 0.05; done; read line && echo "<$line>"; exit 3',
         ],
         true,

@@ -29,7 +29,10 @@ type Opener = (directory: string, octet: number, ociRuntime?: OciRuntimeName) =>
 const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
   process: (directory, octet) =>
     ProcessRuntime.open({
-      ...{ world, log, dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` },
+      world,
+      log,
+      dataDirectory: `${directory}/node`,
+      imageDirectory: `${directory}/images`,
       ...networkOf('process', octet),
       network: 'loopback',
       path: '/usr/local/bin:/usr/bin:/bin',
@@ -39,10 +42,16 @@ const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
   namespace: (directory, octet, ociRuntime) =>
     NamespaceRuntime.open({
       ociRuntime,
-      ...{ world, log, dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` },
+      world,
+      log,
+      dataDirectory: `${directory}/node`,
+      imageDirectory: `${directory}/images`,
       ...networkOf('namespace', octet),
-      ...{ serviceCidr: '', imageStore: `${directory}/store`, registries: undefined },
-      ...{ nodePath: process.execPath, architecture: arch() === 'x64' ? 'amd64' : arch() },
+      serviceCidr: '',
+      imageStore: `${directory}/store`,
+      registries: undefined,
+      nodePath: process.execPath,
+      architecture: arch() === 'x64' ? 'amd64' : arch(),
     }),
   cri: async (directory, octet) => {
     const { podCidr, nodeIp } = networkOf('cri', octet);
@@ -115,7 +124,7 @@ export class Node {
 
   /** Ends and removes the pods. */
   async dropPods(): Promise<void> {
-    await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((one) => one.delete(0)));
+    await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((testPod) => testPod.delete(0)));
   }
 
   /** Restarts the kubelet as after the end of its process. */
@@ -154,8 +163,8 @@ export class TestPod {
     spec: Partial<NonNullable<Pod['spec']>>,
     metadata: object = {},
   ): TestPod {
-    const containers = (spec.containers ?? []).map((one) => ({ image: 'busybox', ...one }));
-    const initContainers = spec.initContainers?.map((one) => ({ image: 'busybox', ...one }));
+    const containers = (spec.containers ?? []).map((container) => ({ image: 'busybox', ...container }));
+    const initContainers = spec.initContainers?.map((container) => ({ image: 'busybox', ...container }));
     node.api.putPod({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -244,7 +253,7 @@ export class TestPod {
     const runs = (await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`))
       .filter(({ name }) => name === container)
       .sort((a, b) => b.attempt - a.attempt);
-    const run = attempt === undefined ? runs[0] : runs.find((one) => one.attempt === attempt);
+    const run = attempt === undefined ? runs[0] : runs.find((container) => container.attempt === attempt);
     return run === undefined ? '' : logTail(world, run.logPath, Number.POSITIVE_INFINITY);
   }
 

@@ -333,7 +333,7 @@ export const isolation: readonly Behaviour[] = [
         ...never,
         containers: [script(text, capabilities([], ['ALL']))],
       });
-      const one = create(node, 'caps-one', {
+      const withOneCapability = create(node, 'caps-one', {
         ...never,
         containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
@@ -341,7 +341,7 @@ export const isolation: readonly Behaviour[] = [
       const bits = node.name === 'cri' ? 'a80425fb' : 'a00425fb';
       assert.match(await usual.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
       assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
-      assert.match(await one.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
+      assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },
   },
   {

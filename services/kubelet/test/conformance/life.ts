@@ -28,7 +28,7 @@ export const life: readonly Behaviour[] = [
       );
       const conditions = pod.pod?.status?.conditions ?? [];
       for (const type of ['Initialized', 'Ready', 'ContainersReady'])
-        assert.equal(conditions.find((one) => one.type === type)?.status, 'True', type);
+        assert.equal(conditions.find((condition) => condition.type === type)?.status, 'True', type);
       for (const reason of ['Pulled', 'Created', 'Started'])
         assert.ok(
           pod.events().some((event) => event.startsWith(reason)),
@@ -128,15 +128,13 @@ export const life: readonly Behaviour[] = [
           'trap "echo end >>order; exit 0" TERM; echo start >>order; while :; do sleep 0.05; done',
           inData,
         ),
-        ...{
-          name: 'side',
-          restartPolicy: 'Always',
-          startupProbe: {
-            ...sh('test -s order'),
-            periodSeconds: 1,
-            timeoutSeconds: 10,
-            failureThreshold: 60,
-          },
+        name: 'side',
+        restartPolicy: 'Always',
+        startupProbe: {
+          ...sh('test -s order'),
+          periodSeconds: 1,
+          timeoutSeconds: 10,
+          failureThreshold: 60,
         },
       };
       const pod = create(node, 'sidecar', {
@@ -186,7 +184,9 @@ export const life: readonly Behaviour[] = [
       const pod = create(node, 'probed-http', {
         containers: [
           {
-            ...{ name: 'main', image: 'node', args: ['-e', server('ok')] },
+            name: 'main',
+            image: 'node',
+            args: ['-e', server('ok')],
             readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 },
             startupProbe: {
               tcpSocket: { port: 8080 },
@@ -291,7 +291,7 @@ export const life: readonly Behaviour[] = [
         pod
           .reported()
           .map(({ state }) => state?.waiting)
-          .find((one) => one?.reason === 'RunContainerError'),
+          .find((state) => state?.reason === 'RunContainerError'),
       );
       assert.match(waiting.message ?? '', /exec: "no-such-program": executable file not found in \$PATH/);
       await pod.delete(0);

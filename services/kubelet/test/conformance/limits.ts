@@ -46,7 +46,7 @@ export const limits: readonly Behaviour[] = [
     not: { process: noGroups },
     run: async (node) => {
       const pod = create(node, 'cpu', {
-        ...{ containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })] },
+        containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
         terminationGracePeriodSeconds: 0,
       });
       await pod.ready();

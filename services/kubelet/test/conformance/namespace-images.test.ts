@@ -27,7 +27,7 @@ const layer = (...members: readonly Member[]) => gzipSync(tarArchive(members));
 
 t.test('all nodes of a machine share images', async (t) => {
   const missing = await missingForNamespaces(world);
-  for (const one of missing) t.comment(`the namespace runtime wants ${one}`);
+  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
   if (missing.length > 0) {
     t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     return;
@@ -47,7 +47,7 @@ t.test('all nodes of a machine share images', async (t) => {
   };
   const options = { world, imageDirectory: join(directory, 'none'), imageStore, registries, toolsDirectory };
   const node = () => new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
-  const [one, two] = [node(), node()];
+  const [nodeA, nodeB] = [node(), node()];
   const base = layer(
     { name: 'data', text: randomBytes(1_500_000).toString('latin1') },
     { name: 'etc/', type: '5' },
@@ -63,15 +63,15 @@ t.test('all nodes of a machine share images', async (t) => {
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
-    const [first, second] = await Promise.all([one.pull(app, undefined), two.pull(app, undefined)]);
+    const [first, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
     t.equal(first.rootfs, second.rootfs);
     t.equal(registry.count(/GET .*blobs/), 3);
     t.equal(readFileSync(`${first.rootfs}/etc/name`, 'utf8'), 'app');
-    t.same(await two.present(app), first);
+    t.same(await nodeB.present(app), first);
   });
 
   await t.test('images with the same base share its files, and store only their own', async (t) => {
-    const [first, second] = [await one.present(app), await two.pull(other, undefined)];
+    const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(first?.rootfs), inode(second.rootfs));
     t.same(readdirSync(`${second.rootfs}/etc`), []);
@@ -91,31 +91,31 @@ t.test('all nodes of a machine share images', async (t) => {
         if (unpacked() <= before) return;
         clearInterval(look);
         // The lower layer belongs to no image yet, but to a pull.
-        void two.collect(never).then(() => response.end(upper));
+        void nodeB.collect(never).then(() => response.end(upper));
       }, 20);
       return true;
     };
-    const { rootfs } = await one.pull(`${registry.host}/slow`, undefined);
+    const { rootfs } = await nodeA.pull(`${registry.host}/slow`, undefined);
     registry.instead = () => false;
     t.same(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
-    await two.collect(never);
+    await nodeB.collect(never);
     t.equal(unpacked(), before);
   });
 
   await t.test('files are kept while a container or an image needs them', async (t) => {
     const container = join(directory, 'container');
     mkdirSync(container);
-    const { rootfs = '' } = (await one.present(app)) ?? {};
-    await one.unpacked.use(rootfs, container);
+    const { rootfs = '' } = (await nodeA.present(app)) ?? {};
+    await nodeA.unpacked.use(rootfs, container);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${app}:latest`);
     await store.collect();
-    await two.collect(never);
+    await nodeB.collect(never);
     t.ok(existsSync(rootfs), 'a container has it');
     rmSync(container, { recursive: true });
-    await two.collect(never);
+    await nodeB.collect(never);
     t.notOk(existsSync(rootfs));
     t.equal(unpacked(), 2, 'the other image and its base');
   });
@@ -133,16 +133,16 @@ t.test('all nodes of a machine share images', async (t) => {
     const gone = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
       await store.put({ ...image, ...old, name: 'docker.io/library/gone:1', manifest: gone });
-    t.equal(await one.present('gone:1'), undefined);
-    await one.collect(never);
+    t.equal(await nodeA.present('gone:1'), undefined);
+    await nodeA.collect(never);
     t.equal((await store.list()).length, 3);
-    await one.collect(async () => true);
+    await nodeA.collect(async () => true);
     t.same(
       (await store.list()).map(({ name }) => name),
       ['docker.io/library/mine:1'],
     );
-    t.ok((await two.present('mine:1'))?.rootfs);
-    t.ok(await two.pull('mine:1', undefined), 'without asking a registry');
+    t.ok((await nodeB.present('mine:1'))?.rootfs);
+    t.ok(await nodeB.pull('mine:1', undefined), 'without asking a registry');
   });
 
   await t.test('the catalogue stands in for an image only if its registry cannot be reached', async (t) => {
@@ -192,24 +192,24 @@ t.test('all nodes of a machine share images', async (t) => {
     const torn = `${registry.host}/torn`;
     const files = layer({ name: 'a' });
     registry.addImage('torn', 'latest', [files]);
-    const { rootfs = '' } = await one.pull(torn, undefined);
+    const { rootfs = '' } = await nodeA.pull(torn, undefined);
     rmSync(new ImageStore(world, imageStore).blobPath(digestOf(files)));
-    t.ok(await one.present(torn), 'it is still unpacked');
+    t.ok(await nodeA.present(torn), 'it is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
-    t.equal(await one.present(torn), undefined);
-    t.same(await one.pull(torn, undefined), await two.present(torn));
+    t.equal(await nodeA.present(torn), undefined);
+    t.same(await nodeA.pull(torn, undefined), await nodeB.present(torn));
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {
     const broken = `${registry.host}/broken`;
     registry.addImage('broken', 'latest', [layer({ name: 'b' })]);
-    const { rootfs = '' } = await one.pull(broken, undefined);
+    const { rootfs = '' } = await nodeA.pull(broken, undefined);
     const store = new ImageStore(world, imageStore);
     const { manifest } = (await store.find(`${broken}:latest`)) ?? {};
     writeFileSync(store.blobPath(manifest?.digest ?? ''), '');
     const half = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
     mkdirSync(join(half, 'rootfs'), { recursive: true }); // As a killed kubelet leaves it.
-    await two.collect(never);
+    await nodeB.collect(never);
     t.notOk(existsSync(rootfs));
     t.notOk(existsSync(half));
   });

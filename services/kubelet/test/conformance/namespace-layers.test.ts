@@ -63,7 +63,7 @@ async function unpacked(
 
 function whereAllowed(name: string, run: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
-    for (const one of missing) t.comment(`the namespace runtime wants ${one}`);
+    for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
     if (missing.length > 0)
       t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     else await run(t);

@@ -66,7 +66,7 @@ const none = { processes: [], links: [], mounts: [], groups: [] };
 
 t.test('a node of the namespace runtime', async (t) => {
   const missing = await missingForNamespaces(world);
-  for (const one of missing) t.comment(`the namespace runtime wants ${one}`);
+  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
   if (missing.length > 0) {
     t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
     return;

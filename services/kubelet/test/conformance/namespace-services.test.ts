@@ -58,12 +58,22 @@ interface Addresses {
   readonly cluster: string;
 }
 const ipv4: Addresses = {
-  ...{ family: 'IPv4', of: (address) => address, service: '10.95.0.1', outside: '203.0.113.2' },
-  ...{ external: '198.51.100.1', balancer: '198.51.100.2', cluster: '10.94.0.0/16' },
+  family: 'IPv4',
+  of: (address) => address,
+  service: '10.95.0.1',
+  outside: '203.0.113.2',
+  external: '198.51.100.1',
+  balancer: '198.51.100.2',
+  cluster: '10.94.0.0/16',
 };
 const ipv6: Addresses = {
-  ...{ family: 'IPv6', of: ipv6Of, service: 'fd00:95::1', outside: 'fd00:203::2' },
-  ...{ external: '2001:db8::1', balancer: '2001:db8::2', cluster: 'fd00::/32' },
+  family: 'IPv6',
+  of: ipv6Of,
+  service: 'fd00:95::1',
+  outside: 'fd00:203::2',
+  external: '2001:db8::1',
+  balancer: '2001:db8::2',
+  cluster: 'fd00::/32',
 };
 const at = (address: string, port: number) =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
@@ -94,8 +104,13 @@ async function sharedMachine(t: Test) {
   const proxies = nodes.map(
     ({ metadata }, index) =>
       new NodeServices({
-        ...{ world: machine.world, telemetry, watch, network: 'loopback', nodes: () => nodes },
-        ...{ nodeName: metadata.name, nodeIp: `10.94.${index + 1}.1` },
+        world: machine.world,
+        telemetry,
+        watch,
+        network: 'loopback',
+        nodes: () => nodes,
+        nodeName: metadata.name,
+        nodeIp: `10.94.${index + 1}.1`,
         nodeIpv6: `fd00:0:0:${index + 1}::1`,
       }),
   );
@@ -192,7 +207,8 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   await t.test('traffic policy Local: each node has its own rules', async (t) => {
     const local = service('web', {
       ...web.spec,
-      ...{ internalTrafficPolicy: 'Local', externalTrafficPolicy: 'Local' },
+      internalTrafficPolicy: 'Local',
+      externalTrafficPolicy: 'Local',
     });
     await apply([local], { web: [inC] });
     t.equal(await c.ask(here), `${inC} ${of('10.94.2.1')}`);
@@ -228,7 +244,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     const balancer = service(
       'web',
       {
-        ...{ clusterIP: addresses.service, type: 'LoadBalancer', externalIPs: [addresses.external] },
+        clusterIP: addresses.service,
+        type: 'LoadBalancer',
+        externalIPs: [addresses.external],
         loadBalancerSourceRanges: [addresses.cluster],
       },
       { loadBalancer: { ingress: [{ ip: addresses.balancer }] } },
@@ -261,7 +279,8 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     };
     const index = new PolicyIndex({ policies: [onlyFromC], pods, namespaces: [] });
     const next = filterTable({
-      ...{ index, podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24' },
+      index,
+      podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24',
       nodes: [of('10.94.1.1'), of('10.94.2.1')],
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
@@ -277,21 +296,25 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
 
 /** `outside` is in the network of both machines, and has no routes to pods. */
 async function testTwoMachines(t: Test): Promise<void> {
-  const [one, two, outside] = await Promise.all([
+  const [nodeA, nodeB, outside] = await Promise.all([
     startMachine('one'),
     startMachine('two'),
     startHost('outside'),
   ]);
-  await connectHosts([one, '198.18.0.1/24'], [two, '198.18.0.2/24']);
-  await connectHosts([one, '203.0.113.1/24'], [outside, '203.0.113.2/24']);
-  await runScript(one.world, 'ip route add 10.94.2.0/24 via 198.18.0.2');
-  await runScript(two.world, 'ip route add 10.94.1.0/24 via 198.18.0.1');
+  await connectHosts([nodeA, '198.18.0.1/24'], [nodeB, '198.18.0.2/24']);
+  await connectHosts([nodeA, '203.0.113.1/24'], [outside, '203.0.113.2/24']);
+  await runScript(nodeA.world, 'ip route add 10.94.2.0/24 via 198.18.0.2');
+  await runScript(nodeB.world, 'ip route add 10.94.1.0/24 via 198.18.0.1');
   const networks = [networkOf(1, ''), networkOf(2, '')] as const;
-  await Promise.all([setUpPodNetwork(one.world, networks[0]), setUpPodNetwork(two.world, networks[1])]);
-  const [a] = await Promise.all([startPod(one, networks[0], 11), startPod(two, networks[1], 13)]);
+  await Promise.all([setUpPodNetwork(nodeA.world, networks[0]), setUpPodNetwork(nodeB.world, networks[1])]);
+  const [a] = await Promise.all([startPod(nodeA, networks[0], 11), startPod(nodeB, networks[1], 13)]);
   const proxy = new NodeServices({
-    ...{ world: one.world, telemetry, network: 'interface', nodes: () => [] },
-    ...{ nodeName: 'node-1', nodeIp: '198.18.0.1' },
+    world: nodeA.world,
+    telemetry,
+    network: 'interface',
+    nodes: () => [],
+    nodeName: 'node-1',
+    nodeIp: '198.18.0.1',
   });
   t.teardown(() => proxy.stop());
   const ports = [{ name: 'tcp', port: 80, nodePort: 30_080 }];
@@ -313,26 +336,31 @@ async function testTwoMachines(t: Test): Promise<void> {
   await apply('Local', [inC]);
   t.equal(await outside.ask('203.0.113.1:30080', silent), 'no answer');
   await apply('Cluster', [inC]);
-  await testOwnConnections(t, one);
+  await testOwnConnections(t, nodeA);
 }
 
 /** A node always reaches its own pods. `c`, which is on another one, is isolated here. */
 async function testOwnConnections(t: Test, one: Host): Promise<void> {
   await runScript(one.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
   const c: Pod = {
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'c', namespace: 'default' } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'c', namespace: 'default' },
     spec: { nodeName: 'node-2', containers: [] },
     status: { podIP: inC },
   };
   const isolate = async (cidr: string) => {
     const policy: NetworkPolicy = {
-      ...{ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' },
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
       metadata: { name: 'only-from', namespace: 'default' },
       spec: { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr } }] }] },
     };
     const next = filterTable({
       index: new PolicyIndex({ policies: [policy], pods: [c], namespaces: [] }),
-      ...{ podCidr: '10.94.1.0/24', nodes: ['198.18.0.1', '198.18.0.2'], checksOtherNodes: true },
+      podCidr: '10.94.1.0/24',
+      nodes: ['198.18.0.1', '198.18.0.2'],
+      checksOtherNodes: true,
       isLocal: () => false,
     });
     const { apply: commands } = filterChange('ip kubelab_10.94.1.0', undefined, next);

@@ -63,10 +63,10 @@ export async function startHost(name: string): Promise<Host> {
 
 /** Connects two hosts with a cable. The addresses are those of its ends. */
 export async function connectHosts(
-  [one, ...oneAddresses]: readonly [Host, ...string[]],
+  [host, ...hostAddresses]: readonly [Host, ...string[]],
   [other, ...otherAddresses]: readonly [Host, ...string[]],
 ): Promise<void> {
-  const device = `c${one.pid % 10_000}-${other.pid % 10_000}`;
+  const device = `c${host.pid % 10_000}-${other.pid % 10_000}`;
   // With `nodad`, an IPv6 address can be used at once.
   const end = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
     for address; do
@@ -75,11 +75,11 @@ export async function connectHosts(
         *) ip addr add "$address" dev "$device" ;;
       esac
     done`;
-  await runScript(one.world, 'ip link add "$1" type veth peer name "$1" netns "$2"', [
+  await runScript(host.world, 'ip link add "$1" type veth peer name "$1" netns "$2"', [
     device,
     String(other.pid),
   ]);
-  await runScript(one.world, end, [device, ...oneAddresses]);
+  await runScript(host.world, end, [device, ...hostAddresses]);
   await runScript(other.world, end, [device, ...otherAddresses]);
 }
 

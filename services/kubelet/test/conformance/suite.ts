@@ -47,7 +47,8 @@ export async function runSuite(
   const { unlimited } = node;
   if (unlimited !== undefined) t.comment(`limits are not looked at on this machine: ${unlimited}`);
   const mine = behaviours.filter(
-    (one) => one.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(one)),
+    (behaviour) =>
+      behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
   );
   const waiting = [...mine];
   const work = async () => {

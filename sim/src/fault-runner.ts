@@ -78,9 +78,9 @@ export class FaultRunner {
   #begin(fault: Fault): void {
     const name = 'target' in fault ? this.#name(fault.target) : '';
     if (name === undefined) return;
-    const told = describeFault(fault, name);
-    this.#store.note(`[${fault.id}] ${told}`);
-    this.#recorder?.fault(fault.id, fault, told, lastsMs(fault));
+    const description = describeFault(fault, name);
+    this.#store.note(`[${fault.id}] ${description}`);
+    this.#recorder?.fault(fault.id, fault, description, lastsMs(fault));
     this.disturbedAtMs.push(this.#simulation.nowMs);
     const { schedule } = this.#after('forMs' in fault ? fault.forMs : 0);
     switch (fault.kind) {

@@ -145,7 +145,7 @@ function tell({ violation, story, schedule }: RunResult): void {
   print(`(${schedule.faults.length} faults, clients: ${schedule.clients.join(', ') || 'none'})`);
 }
 
-async function one(seed: number, planted: StoreBug | undefined): Promise<boolean> {
+async function runAndReport(seed: number, planted: StoreBug | undefined): Promise<boolean> {
   const result = await runSeed({ seed, plantedBug: planted, withLogs: values.logs });
   const shown =
     result.violation === undefined || values['no-shrink'] ? result : await shortest(result, planted);
@@ -291,7 +291,7 @@ async function main(): Promise<boolean> {
     await worker(from, count ?? 1, whole('step', values.step), planted);
     return true;
   }
-  if (values.seed !== undefined) return one(whole('seed', values.seed), planted);
+  if (values.seed !== undefined) return runAndReport(whole('seed', values.seed), planted);
   if (planted !== undefined) return plant([planted], from, count ?? plantedSeedsMax);
   if (named === 'all')
     return plant(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);

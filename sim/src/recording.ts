@@ -32,7 +32,7 @@ export class SimulationRecorder {
   readonly #simulation: Simulation;
   readonly #writer: RecordingWriter;
   /** The last record of each member, and its time. */
-  readonly #raft = new Map<string, { readonly said: RaftMemberStatus; readonly atMs: number }>();
+  readonly #raft = new Map<string, { readonly record: RaftMemberStatus; readonly atMs: number }>();
   readonly #names = new Map<string, string>();
   readonly #status = new Map<string, RecordedStatus>();
   readonly #restarts = new Map<string, number>();
@@ -97,17 +97,17 @@ export class SimulationRecorder {
     this.#names.set(status.id, name);
     const named = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));
     const { role, term, commitIndex, appliedIndex, lastIndex } = status;
-    const said: RaftMemberStatus = {
+    const record: RaftMemberStatus = {
       ...{ name, role, term, commitIndex, appliedIndex, lastIndex, firstIndex: raft.log.firstIndex },
       ...{ vote: named(raft.hardState.votedFor), leader: named(status.leader) },
       ...(role === 'leader' ? { followers: followersOf(raft, named) } : {}),
     };
     const before = this.#raft.get(name);
     const nowMs = this.#simulation.nowMs;
-    const turned = before === undefined || isTurn(before.said, said);
-    if (!turned && (nowMs - before.atMs < raftEveryMs || isSame(before.said, said))) return;
-    this.#raft.set(name, { said, atMs: nowMs });
-    this.#add({ t: nowMs, raft: [said] });
+    const turned = before === undefined || isTurn(before.record, record);
+    if (!turned && (nowMs - before.atMs < raftEveryMs || isSame(before.record, record))) return;
+    this.#raft.set(name, { record, atMs: nowMs });
+    this.#add({ t: nowMs, raft: [record] });
     if (turned) this.status(name, { up: true, role, ready: true });
   }
 

@@ -70,7 +70,8 @@ class Scene {
       until: () => items !== undefined,
     });
     const isReady = ({ status }: Node) =>
-      status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+      status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
+      true;
     return (await listed).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   }
 

@@ -39,13 +39,13 @@ function compare(
       ({ kind, subject, timeMs }) =>
         kind === 'pod.evicted' && subject === fact.subject && timeMs < fact.timeMs,
     );
-  const isTold = (fact: Fact) =>
+  const hasStep = (fact: Fact) =>
     steps.some(
       (step) =>
         isSame(step, fact) || (step.inferred && step.kind === fact.kind && step.subject === fact.subject),
     );
   t.same(
-    facts.filter((fact) => isNews(fact) && !isTold(fact)),
+    facts.filter((fact) => isNews(fact) && !hasStep(fact)),
     [],
     'no step is missing',
   );

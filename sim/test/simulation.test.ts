@@ -3,16 +3,16 @@ import { runSeed } from '../src/run.js';
 import { catchPlanted, quicklyCaught } from './catch-planted.js';
 
 t.test('the same seed gives the same bytes, another seed others', async (t) => {
-  const [one, again, other] = [
+  const [first, again, other] = [
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 12 }),
   ];
-  t.equal(one.hash, again.hash);
-  t.equal(one.events, again.events);
-  t.not(one.hash, other.hash);
-  t.equal(one.violation, undefined);
-  t.ok(one.operations > 100, 'clients get somewhere between the faults');
+  t.equal(first.hash, again.hash);
+  t.equal(first.events, again.events);
+  t.not(first.hash, other.hash);
+  t.equal(first.violation, undefined);
+  t.ok(first.operations > 100, 'clients get somewhere between the faults');
 });
 
 // planted-store.long.test.ts plants the others.

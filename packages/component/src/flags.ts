@@ -125,9 +125,9 @@ function read(name: string, kind: FlagKind, text: string): FlagValues[FlagKind] 
     case 'address':
       return address(name, text);
     case 'addresses':
-      return text === '' ? [] : text.split(',').map((one) => address(name, one));
+      return text === '' ? [] : text.split(',').map((part) => address(name, part));
     case 'members':
-      return Object.fromEntries(text === '' ? [] : text.split(',').map((one) => member(name, one)));
+      return Object.fromEntries(text === '' ? [] : text.split(',').map((part) => member(name, part)));
     case 'cidr':
       if (!ipv4Range.test(text))
         throw new FlagError(`--${name} must be a CIDR like 10.96.0.0/16, not '${text}'`);
@@ -150,7 +150,7 @@ const ipv4Range = /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/;
 const ipv6Range = /^(?=.*:)[\da-f:]+(\d{1,3}(\.\d{1,3}){3})?\/\d{1,3}$/i;
 
 function isOneOfEachFamily(ranges: readonly string[]): boolean {
-  const families = ranges.map((one) => [ipv4Range, ipv6Range].findIndex((family) => family.test(one)));
+  const families = ranges.map((range) => [ipv4Range, ipv6Range].findIndex((family) => family.test(range)));
   return !families.includes(-1) && new Set(families).size === families.length;
 }
 

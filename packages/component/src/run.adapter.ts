@@ -251,8 +251,8 @@ function warnOfExpiry({ log }: Telemetry, expiryMs: number, nowMs: number): void
 }
 
 /** Combines two services that have the same authorization. */
-function joined(one: WireService, other: WireService): WireService {
-  return { ...one, unary: { ...one.unary, ...other.unary } };
+function joined(base: WireService, other: WireService): WireService {
+  return { ...base, unary: { ...base.unary, ...other.unary } };
 }
 
 function cannotStart(

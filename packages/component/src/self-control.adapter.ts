@@ -51,7 +51,7 @@ export function selfControlService(options: SelfControlOptions): WireService {
     unary: {
       'debug.process': async ({ head }) => {
         const { action, wholeNode } = isRecord(head) ? head : {};
-        const known = actions.find((one) => one === action);
+        const known = actions.find((candidate) => candidate === action);
         if (known === undefined)
           throw new WireError('invalidArgument', `expected { action: ${actions.join(' | ')} }`);
         await carryOut(options, known, wholeNode === true);

@@ -13,11 +13,11 @@ const { log } = silentTelemetry(world, 'test', 'test');
 
 /** Runs a container's health check. */
 function check(directory: string, state = 'ready') {
-  return new Promise<{ code: number; said: string }>((done) => {
+  return new Promise<{ code: number; stdout: string }>((done) => {
     const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory };
     const args = [join(root, 'deploy/healthy.sh'), 'tiny-0', state, '1'];
-    const child = execFile('sh', args, { env }, (_error, said) =>
-      done({ code: child.exitCode ?? -1, said: said.trim() }),
+    const child = execFile('sh', args, { env }, (_error, stdout) =>
+      done({ code: child.exitCode ?? -1, stdout: stdout.trim() }),
     );
   });
 }
@@ -36,11 +36,11 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   t.same([has('running'), has('ready')], [true, false]);
   const waiting = check(directory);
   ready = true;
-  t.match(await waiting, { code: 0, said: 'tiny-0 is ready' }, 'a check waits for it');
+  t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'a check waits for it');
   ready = false;
   await until(() => !has('ready'));
-  t.match(await check(directory), { code: 1, said: 'tiny-0 is not ready' }, 'the next one finds it gone');
-  t.match(await check(directory, 'running'), { code: 0, said: 'tiny-0 is running' });
+  t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'the next one finds it gone');
+  t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   health.stop();
   t.same([has('running'), has('ready')], [false, false], 'it stands down');
 });
@@ -55,8 +55,8 @@ t.test('the liveness check finds a component that hangs', async (t) => {
   await world.timers.sleep(2_500);
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
   clearInterval(beats);
-  t.match(await watching, { code: 1, said: 'tiny-0 gives no sign of life' });
-  t.notOk(existsSync(file), 'what it said before counts no more');
+  t.match(await watching, { code: 1, stdout: 'tiny-0 gives no sign of life' });
+  t.notOk(existsSync(file), 'its earlier status is removed');
   writeFileSync(file, '');
   t.match(await check(directory), { code: 0 }, 'it woke up');
 });
@@ -70,5 +70,5 @@ t.test('a check that a pause interrupted is repeated at once', async (t) => {
   const beats = setInterval(() => writeFileSync(file, ''), 100);
   t.teardown(() => clearInterval(beats));
   const late = world.timers.sleep(5_000).then(() => 'it watches');
-  t.match(await Promise.race([check(directory), late]), { code: 0, said: 'tiny-0 is ready' });
+  t.match(await Promise.race([check(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
 });

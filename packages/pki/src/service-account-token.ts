@@ -125,5 +125,5 @@ function recordOf(value: unknown): Record<string, unknown> | undefined {
 }
 
 function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string');
+  return Array.isArray(value) && value.every((element) => typeof element === 'string');
 }

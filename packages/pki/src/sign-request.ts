@@ -31,17 +31,17 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   const request = await parse(pem);
   if (request === undefined) return undefined;
   const names = namesOf(request)?.names.items ?? [];
-  const of = (type: string) => names.filter((one) => one.type === type).map((one) => one.value);
+  const of = (type: string) => names.filter((name) => name.type === type).map((name) => name.value);
   return {
     ...subjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
     dnsNames: of('dns'),
     ipAddresses: of('ip'),
-    otherNames: names.filter((one) => one.type !== 'dns' && one.type !== 'ip').map((one) => one.value),
+    otherNames: names.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
   };
 }
 
 function namesOf(request: Pkcs10CertificateRequest): SubjectAlternativeNameExtension | undefined {
-  return request.extensions.find((one) => one instanceof SubjectAlternativeNameExtension);
+  return request.extensions.find((extension) => extension instanceof SubjectAlternativeNameExtension);
 }
 
 async function parse(pem: string): Promise<Pkcs10CertificateRequest | undefined> {

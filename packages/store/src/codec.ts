@@ -374,7 +374,7 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
 
 /** Approximate size of an event on the wire, for limits. */
 export function eventBytes({ kv, prevKv }: StoreEvent): number {
-  const of = (one: KeyValue) => one.key.byteLength + one.value.byteLength + 90;
+  const of = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
   return of(kv) + (prevKv === undefined ? 0 : of(prevKv));
 }
 

@@ -40,7 +40,7 @@ async function nextEvents(responses: AsyncIterator<WatchResponse>): Promise<Watc
   }
 }
 
-const told = ({ events }: WatchResponse) =>
+const describeEvents = ({ events }: WatchResponse) =>
   events.map(({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)}@${kv.modRevision}`);
 
 t.test('written values can be read at any revision, with their versions', async (t) => {
@@ -136,7 +136,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const { header } = await put('/w/1', 'a');
   const watch = watchPrefix('/w/', header.revision);
   const responses = watch[Symbol.asyncIterator]();
-  t.same(told(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
+  t.same(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
   const live = watchPrefix('/w/')[Symbol.asyncIterator]();
   t.equal((await next(live)).header.revision, header.revision, 'where "now" is');
   await store.txn({
@@ -150,7 +150,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const revision = header.revision + 1;
   for (const both of [responses, live]) {
     const response = await nextEvents(both);
-    t.same(told(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
+    t.same(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
     t.equal(text(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
     t.equal(response.header.revision, revision);
   }
@@ -178,7 +178,7 @@ t.test(
     const responses = watchPrefix('/r/')[Symbol.asyncIterator]();
     const { header } = await next(responses);
     await put('/r/1', 'a');
-    t.same(told(await nextEvents(responses)), [`put /r/1=a@${header.revision + 1}`]);
+    t.same(describeEvents(await nextEvents(responses)), [`put /r/1=a@${header.revision + 1}`]);
     await put('/r/2', 'b');
     for (const member of etcd.members) {
       await member.kill();
@@ -186,7 +186,7 @@ t.test(
     }
     await put('/r/3', 'c');
     const events: string[] = [];
-    while (events.length < 2) events.push(...told(await nextEvents(responses)));
+    while (events.length < 2) events.push(...describeEvents(await nextEvents(responses)));
     t.same(events, [`put /r/2=b@${header.revision + 2}`, `put /r/3=c@${header.revision + 3}`]);
     await responses.return?.();
   },

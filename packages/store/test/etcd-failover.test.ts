@@ -42,7 +42,7 @@ t.before(async () => {
   strangers.push(connect({ endpoints: etcd.endpoints, tls: { ...stranger, caPem: tls.caPem } }));
 });
 t.teardown(async () => {
-  await Promise.all(stores.map((one) => one.close()));
+  await Promise.all(stores.map((opened) => opened.close()));
   await etcd.stop();
 });
 
@@ -117,7 +117,7 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   const atLeast = written + 20;
   while (written < atLeast) await world.timers.sleep(20);
   await leader.start();
-  for (const member of etcd.members.filter((one) => one !== leader)) {
+  for (const member of etcd.members.filter((candidate) => candidate !== leader)) {
     await member.kill();
     await world.timers.sleep(50);
     await member.start();
@@ -180,7 +180,7 @@ t.test('a client leaves a member that hangs, and its watches continue elsewhere'
   const watch = store.watch({ key: bytes('/h/'), rangeEnd: prefixEnd(bytes('/h/')) });
   const responses = watch[Symbol.asyncIterator]();
   await responses.next();
-  const told = async () => {
+  const nextKeys = async () => {
     const { value } = await responses.next();
     const response: WatchResponse | undefined = value;
     return response?.events.map(({ kv }) => text(kv.key));
@@ -189,7 +189,7 @@ t.test('a client leaves a member that hangs, and its watches continue elsewhere'
     t.equal((await store.range({ key: bytes('/f/0') })).count, 1);
     t.not((await store.status()).name, name);
     await put('/h/1', 'x');
-    t.same(await told(), ['/h/1']);
+    t.same(await nextKeys(), ['/h/1']);
   });
   // The client also moves on if only writes get no answer: the next write after two
   // seconds goes to another member.
@@ -201,7 +201,7 @@ t.test('a client leaves a member that hangs, and its watches continue elsewhere'
     await world.timers.sleep(2_050);
     await write();
     // The write that got no answer may have been executed too, so there is one event or two.
-    t.same(new Set(await told()), new Set(['/h/2']));
+    t.same(new Set(await nextKeys()), new Set(['/h/2']));
     t.match(await lost, { code: 'timeout', mayHaveExecuted: true });
   });
   watch.close();

@@ -77,9 +77,9 @@ function watched(request: WatchRequest, scripts: readonly Script[], keys: Keys =
         send: (message: unknown) => void sent.push(message),
         cancel: () => cancel(new GrpcError({ code: grpcCodes.canceled, details: 'canceled' })),
         responses: (async function* () {
-          for (const one of script?.answers ?? []) {
-            if (one instanceof GrpcError) throw one;
-            yield one;
+          for (const answer of script?.answers ?? []) {
+            if (answer instanceof GrpcError) throw answer;
+            yield answer;
           }
           await canceled;
         })(),
@@ -95,14 +95,14 @@ function watched(request: WatchRequest, scripts: readonly Script[], keys: Keys =
 }
 
 async function take(responses: AsyncIterator<WatchResponse>, count: number): Promise<string[]> {
-  const told: string[] = [];
+  const lines: string[] = [];
   for (let at = 0; at < count; at += 1) {
     const { value } = await responses.next();
     const response: WatchResponse | undefined = value;
     const events = response?.events.map(({ type, kv }) => `${type} ${text(kv.key)}@${kv.modRevision}`) ?? [];
-    told.push(`${response?.header.revision}: ${events.join(', ')}`);
+    lines.push(`${response?.header.revision}: ${events.join(', ')}`);
   }
-  return told;
+  return lines;
 }
 
 const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });

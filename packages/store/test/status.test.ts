@@ -20,7 +20,7 @@ t.test('a write whose response was too large is not reported as refused', async 
   const refused = fromWireError(new WireError('resourceExhausted', 'busy', { retryable: true }));
   t.match(refused, { code: 'tooManyRequests', retryable: true, mayHaveExecuted: false });
   const done = fromWireError(new WireError('resourceExhausted', 'large', { mayHaveExecuted: true }));
-  const told = { code: 'answerTooLarge', retryable: false, mayHaveExecuted: true };
-  t.match(done, told);
-  t.match(fromGrpcStatus(toGrpcStatus(done), { write: true }), told);
+  const expected = { code: 'answerTooLarge', retryable: false, mayHaveExecuted: true };
+  t.match(done, expected);
+  t.match(fromGrpcStatus(toGrpcStatus(done), { write: true }), expected);
 });

@@ -57,5 +57,5 @@ function errorLines(error: unknown): string[] {
   const stack: unknown =
     typeof error === 'object' && error !== null ? Reflect.get(error, 'stack') : undefined;
   const text = typeof stack === 'string' ? stack : shown(error);
-  return text.split('\n').map((one) => `    ${printable(one.trim())}`);
+  return text.split('\n').map((line) => `    ${printable(line.trim())}`);
 }

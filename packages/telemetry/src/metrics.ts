@@ -149,7 +149,7 @@ export class Metrics {
 
   text(): string {
     for (const update of this.#before) update(true);
-    return this.#all.map((one) => one.text()).join('');
+    return this.#all.map((metric) => metric.text()).join('');
   }
 
   /** Gives access to the current values without formatting them. */

@@ -92,7 +92,7 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
   t.ok(taken[0]);
   t.notOk(taken.at(-1));
   t.equal(writer.entries, taken.filter(Boolean).length);
-  t.equal(writer.leftOut, taken.filter((one) => !one).length);
+  t.equal(writer.leftOut, taken.filter((isTaken) => !isTaken).length);
   const text = lines.join('');
   t.ok(Buffer.byteLength(text) <= 900, `${text.length} bytes`);
   const read = parseRecording(text);

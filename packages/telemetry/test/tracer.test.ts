@@ -127,7 +127,7 @@ t.test('spans are children of their causes; those without one are separate', asy
   t.same(
     roots.map(({ span, children }) => [
       span.name,
-      children.map((one) => [one.span.name, one.children.length]),
+      children.map((child) => [child.span.name, child.children.length]),
     ]),
     [['root', [['child', 1]]]],
   );

@@ -241,6 +241,6 @@ export class ClientSession {
     this.#requests.clear();
     this.#streams.clear();
     this.#handlers.closed(text, cut);
-    for (const one of pending) failPending(one, error);
+    for (const call of pending) failPending(call, error);
   }
 }

@@ -215,10 +215,13 @@ export class FrameBatch {
 
 const repeatBytesMax = 16;
 
-function saysTheSame(one: StreamMessageFrame, other: StreamMessageFrame): boolean {
+function saysTheSame(frame: StreamMessageFrame, other: StreamMessageFrame): boolean {
   const { head, payload } = other.message;
   return (
-    head === null && one.message.head === null && payload === one.message.payload && one.trace === other.trace
+    head === null &&
+    frame.message.head === null &&
+    payload === frame.message.payload &&
+    frame.trace === other.trace
   );
 }
 

@@ -100,7 +100,7 @@ export class LinkSender {
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchange: number | undefined): void {
     const alone = fault?.kinds !== undefined;
-    const before = this.#delayed.findLast((one) => !one.alone || one.exchange === exchange);
+    const before = this.#delayed.findLast((queued) => !queued.alone || queued.exchange === exchange);
     if (fault === undefined && before === undefined) {
       this.#connection.send(parts);
       return;
@@ -117,7 +117,7 @@ export class LinkSender {
       exchange,
       alone: fault === undefined ? before?.alone === true : alone,
     };
-    const place = this.#delayed.findLastIndex((one) => one.atMs <= atMs) + 1;
+    const place = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
     this.#delayed.splice(place, 0, item);
     this.#delayedBytes += bytes;
     if (place === 0) this.#wait(atMs);

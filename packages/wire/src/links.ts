@@ -40,7 +40,9 @@ function isOf(kind: string, words: string): boolean {
  * kept if only some kinds are blocked.
  */
 function combined(all: readonly LinkFault[], kind: string): LinkFault | undefined {
-  const concerned = all.filter(({ kinds }) => kinds === undefined || kinds.some((one) => isOf(kind, one)));
+  const concerned = all.filter(
+    ({ kinds }) => kinds === undefined || kinds.some((wanted) => isOf(kind, wanted)),
+  );
   const [first, ...rest] = concerned;
   if (first === undefined || rest.length === 0) return first;
   const sum = (field: 'delayMs' | 'jitterMs') => concerned.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);

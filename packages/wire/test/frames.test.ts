@@ -70,8 +70,14 @@ t.test('large payloads are not copied, and have the right position', async (t) =
 
 t.test('a message for many streams is sent once, and decoded to one object', async (t) => {
   const message = { head: null, payload: new Uint8Array(300).fill(7) };
-  const told = (id: number): Frame => ({ type: 'streamMessage', id, message, trace: undefined });
-  const sent = [told(1), told(2), told(300), { type: 'streamEnd', id: 1 } as const, told(4)];
+  const messageFrame = (id: number): Frame => ({ type: 'streamMessage', id, message, trace: undefined });
+  const sent = [
+    messageFrame(1),
+    messageFrame(2),
+    messageFrame(300),
+    { type: 'streamEnd', id: 1 } as const,
+    messageFrame(4),
+  ];
   const bytes = encode(...sent);
   t.ok(bytes.byteLength < 2 * 350);
   const came = decode(bytes);
@@ -108,7 +114,7 @@ t.test('invalid bytes cause a ProtocolError, and no other error', async () => {
 });
 
 /** Connects a peer that sends frames which no valid client sends. */
-async function rude(t: Test, ...said: readonly Frame[]): Promise<void> {
+async function rude(t: Test, ...frames: readonly Frame[]): Promise<void> {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
@@ -123,7 +129,7 @@ async function rude(t: Test, ...said: readonly Frame[]): Promise<void> {
     const closed = new Promise<number>((resolve) => {
       connection.start({ message: () => undefined, drain: () => undefined, close: (code) => resolve(code) });
     });
-    for (const frame of said) connection.send([encode(frame)]);
+    for (const frame of frames) connection.send([encode(frame)]);
     t.equal(await closed, 1002);
   });
 }

@@ -82,9 +82,11 @@ t.test('if many processes find a dead holder at the same time, one gets the fold
   for (let round = 0; round < 20; round += 1) {
     if (round % 5 === 0) await killed(await holderOf(directory));
     const outcomes = await Promise.allSettled(Array.from({ length: 12 }, () => disk.lock(directory, now)));
-    const locks = outcomes.flatMap((one): FolderLock[] => (one.status === 'fulfilled' ? [one.value] : []));
+    const locks = outcomes.flatMap((outcome): FolderLock[] =>
+      outcome.status === 'fulfilled' ? [outcome.value] : [],
+    );
     t.equal(locks.length, 1);
-    for (const { reason } of outcomes.filter((one) => one.status === 'rejected'))
+    for (const { reason } of outcomes.filter((outcome) => outcome.status === 'rejected'))
       t.equal(reason.code, 'inUse');
     await Promise.all(locks.map((lock) => lock.release()));
   }

@@ -51,7 +51,7 @@ t.test('an error in a handler affects only its own client', async (t) => {
   }
   t.notMatch(await exchange(port, plain('/begun')), /400/, 'an answer that has begun is cut off');
   t.notMatch(await exchange(port, upgrade('/begun')), /400/);
-  t.equal(failures.length, 6, 'each is told');
+  t.equal(failures.length, 6, 'each failure is reported');
   t.match(await exchange(port, ['no request']), /^HTTP\/1.1 400 /);
   // `exchange` rejects if the connection is reset.
   t.match(await exchange(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');

@@ -16,11 +16,11 @@ t.test('a timer of more than 24 days does not fire at once', async (t) => {
 t.test('intervals of whole seconds wake up the process at the same moments', async (t) => {
   const first: number[] = [];
   const second: number[] = [];
-  const one = realTimers.setInterval(() => first.push(performance.now()), 1_000);
+  const firstTimer = realTimers.setInterval(() => first.push(performance.now()), 1_000);
   await realTimers.sleep(300);
   const other = realTimers.setInterval(() => second.push(performance.now()), 1_000);
   while (first.length < 3 || second.length < 2) await realTimers.sleep(20);
-  one.cancel();
+  firstTimer.cancel();
   other.cancel();
   const apartMs = Math.abs((first.at(-1) ?? 0) - (second.at(-1) ?? 0)) % 1_000;
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);

@@ -49,11 +49,11 @@ t.test('unsynced data are kept, lost or torn at sectors, without affecting synce
     const file = await createSynced(disk, head);
     await file.write(512, [bytes(tail)]);
   }, read);
-  for (const one of found) t.ok(one.startsWith(head));
+  for (const content of found) t.ok(content.startsWith(head));
   t.ok(found.includes(head), 'lost');
   t.ok(found.includes(head + tail), 'kept');
   t.ok(
-    found.some((one) => one !== head && one !== head + tail),
+    found.some((content) => content !== head && content !== head + tail),
     'torn',
   );
 });
@@ -103,7 +103,7 @@ t.test('truncating shortens or pads with zeros, and removed bytes stay removed',
     },
     (disk) => disk.readFile('d/file'),
   );
-  for (const one of found) t.same(one, bytes('abc\0\0'));
+  for (const content of found) t.same(content, bytes('abc\0\0'));
 });
 
 t.test(

@@ -128,7 +128,7 @@ t.test('messages arrive late but in order', async (t) => {
   const { client, received } = await connected(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
   const sent = Array.from({ length: 50 }, (_, at) => String(at));
-  for (const one of sent) client.send([bytes(one)]);
+  for (const message of sent) client.send([bytes(message)]);
   await soon(simulation, 99);
   t.same(received, []);
   await soon(simulation, 1000);

@@ -62,7 +62,8 @@ const options = { skipHashCheck: false, clusterId: '1'.padStart(16, '0'), timers
 async function roundTrip(state: StoreState): Promise<StoreState> {
   const { bytes: length, chunks } = await saveState(state, turn);
   const database = await gather(chunks);
-  if (database.byteLength !== length) throw new Error(`${database.byteLength} bytes, ${length} were said`);
+  if (database.byteLength !== length)
+    throw new Error(`${database.byteLength} bytes, ${length} were announced`);
   return (await loadState(file(hashed(database)), options)).state;
 }
 
@@ -234,21 +235,18 @@ t.test('incomplete data are refused', async (t) => {
   await t.rejects(loadState(file(Buffer.alloc(0)), options), /no hash at its end/);
 });
 
-t.test(
-  'tokens of the cluster before are worth nothing; passwords that etcd hashed are told of',
-  async (t) => {
-    const state = newState();
-    state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
-    state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
-    state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
-    const saved = file(hashed(await gather((await saveState(state, turn)).chunks)));
-    const one = await loadState(saved, options);
-    const again = await loadState(saved, options);
-    const other = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
-    t.same(one.foreignPasswords, ['root']);
-    t.equal(one.state.auth.enabled, true);
-    t.same(one.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
-    t.notSame(one.state.auth.tokenKey, state.auth.tokenKey);
-    t.notSame(one.state.auth.tokenKey, other.state.auth.tokenKey);
-  },
-);
+t.test('a restore invalidates earlier tokens, and reports passwords that etcd hashed', async (t) => {
+  const state = newState();
+  state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
+  state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
+  state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
+  const saved = file(hashed(await gather((await saveState(state, turn)).chunks)));
+  const loaded = await loadState(saved, options);
+  const again = await loadState(saved, options);
+  const other = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
+  t.same(loaded.foreignPasswords, ['root']);
+  t.equal(loaded.state.auth.enabled, true);
+  t.same(loaded.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
+  t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);
+  t.notSame(loaded.state.auth.tokenKey, other.state.auth.tokenKey);
+});

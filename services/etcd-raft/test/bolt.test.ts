@@ -104,7 +104,7 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
   }
   t.equal(page * pageBytes, bytes.byteLength);
   // The roots of both buckets, and of the bucket of buckets.
-  t.equal([...kinds.keys()].filter((one) => !children.has(one)).length, 3);
+  t.equal([...kinds.keys()].filter((page) => !children.has(page)).length, 3);
 });
 
 t.test('written values are parsed to the same values', async (t) => {

@@ -13,38 +13,38 @@ const append = (index: number): RaftMessage => ({
 /** Records messages with the time when they are sent, in ms. */
 function listen() {
   const simulation = createSimulation({ seed: 1 });
-  const said: string[] = [];
+  const sent: string[] = [];
   const send = (message: RaftMessage) => {
     const index = 'commit' in message ? message.commit : 0;
-    said.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
+    sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
   };
   const news = new CommitNews(simulation.world('a'), { send });
-  return { news, said, until: (untilMs: number) => simulation.run({ untilMs }) };
+  return { news, sent, until: (untilMs: number) => simulation.run({ untilMs }) };
 }
 
 t.test('the commit of a single write is sent at once', async (t) => {
-  const { news, said, until } = listen();
+  const { news, sent, until } = listen();
   news.send(commit(1));
-  t.same(said, [], 'not before those who asked have their answers');
+  t.same(sent, [], 'not before those who asked have their answers');
   await until(100);
-  t.same(said, ['commit 1 at 0']);
+  t.same(sent, ['commit 1 at 0']);
 });
 
 t.test('the next entries contain the previous commit; after the last one it is sent alone', async (t) => {
-  const { news, said, until } = listen();
+  const { news, sent, until } = listen();
   news.send(commit(1));
   await until(1);
   news.send(commit(2));
   news.send(append(2));
   news.send(commit(3));
   await until(100);
-  t.same(said, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
+  t.same(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a reader gets the revision to read only after that is committed', async (t) => {
-  const { news, said, until } = listen();
+  const { news, sent, until } = listen();
   news.send(commit(1));
   news.send({ ...about, type: 'readIndexReply', context: 1, index: 1 });
   await until(100);
-  t.same(said, ['commit 1 at 0', 'readIndexReply 0 at 0']);
+  t.same(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

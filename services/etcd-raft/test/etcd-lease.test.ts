@@ -51,7 +51,7 @@ t.test('the response to a renewal has an earlier revision', async (t) => {
   const group = await cluster(6);
   await group.run(async () => {
     const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
-    const [name = ''] = three.filter((one) => one !== group.leaderName());
+    const [name = ''] = three.filter((candidate) => candidate !== group.leaderName());
     const server = group.of(name);
     const before = await server.txn(txnOf(put('x', '1')), caller());
     const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };

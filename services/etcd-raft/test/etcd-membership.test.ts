@@ -121,11 +121,11 @@ t.test('changes that are invalid, or could cost the majority, are refused', asyn
       await refused(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [one = '', two = ''] = three.filter((name) => group.of(name) !== server);
-    await server.memberRemove(await idOf(group, one), caller());
+    const [first = '', second = ''] = three.filter((name) => group.of(name) !== server);
+    await server.memberRemove(await idOf(group, first), caller());
     await group.until(() => group.leaderName() !== undefined);
     t.equal(
-      await refused(server.memberRemove(await idOf(group, two), caller())),
+      await refused(server.memberRemove(await idOf(group, second), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
     await server.memberRemove(await idOf(group, 'd'), caller());

@@ -97,8 +97,8 @@ t.test('a write with too large a response is executed, and the error says so', a
     const value = 'v'.repeat(2 ** 20);
     for (let at = 0; at < 9; at += 1) await group.leader().txn(txnOf(put(`k${at}`, value)), caller());
     const all = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
-    const told = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
-    await t.rejects(group.follower().txn(txnOf(all), caller()), told);
+    const expected = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
+    await t.rejects(group.follower().txn(txnOf(all), caller()), expected);
     t.equal(await get(group.leader(), 'k0'), undefined);
   });
 });

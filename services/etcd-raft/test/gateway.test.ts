@@ -26,11 +26,11 @@ async function inLine(name: string, count: number): Promise<void> {
 }
 
 t.test('a lock has one holder; the next one gets it after the unlock, or the end of the lease', async (t) => {
-  const told: string[] = [];
+  const events: string[] = [];
   const name = bytes('mutex');
   const lock = async (who: string, of: bigint) => {
     const { key } = await member.ask(lockMethods.lock, { name, lease: of });
-    told.push(`${who} has it`);
+    events.push(`${who} has it`);
     return key;
   };
   const [first, second] = [await lease(), await lease()];
@@ -39,14 +39,14 @@ t.test('a lock has one holder; the next one gets it after the unlock, or the end
   await inLine('mutex', 2);
   const c = lock('c', 0n);
   await inLine('mutex', 3);
-  told.push('a unlocks');
+  events.push('a unlocks');
   await member.ask(lockMethods.unlock, { key });
   await b;
   await inLine('mutex', 2);
-  told.push("b's lease ends");
+  events.push("b's lease ends");
   await member.ask(leaseMethods.revoke, { id: second });
   await c;
-  t.same(told, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
+  t.same(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
 });
 
 t.test('an election has one leader, and observers see each of them with its value', async (t) => {

@@ -97,9 +97,14 @@ export const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 12, arbitrary: fc.record({ txn }) },
   {
     weight: 1,
-    arbitrary: deletionOf(keyRange).map((one) => ({ txn: { compare: [], success: [one], failure: [] } })),
+    arbitrary: deletionOf(keyRange).map((deletion) => ({
+      txn: { compare: [], success: [deletion], failure: [] },
+    })),
   },
-  { weight: 6, arbitrary: plainPut.map((one) => ({ txn: { compare: [], success: [one], failure: [] } })) },
+  {
+    weight: 6,
+    arbitrary: plainPut.map((operation) => ({ txn: { compare: [], success: [operation], failure: [] } })),
+  },
   { weight: 1, arbitrary: fc.record({ deleteKeys: fc.array(keyText, { maxLength: 4 }) }) },
   { weight: 6, arbitrary: fc.record({ range }) },
   { weight: 1, arbitrary: fc.record({ compactBack: fc.integer({ min: -1, max: 6 }) }) },

@@ -18,13 +18,13 @@ function commitNext(): void {
 }
 
 async function write(): Promise<never> {
-  let told = 0;
+  let printedIndex = 0;
   for (;;) {
     commitNext();
     await turn();
-    if (store.durableIndex === told) continue;
-    told = store.durableIndex;
-    process.stdout.write(`${told}\n`);
+    if (store.durableIndex === printedIndex) continue;
+    printedIndex = store.durableIndex;
+    process.stdout.write(`${printedIndex}\n`);
   }
 }
 

@@ -113,43 +113,53 @@ export class Model {
   /** Checks puts before reads, on the branches that will be taken. */
   #check(request: TxnRequest, before: State): void {
     const taken = [...this.#taken(request, before)];
-    for (const one of taken) {
-      if (one.type !== 'put') continue;
-      if ((one.ignoreValue === true || one.ignoreLease === true) && !before.has(text(one.key)))
+    for (const operation of taken) {
+      if (operation.type !== 'put') continue;
+      if (
+        (operation.ignoreValue === true || operation.ignoreLease === true) &&
+        !before.has(text(operation.key))
+      )
         throw new Refusal('keyNotFound');
-      const { lease = 0n } = one;
+      const { lease = 0n } = operation;
       if (lease > 9n) throw new Refusal('leaseNotFound');
     }
-    for (const one of taken) if (one.type === 'range') this.#refuseRevision(one.revision ?? 0);
+    for (const operation of taken)
+      if (operation.type === 'range') this.#refuseRevision(operation.revision ?? 0);
   }
 
   *#taken(request: TxnRequest, before: State): Iterable<Operation> {
-    for (const one of holdsAll(request, before) ? request.success : request.failure)
-      if (one.type === 'txn') yield* this.#taken(one, before);
-      else yield one;
+    for (const operation of holdsAll(request, before) ? request.success : request.failure)
+      if (operation.type === 'txn') yield* this.#taken(operation, before);
+      else yield operation;
   }
 
   #run(request: TxnRequest, before: State): { succeeded: boolean; responses: OperationResponse[] } {
     const succeeded = holdsAll(request, before);
-    const responses = (succeeded ? request.success : request.failure).map((one): OperationResponse => {
-      switch (one.type) {
+    const responses = (succeeded ? request.success : request.failure).map((operation): OperationResponse => {
+      switch (operation.type) {
         case 'txn':
-          return { type: 'txn', ...this.#run(one, before) };
+          return { type: 'txn', ...this.#run(operation, before) };
         case 'range':
-          return this.#range(one);
+          return this.#range(operation);
         case 'deleteRange': {
-          const found = inOrder(this.#now, one);
+          const found = inOrder(this.#now, operation);
           for (const kv of found) this.#delete(text(kv.key));
-          return { type: 'deleteRange', deleted: found.length, prevKvs: one.prevKv === true ? found : [] };
+          return {
+            type: 'deleteRange',
+            deleted: found.length,
+            prevKvs: operation.prevKv === true ? found : [],
+          };
         }
         default: {
-          const key = text(one.key);
+          const key = text(operation.key);
           const kv = this.#now.get(key);
           this.#put(key, {
-            value: one.ignoreValue === true && kv !== undefined ? kv.value : one.value,
-            lease: one.ignoreLease === true && kv !== undefined ? kv.lease : (one.lease ?? 0n),
+            value: operation.ignoreValue === true && kv !== undefined ? kv.value : operation.value,
+            lease: operation.ignoreLease === true && kv !== undefined ? kv.lease : (operation.lease ?? 0n),
           });
-          return one.prevKv === true && kv !== undefined ? { type: 'put', prevKv: kv } : { type: 'put' };
+          return operation.prevKv === true && kv !== undefined
+            ? { type: 'put', prevKv: kv }
+            : { type: 'put' };
         }
       }
     });

@@ -43,12 +43,12 @@ for (const kind of kinds)
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
-  const [one, other] = [kinds, kinds].map(([kind]) => kind?.open());
-  if (one === undefined || other === undefined) throw new Error('there is no backend');
-  t.same(one.store.hashNow(), other.store.hashNow());
-  one.store.meta.put('lease/1', bytes('x'));
-  t.not(one.store.hashNow().hash, other.store.hashNow().hash);
+  const [first, other] = [kinds, kinds].map(([kind]) => kind?.open());
+  if (first === undefined || other === undefined) throw new Error('there is no backend');
+  t.same(first.store.hashNow(), other.store.hashNow());
+  first.store.meta.put('lease/1', bytes('x'));
+  t.not(first.store.hashNow().hash, other.store.hashNow().hash);
   other.store.meta.put('lease/1', bytes('x'));
-  t.same(await one.store.hash(), other.store.hashNow());
-  await Promise.all([one.end(), other.end()]);
+  t.same(await first.store.hash(), other.store.hashNow());
+  await Promise.all([first.end(), other.end()]);
 });

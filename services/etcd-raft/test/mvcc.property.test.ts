@@ -21,7 +21,7 @@ function plain(value: unknown): unknown {
 }
 
 function same(found: unknown, wanted: unknown, what: string): void {
-  const [a, b] = [found, wanted].map((one) => JSON.stringify(plain(one)));
+  const [a, b] = [found, wanted].map((value) => JSON.stringify(plain(value)));
   if (a !== b) throw new Error(`${what}:\n  found  ${a}\n  wanted ${b}`);
 }
 
@@ -30,23 +30,24 @@ function readRange(store: MvccStore, request: RangeRequest) {
   return result instanceof StoreError ? result : { type: 'range', ...result };
 }
 
-async function take({ store }: Opened, model: Model, one: Step, index: number): Promise<void> {
-  if ('txn' in one) {
+async function take({ store }: Opened, model: Model, action: Step, index: number): Promise<void> {
+  if ('txn' in action) {
     // Requests that are invalid in any state are refused before they are proposed.
-    if (validateTxn(one.txn) === undefined) same(store.txn(one.txn, undefined), model.txn(one.txn), 'txn');
-  } else if ('deleteKeys' in one) {
-    model.deleteKeys(one.deleteKeys);
-    same(store.deleteKeys(one.deleteKeys.map(bytes), undefined), model.revision, 'deleteKeys');
-  } else if ('range' in one) {
-    same(readRange(store, one.range), model.range(one.range), 'range');
-  } else if ('compactBack' in one) {
-    const revision = model.revision - one.compactBack;
+    if (validateTxn(action.txn) === undefined)
+      same(store.txn(action.txn, undefined), model.txn(action.txn), 'txn');
+  } else if ('deleteKeys' in action) {
+    model.deleteKeys(action.deleteKeys);
+    same(store.deleteKeys(action.deleteKeys.map(bytes), undefined), model.revision, 'deleteKeys');
+  } else if ('range' in action) {
+    same(readRange(store, action.range), model.range(action.range), 'range');
+  } else if ('compactBack' in action) {
+    const revision = model.revision - action.compactBack;
     if (revision <= 0) return;
     const result = store.compact(revision);
     same(result instanceof StoreError ? result.code : undefined, model.compact(revision), 'compact');
   } else {
     store.commit(index);
-    if ('settles' in one) await store.physicallyCompacted();
+    if ('settles' in action) await store.physicallyCompacted();
   }
 }
 
@@ -61,12 +62,12 @@ function sameHistory({ store, leases }: Opened, model: Model): void {
   }
   const changes = store.changes(everything, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;
-  const told = changes.events.map(
+  const reported = changes.events.map(
     ({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}`,
   );
   const happened = model.events.filter((event) => event.revision >= from);
   same(
-    told,
+    reported,
     happened.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
     'events',
   );
@@ -82,7 +83,7 @@ async function run(kind: Kind, steps: readonly Step[]): Promise<void> {
   let opened = kind.open();
   try {
     const model = new Model();
-    for (const [index, one] of steps.entries()) await take(opened, model, one, index + 1);
+    for (const [index, action] of steps.entries()) await take(opened, model, action, index + 1);
     sameHistory(opened, model);
     opened.store.commit(steps.length + 1);
     const hash = opened.store.hashNow();
@@ -104,12 +105,9 @@ async function run(kind: Kind, steps: readonly Step[]): Promise<void> {
 }
 
 for (const kind of kinds)
-  t.test(
-    `${kind.name}: whatever is asked is answered, remembered and told as a naive model says`,
-    async (t) => {
-      const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) =>
-        run(kind, steps),
-      );
-      await t.resolves(fc.assert(property, { numRuns: kind.isDurable ? 40 : 300 }));
-    },
-  );
+  t.test(`${kind.name}: responses, history and events match a naive model`, async (t) => {
+    const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) =>
+      run(kind, steps),
+    );
+    await t.resolves(fc.assert(property, { numRuns: kind.isDurable ? 40 : 300 }));
+  });

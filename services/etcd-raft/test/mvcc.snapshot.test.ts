@@ -6,11 +6,11 @@ import { bytes, everything, kinds, put, remove, request, text } from './mvcc-sto
 
 fc.configureGlobal({ seed: 1 });
 
-function take(store: MvccStore, one: Step): void {
-  if ('txn' in one) store.txn(one.txn, undefined);
-  else if ('deleteKeys' in one) store.deleteKeys(one.deleteKeys.map(bytes), undefined);
-  else if ('compactBack' in one && store.revision > one.compactBack)
-    store.compact(store.revision - one.compactBack);
+function take(store: MvccStore, action: Step): void {
+  if ('txn' in action) store.txn(action.txn, undefined);
+  else if ('deleteKeys' in action) store.deleteKeys(action.deleteKeys.map(bytes), undefined);
+  else if ('compactBack' in action && store.revision > action.compactBack)
+    store.compact(store.revision - action.compactBack);
 }
 
 /** Splits the snapshot differently, as a transport may. */
@@ -32,16 +32,16 @@ for (const from of kinds)
           async (first, then, cut) => {
             const source = from.open();
             let target = to.open();
-            for (const one of first) take(source.store, one);
+            for (const action of first) take(source.store, action);
             source.store.meta.put('member/1', bytes('me'));
             source.store.commit(first.length + 1);
             const hash = source.store.hashNow();
             const reading = source.store.snapshot();
             // The restore must remove everything that the target contained.
-            for (const one of then) take(target.store, one);
+            for (const action of then) take(target.store, action);
             target.store.meta.put('member/2', bytes('you'));
             target.store.commit(1000);
-            for (const one of then) take(source.store, one);
+            for (const action of then) take(source.store, action);
             source.store.meta.put('member/1', bytes('other'));
             source.store.commit(first.length + 2);
             await target.store.restore(recut(reading, cut));
@@ -121,12 +121,13 @@ for (const kind of kinds)
         ...cuts.map((at) => whole.subarray(0, at)),
         Buffer.concat([whole, whole]),
       ];
-      for (const one of bad) {
+      for (const damaged of bad) {
         let opened = kind.open();
         opened.store.txn(request(put('old', '')), undefined);
         opened.store.commit(5);
-        const name = one[12] === whole[12] || one.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
-        await t.rejects(opened.store.restore([one]), { name });
+        const name =
+          damaged[12] === whole[12] || damaged.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
+        await t.rejects(opened.store.restore([damaged]), { name });
         t.match(
           opened.store.range(everything),
           { code: 'unavailable' },
@@ -159,7 +160,7 @@ for (const kind of kinds)
   });
 
 for (const kind of kinds)
-  t.test(`${kind.name}: who reads a snapshot while the state is replaced is told so`, async (t) => {
+  t.test(`${kind.name}: reading a snapshot fails while the state is replaced`, async (t) => {
     const { store, end } = kind.open();
     for (let at = 0; at < 50; at += 1) store.txn(request(put('k', `${at}`)), undefined);
     store.commit(1);
@@ -171,7 +172,7 @@ for (const kind of kinds)
     store.commit(2);
     const restoring = store.restore(chunks);
     const refused = { code: 'unavailable' };
-    t.match(store.range(everything), refused, 'nobody is told half a state');
+    t.match(store.range(everything), refused, 'a half-restored state is not served');
     t.match(store.readTxn(request({ type: 'range', ...everything })), refused);
     t.match(await store.hashKv(0), refused);
     t.throws(() => store.view(), refused);

@@ -20,7 +20,7 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     request(put('a', '1'), nested(nested(remove('a')))),
     request(nested(remove('a')), nested(put('a', '1'))),
   ];
-  for (const one of refused) t.match(validateTxn(one), { code: 'duplicateKey' });
+  for (const txn of refused) t.match(validateTxn(txn), { code: 'duplicateKey' });
   const fine: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     request({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
@@ -28,7 +28,7 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     request(nested(put('a', '1')), nested(remove('a'))),
     request(put('a', '1'), remove('b', 'a')),
   ];
-  for (const one of fine) t.equal(validateTxn(one), undefined);
+  for (const txn of fine) t.equal(validateTxn(txn), undefined);
 });
 
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
@@ -65,7 +65,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
     [request(put('b', '1'), { type: 'range', key: bytes('a'), revision: 9 }), 'futureRevision'],
     [request(put('b', '1'), nested(put('c', '1', 77n))), 'leaseNotFound'],
   ];
-  for (const [one, code] of refused) t.match(store.txn(one, undefined), { code });
+  for (const [txn, code] of refused) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
   t.match(store.range(everything), { count: 1 });
   t.same([...leases.keys], [['a', 3n]]);

@@ -52,7 +52,7 @@ class Reader implements WatchSink {
     return this.responses.flatMap((response) => response.events);
   }
 
-  get told(): readonly string[] {
+  get received(): readonly string[] {
     return this.events.map(
       ({ type, kv, prevKv }) =>
         `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}${prevKv === undefined ? '' : ` was ${text(prevKv.value)}`}`,
@@ -111,10 +111,10 @@ function wants({ request: wanted, from }: Watching, event: ModelEvent): boolean 
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
 }
 
-function begin(store: MvccStore, one: { readonly watch: WatchRequest; readonly back: number }) {
-  const from = Math.max(0, store.revision + 1 - one.back);
+function begin(store: MvccStore, action: { readonly watch: WatchRequest; readonly back: number }) {
+  const from = Math.max(0, store.revision + 1 - action.back);
   const reader = new Reader();
-  const wanted = { ...one.watch, startRevision: from };
+  const wanted = { ...action.watch, startRevision: from };
   try {
     const watch = store.hub.watch(wanted, reader);
     return { request: wanted, from: from === 0 ? store.revision + 1 : from, reader, watch };
@@ -124,16 +124,16 @@ function begin(store: MvccStore, one: { readonly watch: WatchRequest; readonly b
   }
 }
 
-function storeStep(store: MvccStore, model: Model, one: Step, index: number): void {
-  if ('txn' in one) {
-    if (!(store.txn(one.txn, undefined) instanceof StoreError)) model.txn(one.txn);
-  } else if ('deleteKeys' in one) {
-    store.deleteKeys(one.deleteKeys.map(bytes), undefined);
-    model.deleteKeys(one.deleteKeys);
-  } else if ('compactBack' in one && model.revision > one.compactBack) {
-    store.compact(model.revision - one.compactBack);
-    model.compact(model.revision - one.compactBack);
-  } else if ('batchEnds' in one || 'settles' in one) store.commit(index);
+function storeStep(store: MvccStore, model: Model, action: Step, index: number): void {
+  if ('txn' in action) {
+    if (!(store.txn(action.txn, undefined) instanceof StoreError)) model.txn(action.txn);
+  } else if ('deleteKeys' in action) {
+    store.deleteKeys(action.deleteKeys.map(bytes), undefined);
+    model.deleteKeys(action.deleteKeys);
+  } else if ('compactBack' in action && model.revision > action.compactBack) {
+    store.compact(model.revision - action.compactBack);
+    model.compact(model.revision - action.compactBack);
+  } else if ('batchEnds' in action || 'settles' in action) store.commit(index);
 }
 
 t.test('each watch gets its events once and in order, whatever its reader does', async (t) => {
@@ -141,14 +141,14 @@ t.test('each watch gets its events once and in order, whatever its reader does',
     const { store, end } = memory.open();
     const model = new Model();
     const all: Watching[] = [];
-    for (const [index, one] of steps.entries()) {
-      if ('store' in one) storeStep(store, model, one.store, index + 1);
-      else if ('turns' in one) for (let at = 0; at < one.turns; at += 1) await turn();
-      else if ('watch' in one) all.push(...[begin(store, one)].flatMap((watching) => watching ?? []));
+    for (const [index, action] of steps.entries()) {
+      if ('store' in action) storeStep(store, model, action.store, index + 1);
+      else if ('turns' in action) for (let at = 0; at < action.turns; at += 1) await turn();
+      else if ('watch' in action) all.push(...[begin(store, action)].flatMap((watching) => watching ?? []));
       else {
-        const reader = all[one.reader]?.reader;
-        if (one.room < 0) reader?.goOn();
-        else if (reader !== undefined) reader.room = one.room;
+        const reader = all[action.reader]?.reader;
+        if (action.room < 0) reader?.goOn();
+        else if (reader !== undefined) reader.room = action.room;
       }
     }
     store.commit(steps.length + 1);
@@ -163,25 +163,30 @@ t.test('each watch gets its events once and in order, whatever its reader does',
 function check(watching: Watching, model: Model): void {
   const { reader } = watching;
   const wanted = model.events.filter((event) => wants(watching, event));
-  const told = reader.told.map((line) => line.replace(/ was .*/s, ''));
+  const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
   const all = wanted.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.canceledWith;
-  const expected = reason === undefined ? all : all.slice(0, told.length);
-  if (JSON.stringify(told) !== JSON.stringify(expected))
-    throw new Error(`told ${told.join(', ')}\nwanted ${expected.join(', ')}`);
-  const next = wanted[told.length];
+  const expected = reason === undefined ? all : all.slice(0, received.length);
+  if (JSON.stringify(received) !== JSON.stringify(expected))
+    throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
+  const next = wanted[received.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
     throw new Error(`canceled by a compaction that was not: ${reason.compactRevision}`);
-  if (reason !== undefined && next !== undefined && next.revision > reason.compactRevision && told.length > 0)
-    for (const event of wanted.slice(0, told.length))
+  if (
+    reason !== undefined &&
+    next !== undefined &&
+    next.revision > reason.compactRevision &&
+    received.length > 0
+  )
+    for (const event of wanted.slice(0, received.length))
       if (event.revision > reason.compactRevision) throw new Error('canceled, though it was further');
   for (const [at, event] of reader.events.entries()) {
     const before = wanted[at]?.prevValue;
-    const isTold = event.prevKv !== undefined;
-    if (isTold && (watching.request.prevKv !== true || text(event.prevKv.value) !== before))
+    const hasPrevKv = event.prevKv !== undefined;
+    if (hasPrevKv && (watching.request.prevKv !== true || text(event.prevKv.value) !== before))
       throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${before}`);
-    if (!isTold && watching.request.prevKv === true && before !== undefined && model.compactRevision === 0)
+    if (!hasPrevKv && watching.request.prevKv === true && before !== undefined && model.compactRevision === 0)
       throw new Error('prevKv is missing');
   }
   let revision = 0;
@@ -209,7 +214,7 @@ for (const kind of kinds)
     await turn();
     slow.goOn();
     await level(store);
-    t.same(slow.told, fast.told);
+    t.same(slow.received, fast.received);
     t.ok(slow.responses.length < 50, 'what it missed comes in few responses');
     await end();
   });
@@ -225,7 +230,7 @@ t.test('equal watches share their responses', async (t) => {
   store.txn(request(put('a', '2')), undefined);
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
-  t.same(other.told, ['put a=1 2', 'put a=2 3 was 1']);
+  t.same(other.received, ['put a=1 2', 'put a=2 3 was 1']);
   await end();
 });
 
@@ -259,7 +264,7 @@ t.test(
         [1, false],
       ],
     );
-    t.same(parts.told, whole.told);
+    t.same(parts.received, whole.received);
     await end();
   },
 );
@@ -278,7 +283,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   const message = 'etcdserver: mvcc: required revision has been compacted';
   t.same(early.canceledWith, [{ compactRevision: 6, message }]);
   t.same(early.responses, []);
-  t.same(late.told, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
+  t.same(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await end();
 });
 
@@ -300,7 +305,7 @@ t.test('a watch whose history is compacted while it waits is cancelled, without 
 });
 
 t.test(
-  'progress is told when asked for, at once or when level; and to idle watches at each tick',
+  'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
     const { store, end } = memory.open();
     const [asking, idle, busy] = [new Reader(), new Reader(), new Reader()];
@@ -346,7 +351,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   }
   await level(store);
   await turn();
-  t.same(reader.told, ['put a=3 4', 'put a=4 5']);
+  t.same(reader.received, ['put a=3 4', 'put a=4 5']);
   await end();
 });
 
@@ -367,16 +372,16 @@ t.test('watches continue after a restored snapshot', async (t) => {
   const { store, end } = memory.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
-  for (const one of [ahead.store, store]) {
-    one.txn(request(put('a', '1')), undefined);
-    one.commit(1);
+  for (const replica of [ahead.store, store]) {
+    replica.txn(request(put('a', '1')), undefined);
+    replica.commit(1);
   }
   for (let at = 2; at < 9; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
   ahead.store.commit(9);
   await store.restore(ahead.store.snapshot());
   await level(store);
   const all = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `put a=${at} ${at + 1}`);
-  t.same(reader.told, all);
+  t.same(reader.received, all);
   for (let at = 9; at < 12; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);
@@ -395,15 +400,15 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
   const property = fc.property(fc.array(fc.oneof(interval, fc.nat(20), name), { maxLength: 60 }), (steps) => {
     const index = new IntervalIndex<Interval>();
     const all: Interval[] = [];
-    for (const one of steps) {
-      if (typeof one === 'number') for (const gone of all.splice(one, 1)) index.delete(gone);
-      else if (typeof one !== 'string') {
-        all.push(one);
-        index.add(one);
+    for (const action of steps) {
+      if (typeof action === 'number') for (const gone of all.splice(action, 1)) index.delete(gone);
+      else if (typeof action !== 'string') {
+        all.push(action);
+        index.add(action);
       } else {
         const found = new Set<Interval>();
-        index.visit(one, (interval) => found.add(interval));
-        const wanted = all.filter(({ low, high }) => low <= one && (high === undefined || one < high));
+        index.visit(action, (interval) => found.add(interval));
+        const wanted = all.filter(({ low, high }) => low <= action && (high === undefined || action < high));
         if (found.size !== wanted.length || wanted.some((interval) => !found.has(interval))) return false;
       }
     }

@@ -47,7 +47,7 @@ export function member(id: string, saved: Saved = {}): Raft {
 
 /** Persists everything at once, and returns all messages. */
 export function settle(raft: Raft): RaftMessage[] {
-  const said: RaftMessage[] = [];
+  const sent: RaftMessage[] = [];
   while (raft.hasReady(true)) {
     const ready = raft.takeReady(true);
     raft.persisted(ready);
@@ -55,9 +55,9 @@ export function settle(raft: Raft): RaftMessage[] {
       if (type === 'configuration') raft.applyConfiguration(decodeConfigurationData(data).configuration);
     const applied = ready.committed.at(-1);
     if (applied !== undefined) raft.appliedTo(applied.index);
-    said.push(...ready.messages, ...ready.messagesAfterPersist);
+    sent.push(...ready.messages, ...ready.messagesAfterPersist);
   }
-  return said;
+  return sent;
 }
 
 /** Delivers messages until there are none left. `passes` can drop some of them. */

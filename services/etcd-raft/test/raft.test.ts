@@ -302,15 +302,15 @@ t.test('a leader with a lease reads without asking, until the lease ends', async
 
 t.test('followers answer only heartbeats whose replies are needed', async (t) => {
   const rafts = elected();
-  const said = { heartbeat: 0, heartbeatReply: 0 };
+  const counts = { heartbeat: 0, heartbeatReply: 0 };
   const count = ({ type }: RaftMessage) => {
-    if (type === 'heartbeat' || type === 'heartbeatReply') said[type] += 1;
+    if (type === 'heartbeat' || type === 'heartbeatReply') counts[type] += 1;
     return true;
   };
   live(rafts, 10);
   live(rafts, 100, count);
   t.same(
-    said,
+    counts,
     { heartbeat: 200, heartbeatReply: 40 },
     'two rounds in each election timeout, for check-quorum',
   );

@@ -103,15 +103,15 @@ t.test('leases are granted, kept and revoked with their keys', async (t) => {
 });
 
 t.test('two clusters are independent; a closed one refuses calls, and its watches end', async (t) => {
-  const [one, two] = [opened(t), opened(t)];
-  await write(one, put('b'));
-  t.strictSame((await two.range(all)).kvs, []);
-  const next = one.watch(all)[Symbol.asyncIterator]();
+  const [first, second] = [opened(t), opened(t)];
+  await write(first, put('b'));
+  t.strictSame((await second.range(all)).kvs, []);
+  const next = first.watch(all)[Symbol.asyncIterator]();
   await next.next();
   const ended = code(next.next());
-  await one.close();
-  await one.close();
+  await first.close();
+  await first.close();
   t.equal(await ended, 'unavailable');
-  t.not(await code(write(one, put('c'))), 'none');
-  t.equal((await write(two, put('c'))).header.revision, 2);
+  t.not(await code(write(first, put('c'))), 'none');
+  t.equal((await write(second, put('c'))).header.revision, 2);
 });

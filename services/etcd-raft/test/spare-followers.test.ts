@@ -15,18 +15,18 @@ const heartbeat = (to: string, round: number): RaftMessage => ({
 /** Records messages with their receiver and time, in ms. `c` is not needed for a majority. */
 function listen() {
   const simulation = createSimulation({ seed: 1 });
-  const said: string[] = [];
+  const sent: string[] = [];
   const send = (message: RaftMessage) => {
     const what =
       message.type === 'appendEntries'
         ? `entries ${message.entries.map(({ index }) => index).join()} after ${message.prevIndex}, commit ${message.commit}`
         : `${message.type}${message.type === 'heartbeat' ? ` ${message.round}` : ''}`;
-    said.push(`${message.to}: ${what} at ${Math.round(simulation.nowMs)}`);
+    sent.push(`${message.to}: ${what} at ${Math.round(simulation.nowMs)}`);
   };
   const spares = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
   const until = async (untilMs: number) => {
     await simulation.run({ untilMs });
-    return said.splice(0);
+    return sent.splice(0);
   };
   return { spares, until };
 }

@@ -52,7 +52,7 @@ function commandsOf(seed: number, count: number): readonly Command[] {
   });
   const roles = ['r', 's'];
   const role = () => roles[int(2)] ?? '';
-  const one = (at: number): Command => {
+  const randomCommand = (at: number): Command => {
     switch (int(12)) {
       case 0:
         return { type: 'leaseGrant', id: BigInt(int(4)), ttl: 10 + int(900) };
@@ -84,7 +84,7 @@ function commandsOf(seed: number, count: number): readonly Command[] {
         return { type: 'txn', request: encodeTxn(txn()) };
     }
   };
-  return Array.from({ length: count }, (_, at) => one(at));
+  return Array.from({ length: count }, (_, at) => randomCommand(at));
 }
 
 function begin(state: StoreState): void {

@@ -35,7 +35,7 @@ export function runClusterCommand(command: ClusterCommand, output: Output): Prom
   const { planted, seed, isWorker } = command;
   const bug = planted !== undefined && isControllerBug(planted) ? planted : undefined;
   if (isWorker) return worker(command, bug, output);
-  if (seed !== undefined) return one(command, seed, bug, output);
+  if (seed !== undefined) return runAndReport(command, seed, bug, output);
   if (planted === 'all') return plant(command, Object.keys(controllerBugs).filter(isControllerBug), output);
   if (bug !== undefined) return plant(command, [bug], output);
   return many(command, output);
@@ -48,7 +48,12 @@ async function worker(command: ClusterCommand, plantedBug: ControllerBug | undef
   return true;
 }
 
-async function one(command: ClusterCommand, seed: number, bug: ControllerBug | undefined, output: Output) {
+async function runAndReport(
+  command: ClusterCommand,
+  seed: number,
+  bug: ControllerBug | undefined,
+  output: Output,
+) {
   const { minutes, logs, json, shrinks } = command;
   const { print } = output;
   const result = await runClusterSeed({ seed, plantedBug: bug, minutes, withLogs: logs });

@@ -59,8 +59,8 @@ function deployments(history: History): string[] {
     if (active.length !== wanted || updated.length !== wanted)
       return `${name} has ${active.length} pods, ${updated.length} of its template, not ${wanted}`;
     const { observedGeneration, readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = status ?? {};
-    const told = [readyReplicas, updatedReplicas, replicas].every((count) => count === wanted);
-    return told && observedGeneration === metadata.generation
+    const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === wanted);
+    return countsMatch && observedGeneration === metadata.generation
       ? []
       : `the status of ${name} is not up to date`;
   });
@@ -76,8 +76,8 @@ function statefulSets(history: History): string[] {
     const old = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
     if (old.length > 0) return `StatefulSet ${metadata.name} has ${old.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
-    const told = readyReplicas === wanted.length && observedGeneration === metadata.generation;
-    return told ? [] : `the status of StatefulSet ${metadata.name} is not up to date`;
+    const isUpToDate = readyReplicas === wanted.length && observedGeneration === metadata.generation;
+    return isUpToDate ? [] : `the status of StatefulSet ${metadata.name} is not up to date`;
   });
 }
 
@@ -141,7 +141,7 @@ function services(history: History): string[] {
       .map(({ targetRef }) => targetRef?.uid ?? '');
     const old = history
       .list<Endpoints>('Endpoints')
-      .filter((one) => one.metadata.name === metadata.name)
+      .filter((candidate) => candidate.metadata.name === metadata.name)
       .flatMap(({ subsets = [] }) => (subsets ?? []).flatMap(({ addresses = [] }) => addresses ?? []))
       .map(({ targetRef }) => targetRef?.uid ?? '');
     return [
@@ -160,12 +160,16 @@ function volumes(history: History): string[] {
   const used = history
     .list<Pod>('Pod')
     .flatMap(({ spec }) =>
-      (spec?.volumes ?? []).flatMap((one) => one.persistentVolumeClaim?.claimName ?? []),
+      (spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []),
     );
   const isBound = ({ metadata, spec, status }: PersistentVolumeClaim) =>
     status?.phase === 'Bound' &&
-    all.some((one) => one.metadata.name === spec?.volumeName && one.spec?.claimRef?.uid === metadata.uid);
-  const unbound = used.filter((name) => !claims.some((one) => one.metadata.name === name && isBound(one)));
+    all.some(
+      (volume) => volume.metadata.name === spec?.volumeName && volume.spec?.claimRef?.uid === metadata.uid,
+    );
+  const unbound = used.filter(
+    (name) => !claims.some((claim) => claim.metadata.name === name && isBound(claim)),
+  );
   const left = all.filter(({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid));
   return [
     ...unbound.map((name) => `claim ${name} is used and has no volume`),
@@ -176,7 +180,9 @@ function volumes(history: History): string[] {
 function quotas(history: History): string[] {
   return history.list<ResourceQuota>('ResourceQuota').flatMap(({ metadata, status }) => {
     const count = (kind: string, counts: (object: KubeObject) => boolean = () => true) =>
-      history.list(kind).filter((one) => one.metadata.namespace === metadata.namespace && counts(one)).length;
+      history
+        .list(kind)
+        .filter((object) => object.metadata.namespace === metadata.namespace && counts(object)).length;
     const there = {
       pods: count('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isOver(pod)),
       services: count('Service'),
@@ -195,8 +201,8 @@ function quotas(history: History): string[] {
 function leftEndpoints(history: History): string[] {
   const named = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
   const services = new Set(history.list('Service').map(named));
-  const left = history.list('Endpoints').filter((one) => !services.has(named(one)));
-  return left.map((one) => `Endpoints ${named(one)} are left of a Service that is gone`);
+  const left = history.list('Endpoints').filter((endpoints) => !services.has(named(endpoints)));
+  return left.map((endpoints) => `Endpoints ${named(endpoints)} are left of a Service that is gone`);
 }
 
 /** Every namespace must have its default objects. */

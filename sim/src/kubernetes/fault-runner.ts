@@ -48,9 +48,9 @@ export class ClusterFaultRunner {
 
   #begin(fault: ClusterFault): void {
     if (this.#healed) return;
-    const told = describeClusterFault(fault);
-    this.#note(`[${fault.id}] ${told}`);
-    this.#recorder?.fault(fault.id, fault, told, fault.forMs);
+    const description = describeClusterFault(fault);
+    this.#note(`[${fault.id}] ${description}`);
+    this.#recorder?.fault(fault.id, fault, description, fault.forMs);
     const { host, kind, forMs } = fault;
     const after = (run: () => void) => this.#simulation.schedule(forMs, () => this.#healed || run());
     switch (kind.kind) {

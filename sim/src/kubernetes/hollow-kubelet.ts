@@ -105,7 +105,7 @@ class HollowKubelet {
   async #sync(key: string): Promise<{ requeueAfterMs: number } | undefined> {
     const pod = this.#pods.get(key);
     const { world, machine, client } = this.#options;
-    const mine = [...machine.containers.values()].filter((one) => one.key === key);
+    const mine = [...machine.containers.values()].filter((container) => container.key === key);
     const others = mine.filter(({ uid }) => uid !== pod?.metadata.uid);
     if (others.length > 0) {
       await world.timers.sleep(world.random.int(stopMsMax));

@@ -79,7 +79,10 @@ export class ClusterInvariants {
     const uids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
     const owner = this.#parts.history
       .list<Deployment>('Deployment')
-      .find((one) => uids.includes(one.metadata.uid ?? '') && one.metadata.deletionTimestamp === undefined);
+      .find(
+        (candidate) =>
+          uids.includes(candidate.metadata.uid ?? '') && candidate.metadata.deletionTimestamp === undefined,
+      );
     if (owner !== undefined)
       this.#fail('ownership', change, `${metadata.name} was removed; ${owner.metadata.name} owns it`);
   }
@@ -102,8 +105,10 @@ export class ClusterInvariants {
     const before = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
     const owner = ownerOf(set);
     if (size <= before || owner === undefined) return;
-    const sets = this.#parts.history.list<ReplicaSet>('ReplicaSet').filter((one) => ownerOf(one) === owner);
-    const asked = sets.reduce((sum, one) => sum + (one.spec?.replicas ?? 0), 0);
+    const sets = this.#parts.history
+      .list<ReplicaSet>('ReplicaSet')
+      .filter((candidate) => ownerOf(candidate) === owner);
+    const asked = sets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
     const max = this.#max(owner);
     if (asked > max)
       this.#fail(
@@ -183,7 +188,10 @@ export class ClusterInvariants {
     if (nowMs() - this.#involuntaryMs < staleMs) return;
     const healthy = history
       .list<Pod>('Pod')
-      .filter((one) => matchesSelector(budget.spec?.selector, one.metadata.labels) && isHealthy(one)).length;
+      .filter(
+        (candidate) =>
+          matchesSelector(budget.spec?.selector, candidate.metadata.labels) && isHealthy(candidate),
+      ).length;
     if (healthy < minAvailable)
       this.#fail(
         'budget',

@@ -194,8 +194,8 @@ class Run {
     const sum = [...writes.values()].reduce((all, count) => all + count, 0);
     if (sum > quietWritesMax) {
       const most = [...writes].sort((a, b) => b[1] - a[1]).slice(0, 5);
-      const told = most.map(([key, count]) => `${key} ${count}`).join(', ');
-      this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${told}`));
+      const summary = most.map(([key, count]) => `${key} ${count}`).join(', ');
+      this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
     }
     // Leases are renewed all the time, so a write may just be on its way between members.
     if (await this.#until(onItsWayMs, () => this.#complaints().length === 0)) return;

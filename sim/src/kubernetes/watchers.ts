@@ -69,11 +69,11 @@ export class Watcher {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;
-      const here = informer.list().map((one) => describe(one, one.metadata.resourceVersion));
+      const here = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
       const truth = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));
-      const missing = truth.filter((one) => !here.includes(one));
+      const missing = truth.filter((line) => !here.includes(line));
       return missing.length === 0 && here.length === truth.length
         ? []
         : [

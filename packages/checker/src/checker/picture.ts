@@ -136,7 +136,7 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
   const widths = Array.from({ length: count - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
     const wanted = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
-    const has = widths.slice(bar.from, bar.to).reduce((all, one) => all + one, 0);
+    const has = widths.slice(bar.from, bar.to).reduce((all, width) => all + width, 0);
     const columns = bar.to - bar.from;
     if (columns === 0 || has >= wanted) continue;
     for (let column = bar.from; column < bar.to; column += 1)
@@ -196,7 +196,7 @@ function steps<State, Operation>(
 ): Step[] {
   let at = 0;
   return found.order.placed.flatMap(({ entry, state }) => {
-    const bar = bars.find((one) => one.entry === entry);
+    const bar = bars.find((candidate) => candidate.entry === entry);
     if (bar === undefined) return [];
     at = Math.max(at + 16, x(bar.from) + 13);
     return [

@@ -354,9 +354,9 @@ function equals(key: string, value: Value): Compare {
 
 function valuesOf(response: TxnResponse): Map<string, string> {
   return new Map(
-    response.responses.flatMap((one) =>
-      one.type === 'range'
-        ? one.kvs.map((kv): [string, string] => [decoder.decode(kv.key), decoder.decode(kv.value)])
+    response.responses.flatMap((result) =>
+      result.type === 'range'
+        ? result.kvs.map((kv): [string, string] => [decoder.decode(kv.key), decoder.decode(kv.value)])
         : [],
     ),
   );

@@ -54,13 +54,13 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
   // A counterexample explains a failure better than two revisions in the wrong
   // order, so those are checked last.
   const finding =
-    searches.find((one) => one.finding !== undefined)?.finding ??
+    searches.find((search) => search.finding !== undefined)?.finding ??
     found ??
     simple('order of revisions', checkRevisions(recorder.revisions));
   return {
     finding,
-    undecided: searches.flatMap((one) => one.undecided),
-    configurations: searches.reduce((all, one) => all + one.configurations, 0),
+    undecided: searches.flatMap((search) => search.undecided),
+    configurations: searches.reduce((all, search) => all + search.configurations, 0),
   };
 }
 

@@ -109,12 +109,12 @@ export class EtcdWatch implements StoreWatch {
       stream.send({ create: { ...this.#request, startRevision: this.#nextRevision } });
       for await (const response of stream.responses) {
         if (response.canceled) throw cancelError(response);
-        const told = response.created
+        const update = response.created
           ? this.#start(headerOf(response))
           : response.events.length > 0
             ? this.#tell(response, progress)
             : await this.#progress(response, progress);
-        if (told !== undefined) yield told;
+        if (update !== undefined) yield update;
       }
     } finally {
       this.#stream = undefined;
@@ -139,8 +139,8 @@ export class EtcdWatch implements StoreWatch {
     progress.delivered(events);
     this.#advance(response, events.length);
     // etcd's header has the store's revision. A watch that is behind has only come as far as its events.
-    const told = { header: { ...headerOf(response), revision: this.#nextRevision - 1 }, events };
-    return response.fragment ? { ...told, fragment: true } : told;
+    const update = { header: { ...headerOf(response), revision: this.#nextRevision - 1 }, events };
+    return response.fragment ? { ...update, fragment: true } : update;
   }
 
   /**

@@ -90,7 +90,7 @@ export function message(fields: Fields): MessageType<Record<string, unknown>> {
   };
 }
 
-function one<Out, In>(id: number, kind: Kind<Out, In>): Field<Out, In, false> {
+function plainField<Out, In>(id: number, kind: Kind<Out, In>): Field<Out, In, false> {
   return { ...single(id, kind), optional: false };
 }
 
@@ -263,26 +263,26 @@ function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readon
   };
 }
 
-export const bytes = (id: number) => one(id, bytesKind);
+export const bytes = (id: number) => plainField(id, bytesKind);
 /** Undefined if the field is absent or empty. */
 export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
   return { ...single(id, bytesKind), optional: true, initial: () => undefined };
 }
-export const text = (id: number) => one(id, textKind);
-export const bool = (id: number) => one(id, boolKind);
+export const text = (id: number) => plainField(id, textKind);
+export const bool = (id: number) => plainField(id, boolKind);
 /** Any of protobuf's varint types. Values beyond 2^53 become the nearest exact number. */
-export const int = (id: number) => one(id, intKind);
-export const int64 = (id: number) => one(id, int64Kind);
+export const int = (id: number) => plainField(id, intKind);
+export const int64 = (id: number) => plainField(id, int64Kind);
 /** An int64 that is usually small and must be exact: a number, or a bigint beyond 2^53. */
-export const wholeId = (id: number) => one(id, idKind);
+export const wholeId = (id: number) => plainField(id, idKind);
 /** A uint64 that serves as an id, as 16 hex digits. */
-export const hex = (id: number) => one(id, hexKind);
+export const hex = (id: number) => plainField(id, hexKind);
 /** An enum. `names` are in the order of their numbers, from 0. */
 export const choice = <const Names extends readonly string[]>(
   id: number,
   names: Names,
   refuse?: () => never,
-) => one(id, choiceKind(names, refuse));
+) => plainField(id, choiceKind(names, refuse));
 export function inner<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...single(id, messageKind(type)), optional: true };
 }

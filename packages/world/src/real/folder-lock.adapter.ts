@@ -127,16 +127,16 @@ async function numbers(directory: string): Promise<number[]> {
 /** Returns the name that the listening holder sends; undefined if nobody listens. */
 function ask(path: string): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
-    let said = '';
+    let answer = '';
     const socket = connect({ path });
     const done = () => {
       socket.destroy();
-      resolve(said === '' ? 'a process that does not answer' : said.slice(0, answerCharactersMax));
+      resolve(answer === '' ? 'a process that does not answer' : answer.slice(0, answerCharactersMax));
     };
     socket.setEncoding('utf8');
     socket.setTimeout(answerMs, done);
     socket.on('data', (text) => {
-      said += String(text);
+      answer += String(text);
     });
     socket.on('end', done);
     socket.on('error', (error) => {

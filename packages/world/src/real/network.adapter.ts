@@ -84,7 +84,7 @@ function sessionsOf(tls: TlsMaterial): Map<string, Server & { readonly session: 
 /** Asks for the certificate only once: later, a client's socket has none (seen with Node.js 20). */
 function serverOf(socket: TLSSocket, { certPem }: TlsMaterial): Server {
   const certificate = socket.getPeerX509Certificate();
-  const ends = [certificate, new X509Certificate(certPem)].map((one) => Date.parse(one?.validTo ?? ''));
+  const ends = [certificate, new X509Certificate(certPem)].map((cert) => Date.parse(cert?.validTo ?? ''));
   return { identity: subjectOf(certificate), expiresAtMs: Math.min(...ends) };
 }
 

@@ -203,7 +203,7 @@ export class SimulatedDisk {
   /** Drops earlier pending changes of a name that has just become durable. */
   #settle(path: string): void {
     this.#nameChanges = this.#nameChanges
-      .map((change) => change.filter((one) => one.path !== path))
+      .map((change) => change.filter((entry) => entry.path !== path))
       .filter((change) => change.length > 0);
   }
 

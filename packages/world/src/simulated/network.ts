@@ -179,7 +179,7 @@ class End implements Connection {
   #handlers: ConnectionHandlers | undefined;
   #early: Uint8Array[] = [];
   #closed: { readonly code: number; readonly reason: string } | undefined;
-  #told = false;
+  #closeReported = false;
   /** Arrival time of the last ordered message; later ones arrive no earlier. */
   #arrivalMs = 0;
   #stalledSinceMs: number | undefined;
@@ -203,7 +203,7 @@ class End implements Connection {
   start(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
     for (const data of this.#early.splice(0)) handlers.message(data);
-    if (this.#closed !== undefined) this.#tell();
+    if (this.#closed !== undefined) this.#reportClose();
   }
 
   send(parts: readonly Uint8Array[], options?: { readonly datagram?: boolean }): void {
@@ -298,7 +298,7 @@ class End implements Connection {
   /** The host of this end is gone: no handler is called any more. */
   vanish(): void {
     this.#closed = { code: 1006, reason: '' };
-    this.#told = true;
+    this.#closeReported = true;
     this.#network.drop(this.#pipe);
   }
 
@@ -307,12 +307,12 @@ class End implements Connection {
     this.#closed = { code, reason };
     this.#waiting = [];
     this.#network.drop(this.#pipe);
-    if (this.#handlers !== undefined) this.#tell();
+    if (this.#handlers !== undefined) this.#reportClose();
   }
 
-  #tell(): void {
-    if (this.#told || this.#closed === undefined) return;
-    this.#told = true;
+  #reportClose(): void {
+    if (this.#closeReported || this.#closed === undefined) return;
+    this.#closeReported = true;
     this.#handlers?.close(this.#closed.code, this.#closed.reason);
   }
 }

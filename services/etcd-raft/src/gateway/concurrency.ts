@@ -77,11 +77,11 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
       }
     }),
     serverStream(observeMethod, async ({ name }, output, caller) => {
-      let told: KeyValue | undefined;
+      let lastSent: KeyValue | undefined;
       while (!caller.signal.aborted) {
         const { header, kv } = await oldest(server, name, caller);
-        if (kv !== undefined && !isSame(kv, told)) {
-          told = kv;
+        if (kv !== undefined && !isSame(kv, lastSent)) {
+          lastSent = kv;
           output.send({ header, kv });
           await output.drained();
         }
@@ -106,8 +106,8 @@ function refused(text: string): StoreError {
 /**
  * Compares the keys too, because the next leader's key is often older than the previous leader's last change.
  */
-function isSame(kv: KeyValue, told: KeyValue | undefined): boolean {
-  return told?.modRevision === kv.modRevision && compareKeys(told.key, kv.key) === 0;
+function isSame(kv: KeyValue, lastSent: KeyValue | undefined): boolean {
+  return lastSent?.modRevision === kv.modRevision && compareKeys(lastSent.key, kv.key) === 0;
 }
 
 class NotLeading extends StoreError {

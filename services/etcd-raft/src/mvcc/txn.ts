@@ -45,7 +45,8 @@ function validateLevel(request: TxnRequest, operationsMax: number): StoreError |
   const { compare, success, failure } = request;
   const operations = Math.max(compare.length, success.length, failure.length);
   if (operations > operationsMax) return storeError('tooManyOperations');
-  if (compare.some((one) => one.key.byteLength === 0)) return invalidArgument('key is not provided');
+  if (compare.some((comparison) => comparison.key.byteLength === 0))
+    return invalidArgument('key is not provided');
   for (const operation of [...success, ...failure]) {
     const error = validateOperation(operation, operationsMax - operations);
     if (error !== undefined) return error;

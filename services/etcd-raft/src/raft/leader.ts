@@ -270,7 +270,7 @@ export class Leader {
       entriesMax: raftLimits.appendEntriesMax,
     });
     this.#core.send(to, { type: 'appendEntries', prevIndex, prevTerm, entries, commit: log.commit });
-    progress.commitTold = log.commit;
+    progress.sentCommit = log.commit;
     progress.sent(prevIndex + entries.length, entries.length, sizeOf(entries));
     return true;
   }
@@ -313,9 +313,9 @@ export class Leader {
   #tellCommit(member: MemberId, progress: Progress): void {
     const { log } = this.#core;
     const idle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.paused;
-    if (!idle || progress.commitTold >= log.commit) return;
+    if (!idle || progress.sentCommit >= log.commit) return;
     this.#core.send(member, { type: 'commit', commit: log.commit });
-    progress.commitTold = log.commit;
+    progress.sentCommit = log.commit;
   }
 
   #broadcastHeartbeat(): void {

@@ -21,7 +21,7 @@ export class Progress {
    */
   #activeBefore = false;
   /** The last commit index sent to the follower. */
-  commitTold = 0;
+  sentCommit = 0;
   /** The latest round of heartbeats that the follower has answered. */
   round = 0;
   #probing = false;
@@ -35,9 +35,9 @@ export class Progress {
   }
 
   toJSON(): unknown {
-    const { state, match, next, recentActive, commitTold, round } = this;
+    const { state, match, next, recentActive, sentCommit, round } = this;
     const before = [this.#activeBefore, this.#probing, this.#inflight];
-    return [state, match, next, recentActive, commitTold, round, ...before];
+    return [state, match, next, recentActive, sentCommit, round, ...before];
   }
 
   /** The follower has answered recently and has acknowledged entries. */

@@ -56,7 +56,7 @@ export function refuseAccess(identity: Identity | undefined, method: string): St
   if (commonName === outsider) return denied(`${commonName} may not use the store`);
   if (readers.includes(commonName) && !reads.has(method))
     return denied(`${method} may write; ${commonName} may only read`);
-  if (commonName === checker.commonName && !checker.methods.some((one) => one === method))
+  if (commonName === checker.commonName && !checker.methods.some((allowed) => allowed === method))
     return denied(`${commonName} may not use ${method}`);
   return undefined;
 }
@@ -77,7 +77,10 @@ export function refuseKeys(
 /** The keys that a transaction compares, reads and writes. */
 export function rangesOf({ compare, success, failure }: TxnRequest): readonly KeyRange[] {
   const operations = [...success, ...failure];
-  return [...compare, ...operations.flatMap((one) => (one.type === 'txn' ? rangesOf(one) : [one]))];
+  return [
+    ...compare,
+    ...operations.flatMap((operation) => (operation.type === 'txn' ? rangesOf(operation) : [operation])),
+  ];
 }
 
 function denied(detail: string): StoreError {

@@ -35,7 +35,7 @@ export class RaftClock {
   #wakeAtMs = Number.POSITIVE_INFINITY;
   #overdueMs = 0;
   /** The core has received all ticks up to this time. */
-  #toldToMs: number;
+  #tickedToMs: number;
   /** Delay of recent wake-ups: the largest one, halved with each later wake-up. */
   #lateMs = 0;
   /** In the member's own time: a silent leader is tolerated until then. */
@@ -55,7 +55,7 @@ export class RaftClock {
     this.#raft = raft;
     this.#options = options;
     this.#woke = woke;
-    this.#toldToMs = world.clock.monotonicMs();
+    this.#tickedToMs = world.clock.monotonicMs();
   }
 
   setOptions(options: RaftClockOptions): void {
@@ -96,7 +96,7 @@ export class RaftClock {
    */
   electionTimer(): RaftElectionTimer {
     const dueMs = this.#dueMs();
-    const startedMs = this.#toldToMs - this.#raft.electionElapsed * this.#options.tickMs;
+    const startedMs = this.#tickedToMs - this.#raft.electionElapsed * this.#options.tickMs;
     return {
       timeoutMs: Math.round(dueMs - startedMs),
       leftMs: Math.max(0, Math.round(dueMs - this.#nowMs())),
@@ -110,7 +110,7 @@ export class RaftClock {
 
   /** Returns the time of the core's next tick with an effect, in the member's own time. */
   #dueMs(): number {
-    const dueMs = this.#toldToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
+    const dueMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
     return Math.max(dueMs, this.#follows() ? this.#patientUntilMs : 0);
   }
 
@@ -150,11 +150,11 @@ export class RaftClock {
     const ticks = Math.min(ticksMax, this.#passedTicks(nowMs));
     for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();
     const { tickMs } = this.#options;
-    this.#toldToMs = Math.max(this.#toldToMs + ticks * tickMs, nowMs - tickMs);
+    this.#tickedToMs = Math.max(this.#tickedToMs + ticks * tickMs, nowMs - tickMs);
   }
 
   #passedTicks(nowMs: number): number {
-    return Math.floor((nowMs - this.#toldToMs) / this.#options.tickMs + rounding);
+    return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + rounding);
   }
 
   /** Returns the member's own time. */

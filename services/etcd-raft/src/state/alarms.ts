@@ -36,13 +36,14 @@ export class AlarmTable {
   /** Returns the matching alarms. noMember and the type none match all. */
   list(memberId: MemberId = noMember, alarm: AlarmType = 'none'): readonly Alarm[] {
     return this.#alarms.filter(
-      (one) =>
-        (memberId === noMember || one.memberId === memberId) && (alarm === 'none' || one.alarm === alarm),
+      (raised) =>
+        (memberId === noMember || raised.memberId === memberId) &&
+        (alarm === 'none' || raised.alarm === alarm),
     );
   }
 
   has(alarm: Alarm['alarm']): boolean {
-    return this.#alarms.some((one) => one.alarm === alarm);
+    return this.#alarms.some((raised) => raised.alarm === alarm);
   }
 
   activate(memberId: MemberId, alarm: AlarmType): void {
@@ -53,8 +54,8 @@ export class AlarmTable {
 
   /** Removes the alarms that list() would return. */
   deactivate(memberId: MemberId, alarm: AlarmType): void {
-    for (const one of this.list(memberId, alarm))
-      this.#meta().delete(`${prefix}${one.alarm}/${one.memberId}`);
+    for (const raised of this.list(memberId, alarm))
+      this.#meta().delete(`${prefix}${raised.alarm}/${raised.memberId}`);
     this.load();
   }
 }

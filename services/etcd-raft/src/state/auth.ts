@@ -270,7 +270,7 @@ export class AuthStore {
     if (user === undefined) return storeError('userNotFound');
     if (!user.roles.includes(role)) return storeError('roleNotGranted');
     this.#changed();
-    this.#saveUser({ ...user, roles: user.roles.filter((one) => one !== role) });
+    this.#saveUser({ ...user, roles: user.roles.filter((granted) => granted !== role) });
     return undefined;
   }
 
@@ -300,7 +300,7 @@ export class AuthStore {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
     const permission = copied(operation.permission);
-    const others = role.permissions.filter((one) => !sameRange(one, permission));
+    const others = role.permissions.filter((granted) => !sameRange(granted, permission));
     this.#changed();
     const permissions = [...others, permission].sort(compareRanges);
     this.#saveRole({ ...role, permissions });
@@ -312,7 +312,7 @@ export class AuthStore {
   ): StoreError | undefined {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
-    const permissions = role.permissions.filter((one) => !sameRange(one, operation));
+    const permissions = role.permissions.filter((granted) => !sameRange(granted, operation));
     if (permissions.length === role.permissions.length) return storeError('permissionNotGranted');
     this.#changed();
     this.#saveRole({ ...role, permissions });

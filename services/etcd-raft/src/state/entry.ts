@@ -233,8 +233,8 @@ function readCommand(reader: ByteReader, type: Command['type']): Command {
     case 'leaseRevoke':
       return { type, id: reader.bigUint() };
     case 'leaseCheckpoint': {
-      const one = () => ({ id: reader.bigUint(), remainingTtl: reader.uint() });
-      return { type, checkpoints: Array.from({ length: reader.count() }, one) };
+      const readCheckpoint = () => ({ id: reader.bigUint(), remainingTtl: reader.uint() });
+      return { type, checkpoints: Array.from({ length: reader.count() }, readCheckpoint) };
     }
     case 'alarm': {
       const action = reader.flags(1) === 1 ? 'activate' : 'deactivate';

@@ -61,8 +61,8 @@ export function encodeMemberFacts(members: readonly MemberFacts[]): Uint8Array {
 export function decodeMemberFacts(context: Uint8Array): readonly MemberFacts[] {
   if (context.byteLength === 0) return [];
   const reader = new ByteReader(context);
-  const one = () => ({ id: reader.text(), name: reader.text(), peerUrls: readTexts(reader) });
-  return Array.from({ length: reader.count() }, one);
+  const readMember = () => ({ id: reader.text(), name: reader.text(), peerUrls: readTexts(reader) });
+  return Array.from({ length: reader.count() }, readMember);
 }
 
 interface Known extends MemberFacts {

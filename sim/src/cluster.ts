@@ -280,12 +280,10 @@ export class SimulatedStore {
         tls: tlsOf(name, 'kubelab:etcd-members'),
         initialCluster: Object.fromEntries(cluster.map((host) => [host, addressOf(host)])),
         initialClusterState: member.joined > 0 ? 'existing' : 'new',
-        ...{
-          ...this.#timing,
-          leaseReads,
-          snapshotEntries,
-          snapshotKeepEntries,
-        },
+        ...this.#timing,
+        leaseReads,
+        snapshotEntries,
+        snapshotKeepEntries,
         observe: (observation) => {
           if (!isCurrent()) return;
           const { role } = observation.status;

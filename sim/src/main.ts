@@ -252,9 +252,17 @@ async function cluster(): Promise<boolean> {
   const shrinks = !values['no-shrink'];
   const held = await runClusterCommand(
     {
-      ...{ planted, logs, json, jobs, shrinks, isWorker, step: whole('step', values.step) },
-      ...{ seed: optional('seed', seed), from: whole('from', values.from) },
-      ...{ seeds: optional('seeds', seeds), minutes: optional('minutes', minutes) },
+      planted,
+      logs,
+      json,
+      jobs,
+      shrinks,
+      isWorker,
+      step: whole('step', values.step),
+      seed: optional('seed', seed),
+      from: whole('from', values.from),
+      seeds: optional('seeds', seeds),
+      minutes: optional('minutes', minutes),
       record: recorded?.record,
     },
     { print, progress },

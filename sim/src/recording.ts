@@ -61,7 +61,10 @@ export class SimulationRecorder {
   /** `forMs` undefined: the fault lasts until everything is repaired. */
   fault(id: number, fault: object, text: string, forMs: number | undefined): void {
     const record: Begun = {
-      ...{ id: `f${id}`, fault, text, origin: 'scenario' },
+      id: `f${id}`,
+      fault,
+      text,
+      origin: 'scenario',
       injectedAtMs: this.#wallMs(this.#simulation.nowMs),
     };
     this.#add({ t: this.#simulation.nowMs, fault: { ...record, state: 'active' } });
@@ -85,8 +88,16 @@ export class SimulationRecorder {
     const restarts = (this.#restarts.get(name) ?? 0) + (before?.state === 'stopped' && now.up ? 1 : 0);
     this.#restarts.set(name, restarts);
     const status: RecordedStatus = {
-      ...{ name, kind: kindOf(name), state, role: now.role, ready: now.ready, restarts },
-      ...{ pid: null, address: name, memoryBytes: null, lastError: null },
+      name,
+      kind: kindOf(name),
+      state,
+      role: now.role,
+      ready: now.ready,
+      restarts,
+      pid: null,
+      address: name,
+      memoryBytes: null,
+      lastError: null,
     };
     this.#status.set(name, status);
     this.#add({ t: this.#simulation.nowMs, status: [status] });
@@ -98,8 +109,15 @@ export class SimulationRecorder {
     const named = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));
     const { role, term, commitIndex, appliedIndex, lastIndex } = status;
     const record: RaftMemberStatus = {
-      ...{ name, role, term, commitIndex, appliedIndex, lastIndex, firstIndex: raft.log.firstIndex },
-      ...{ vote: named(raft.hardState.votedFor), leader: named(status.leader) },
+      name,
+      role,
+      term,
+      commitIndex,
+      appliedIndex,
+      lastIndex,
+      firstIndex: raft.log.firstIndex,
+      vote: named(raft.hardState.votedFor),
+      leader: named(status.leader),
       ...(role === 'leader' ? { followers: followersOf(raft, named) } : {}),
     };
     const before = this.#raft.get(name);
@@ -132,7 +150,10 @@ export class SimulationRecorder {
 function followersOf(raft: RaftObservation['raft'], named: (id: string) => string): RaftFollowerStatus[] {
   return [...raft.progress].map(([id, { match, next, state, inflight }]) => ({
     name: named(id),
-    ...{ match, next, state, inflight },
+    match,
+    next,
+    state,
+    inflight,
   }));
 }
 

@@ -24,7 +24,8 @@ class Scene {
     this.simulation = createSimulation({ seed: 7 });
     this.cluster = new SimulatedCluster(this.simulation, {
       settings: { members: 1, nodes: 3, store, faultEveryMsMax: 1 },
-      ...{ withLogs: false, recorder: undefined },
+      withLogs: false,
+      recorder: undefined,
       note: () => undefined,
       fail: (property, message) => t.fail(`${property}: ${message}`),
     });

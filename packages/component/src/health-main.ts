@@ -18,7 +18,11 @@ function end(code: number, why: string): void {
 
 const asking = request(
   {
-    ...{ host: '127.0.0.1', port, path, servername: name, timeout: deadlineMs },
+    host: '127.0.0.1',
+    port,
+    path,
+    servername: name,
+    timeout: deadlineMs,
     ca: readFileSync(`${directory}/ca.crt`),
     cert: readFileSync(`${directory}/${name}.crt`),
     key: readFileSync(`${directory}/${name}.key`),

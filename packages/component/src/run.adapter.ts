@@ -177,7 +177,11 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     const files = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
     const self = selfControlService({
       context: { world, telemetry, links: createLinks() },
-      ...{ name: common.name, listen: common.listen, tls, files, running: () => running },
+      name: common.name,
+      listen: common.listen,
+      tls,
+      files,
+      running: () => running,
       standsDown: () => health?.stop(),
     });
     const debug = debugService({

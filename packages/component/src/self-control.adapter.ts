@@ -204,8 +204,12 @@ function startHelper(options: SelfControlOptions): Promise<void> {
   const { name, files } = options;
   const entry = fileURLToPath(new URL('./sleep-main.js', import.meta.url));
   const flags = {
-    ...{ name: `${name}-sleep`, listen: `${host}:${port}`, pid: String(process.pid) },
-    ...{ 'ca-file': files.ca, 'cert-file': files.cert, 'key-file': files.key },
+    name: `${name}-sleep`,
+    listen: `${host}:${port}`,
+    pid: String(process.pid),
+    'ca-file': files.ca,
+    'cert-file': files.cert,
+    'key-file': files.key,
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
   args.push(`--program-pid=${options.running()?.program?.pid ?? 0}`);

@@ -68,8 +68,12 @@ export class TableWatch {
     const { world, log } = this.#options;
     try {
       const started = await world.processes.spawn({
-        ...{ command: 'sh', args: ['-c', monitor], env, workingDirectory: '/' },
-        ...{ detached: true, lifeline: true },
+        command: 'sh',
+        args: ['-c', monitor],
+        env,
+        workingDirectory: '/',
+        detached: true,
+        lifeline: true,
         notice: () => {
           this.#checkSoon(settleMs);
           return false;
@@ -102,8 +106,12 @@ export class TableWatch {
 
   async #list(): Promise<ReadonlySet<string>> {
     const { exitCode, stdout, stderr } = await this.#options.world.processes.run({
-      ...{ command: 'nft', args: ['list', 'tables'], env, workingDirectory: '/' },
-      ...{ timeoutMs: commandTimeoutMs, outputBytesMax },
+      command: 'nft',
+      args: ['list', 'tables'],
+      env,
+      workingDirectory: '/',
+      timeoutMs: commandTimeoutMs,
+      outputBytesMax,
     });
     if (exitCode !== 0) throw new Error(new TextDecoder().decode(stderr));
     return new Set(new TextDecoder().decode(stdout).split('\n'));

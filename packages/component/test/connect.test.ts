@@ -35,7 +35,11 @@ async function credentials(name: string): Promise<TlsMaterial> {
 async function acceptingServer(tls: TlsMaterial) {
   const resumed: boolean[] = [];
   const server = createHttps({
-    ...{ ca: tls.caPem, cert: tls.certPem, key: tls.keyPem, requestCert: true, rejectUnauthorized: true },
+    ca: tls.caPem,
+    cert: tls.certPem,
+    key: tls.keyPem,
+    requestCert: true,
+    rejectUnauthorized: true,
   });
   server.on('secureConnection', (socket) => void resumed.push(socket.isSessionReused()));
   server.on('upgrade', ({ headers }, socket) => {
@@ -58,7 +62,10 @@ t.test('a further connection resumes the TLS session', async (t) => {
   const peer = async (own: TlsMaterial) => {
     const address = { host: '127.0.0.1', port };
     const connection = await world.network.connect({
-      ...{ address, tls: own, messageBytesMax: 1_000, timeoutMs: 5_000 },
+      address,
+      tls: own,
+      messageBytesMax: 1_000,
+      timeoutMs: 5_000,
     });
     connection.close(1000, 'done');
     return connection.peer.commonName;

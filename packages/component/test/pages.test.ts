@@ -62,7 +62,11 @@ t.test('any component may read the health, monitoring and operators the metrics'
   telemetry.metrics.counter('work_total', 'Work.').add({}, 3);
   let ready = false;
   const debug = debugService({
-    ...{ world, name: 'scheduler-0', component: 'scheduler', telemetry, links: createLinks() },
+    world,
+    name: 'scheduler-0',
+    component: 'scheduler',
+    telemetry,
+    links: createLinks(),
     running: () => ({ role: () => 'standby', ready: () => ready }),
     processInfo: () => ({ pid: 1, memoryBytes: 1 }),
   });

@@ -52,8 +52,13 @@ async function freePort(): Promise<number> {
 function tinyArguments(): string[] {
   const entry = fileURLToPath(new URL('./tiny-main.js', import.meta.url));
   const flags = {
-    ...{ name: 'tiny-0', listen: `127.0.0.1:${port}`, file: machineFile, 'log-level': 'silent' },
-    ...{ 'ca-file': pki('ca', 'crt'), 'cert-file': pki('tiny-0', 'crt'), 'key-file': pki('tiny-0', 'key') },
+    name: 'tiny-0',
+    listen: `127.0.0.1:${port}`,
+    file: machineFile,
+    'log-level': 'silent',
+    'ca-file': pki('ca', 'crt'),
+    'cert-file': pki('tiny-0', 'crt'),
+    'key-file': pki('tiny-0', 'key'),
   };
   return [entry, ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)];
 }

@@ -104,7 +104,10 @@ function otlpOf(batch: readonly SpanRecord[]): object {
 function spanOf(span: SpanRecord): object {
   const { traceId, spanId, parentSpanId, name, error } = span;
   return {
-    ...{ traceId, spanId, name, kind: kinds[span.kind] },
+    traceId,
+    spanId,
+    name,
+    kind: kinds[span.kind],
     ...(parentSpanId === '' ? {} : { parentSpanId }),
     startTimeUnixNano: nanoseconds(span.startMs),
     endTimeUnixNano: nanoseconds(span.endMs),

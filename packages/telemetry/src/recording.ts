@@ -330,25 +330,57 @@ type FieldType = 'string' | 'number' | 'boolean' | 'number|null' | 'string|null'
 type Fields = Readonly<Record<string, FieldType>>;
 
 const messageFields: Fields = {
-  ...{ timeMs: 'number', direction: 'string', from: 'string', to: 'string', kind: 'string' },
-  ...{ key: 'string', bytes: 'number' },
+  timeMs: 'number',
+  direction: 'string',
+  from: 'string',
+  to: 'string',
+  kind: 'string',
+  key: 'string',
+  bytes: 'number',
 };
 const statusFields: Fields = {
-  ...{ name: 'string', kind: 'string', state: 'string', role: 'string', ready: 'boolean' },
-  ...{ pid: 'number|null', address: 'string', restarts: 'number' },
-  ...{ memoryBytes: 'number|null', lastError: 'string|null' },
+  name: 'string',
+  kind: 'string',
+  state: 'string',
+  role: 'string',
+  ready: 'boolean',
+  pid: 'number|null',
+  address: 'string',
+  restarts: 'number',
+  memoryBytes: 'number|null',
+  lastError: 'string|null',
 };
 const raftFields: Fields = {
-  ...{ name: 'string', role: 'string', term: 'number', vote: 'string', leader: 'string' },
-  ...{ commitIndex: 'number', appliedIndex: 'number', lastIndex: 'number', firstIndex: 'number' },
+  name: 'string',
+  role: 'string',
+  term: 'number',
+  vote: 'string',
+  leader: 'string',
+  commitIndex: 'number',
+  appliedIndex: 'number',
+  lastIndex: 'number',
+  firstIndex: 'number',
 };
 const spanFields: Fields = {
-  ...{ traceId: 'string', spanId: 'string', parentSpanId: 'string', name: 'string', kind: 'string' },
-  ...{ component: 'string', instance: 'string', startMs: 'number', endMs: 'number' },
-  ...{ attributes: 'object', links: 'array', error: 'string' },
+  traceId: 'string',
+  spanId: 'string',
+  parentSpanId: 'string',
+  name: 'string',
+  kind: 'string',
+  component: 'string',
+  instance: 'string',
+  startMs: 'number',
+  endMs: 'number',
+  attributes: 'object',
+  links: 'array',
+  error: 'string',
 };
 const faultFields: Fields = {
-  ...{ id: 'string', text: 'string', origin: 'string', state: 'string', injectedAtMs: 'number' },
+  id: 'string',
+  text: 'string',
+  origin: 'string',
+  state: 'string',
+  injectedAtMs: 'number',
 };
 
 /**

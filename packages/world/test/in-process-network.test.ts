@@ -10,7 +10,9 @@ import {
 
 const { timers } = createRealWorld({ host: 'test' });
 const tls = (commonName: string, caPem = 'ca'): TlsMaterial => ({
-  ...{ caPem, certPem: '', keyPem: '' },
+  caPem,
+  certPem: '',
+  keyPem: '',
   identity: { commonName, organizations: ['o'] },
 });
 const address = { host: 'server', port: 0 };
@@ -44,7 +46,9 @@ async function connected(more: Partial<ListenOptions> = {}) {
   const network = createInProcessNetwork(timers);
   const accepted: { connection: Connection; heard: Heard }[] = [];
   const listener = await network.listen({
-    ...{ address, tls: tls('server'), messageBytesMax: 100 },
+    address,
+    tls: tls('server'),
+    messageBytesMax: 100,
     accept: (connection) => accepted.push({ connection, heard: listenTo(connection) }),
     ...more,
   });

@@ -57,10 +57,18 @@ t.test(
     const { exitCode, stderr } = await processes.run({
       command: '/bin/sh',
       args: [
-        ...['-c', 'ulimit -n 100; exec "$0" "$@"', process.execPath, '--input-type=module'],
-        ...['-e', script, new URL('../src/index.js', import.meta.url).href],
+        '-c',
+        'ulimit -n 100; exec "$0" "$@"',
+        process.execPath,
+        '--input-type=module',
+        '-e',
+        script,
+        new URL('../src/index.js', import.meta.url).href,
       ],
-      ...{ env: {}, workingDirectory: '/', timeoutMs: 20_000, outputBytesMax: 2_000 },
+      env: {},
+      workingDirectory: '/',
+      timeoutMs: 20_000,
+      outputBytesMax: 2_000,
     });
     t.equal(exitCode, 0, new TextDecoder().decode(stderr));
   },

@@ -46,7 +46,9 @@ else
       throw new FlagError('give both --mark-compacted and a --bump-revision above 0, or neither');
     const world = createRealWorld({ host: given.name });
     const telemetry = createTelemetry({
-      ...{ component: 'etcd-raft', instance: given.name, world },
+      component: 'etcd-raft',
+      instance: given.name,
+      world,
       level: 'warn',
     });
     const { revision, foreignPasswords } = await restoreSnapshot(world, {

@@ -68,11 +68,14 @@ t.test('chaos-0 uses only the keys with which it checks the store', async (t) =>
   const { server, close } = openSoloServer(world, telemetry);
   const context = { world, telemetry, links: createLinks() };
   const tlsOf = (commonName: string) => ({
-    ...{ caPem: 'ca', certPem: '', keyPem: '' },
+    caPem: 'ca',
+    certPem: '',
+    keyPem: '',
     identity: { commonName, organizations: ['kubelab:operators'] },
   });
   const listening = await serveWire(context, {
-    ...{ address: { host: '127.0.0.1', port: 0 }, tls: tlsOf('etcd-raft-0') },
+    address: { host: '127.0.0.1', port: 0 },
+    tls: tlsOf('etcd-raft-0'),
     services: [storeService({ server, leaderElsewhere: () => undefined })],
   });
   const store = connectStore(context, { addresses: [listening.address], tls: tlsOf('kubelab:chaos-0') });
@@ -121,18 +124,20 @@ t.test('a node may only call the health check of both ports', async (t) => {
       .filter((method) => refuseAccess(page, method) === undefined)
       .map((name) => name.replace(/.*[/]/, '')),
     [
-      ...[
-        'Range',
-        'Watch',
-        'LeaseTimeToLive',
-        'LeaseLeases',
-        'MemberList',
-        'Status',
-        'Hash',
-        'HashKV',
-        'Check',
-      ],
-      ...['store.range', 'store.leaseTimeToLive', 'store.leaseLeases', 'store.status', 'store.watch'],
+      'Range',
+      'Watch',
+      'LeaseTimeToLive',
+      'LeaseLeases',
+      'MemberList',
+      'Status',
+      'Hash',
+      'HashKV',
+      'Check',
+      'store.range',
+      'store.leaseTimeToLive',
+      'store.leaseLeases',
+      'store.status',
+      'store.watch',
     ],
   );
   await close();

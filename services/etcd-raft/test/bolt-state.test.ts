@@ -28,7 +28,9 @@ function apply(state: StoreState, operations: readonly Operation[], trace?: stri
 }
 
 const put = (key: string, value: string, lease = 0n): Operation => ({
-  ...{ type: 'put', key: bytes(key), value: bytes(value) },
+  type: 'put',
+  key: bytes(key),
+  value: bytes(value),
   lease,
 });
 

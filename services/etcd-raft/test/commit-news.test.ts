@@ -7,7 +7,11 @@ const about = { from: 'a', to: 'b', term: 1 };
 const commit = (index: number): RaftMessage => ({ ...about, type: 'commit', commit: index });
 const append = (index: number): RaftMessage => ({
   ...about,
-  ...{ type: 'appendEntries', prevIndex: index, prevTerm: 1, entries: [], commit: index },
+  type: 'appendEntries',
+  prevIndex: index,
+  prevTerm: 1,
+  entries: [],
+  commit: index,
 });
 
 /** Records messages with the time when they are sent, in ms. */

@@ -67,18 +67,27 @@ export class EtcdCluster {
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
     const links = createLinks();
     const debug = debugService({
-      ...{ world, name, component: 'etcd-raft', telemetry, links },
+      world,
+      name,
+      component: 'etcd-raft',
+      telemetry,
+      links,
       processInfo: () => ({ pid: 0, memoryBytes: 0 }),
       running: () => undefined,
     });
     let member: RunningMember | undefined;
     let role = '';
     const running = await startGuardedMember(world, {
-      ...{ name, telemetry, links, debug, dataDirectory: '/data' },
+      name,
+      telemetry,
+      links,
+      debug,
+      dataDirectory: '/data',
       listen: { host: name, port },
       tls: tlsOf(name, 'kubelab:etcd-members'),
       initialCluster: Object.fromEntries(cluster.map((host) => [host, { host, port }])),
-      ...{ electionTimeoutMs: 300, heartbeatIntervalMs: 50 },
+      electionTimeoutMs: 300,
+      heartbeatIntervalMs: 50,
       hasher: createCheapPasswordHasher(),
       ...this.#config,
       ...config,

@@ -48,8 +48,10 @@ t.test('clients get an address that they can reach', async (t) => {
   const initialCluster = { a: { host: 'etcd-a', port: 2380 } };
   const reached = (host: string) =>
     clientAddress({
-      ...{ name: 'a', initialCluster },
-      ...{ listen: { host: '0.0.0.0', port: 2380 }, listenClient: { host, port: 2379 } },
+      name: 'a',
+      initialCluster,
+      listen: { host: '0.0.0.0', port: 2380 },
+      listenClient: { host, port: 2379 },
     });
   t.same(['0.0.0.0', '::', '10.0.0.1'].map(reached), [
     { host: 'etcd-a', port: 2379 },

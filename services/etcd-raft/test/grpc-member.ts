@@ -38,7 +38,9 @@ export async function startGrpcMember(
     await ensurePki(world, directory, [{ name, commonName, organizations, hosts: ['localhost'] }]);
     const file = (end: string) => `${directory}/${end}`;
     return loadTls(world, {
-      ...{ caFile: file('ca.crt'), certFile: file(`${name}.crt`), keyFile: file(`${name}.key`) },
+      caFile: file('ca.crt'),
+      certFile: file(`${name}.crt`),
+      keyFile: file(`${name}.key`),
     });
   };
   const tls = await tlsOf('etcd', ['kubelab:operators']);

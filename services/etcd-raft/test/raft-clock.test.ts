@@ -23,7 +23,8 @@ function clocked(raft: Raft, lateMs = 0) {
   });
   clock.sleep(Number.POSITIVE_INFINITY);
   return {
-    ...{ simulation, world },
+    simulation,
+    world,
     wakes: () => wakes,
     pass: (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms }),
     hear: () => {

@@ -9,7 +9,9 @@ import { createRaftTransport, membersGroup, type Peer, raftService } from '../sr
 const port = 2380;
 const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
 const tlsOf = (commonName: string): TlsMaterial => ({
-  ...{ caPem: '', certPem: '', keyPem: '' },
+  caPem: '',
+  certPem: '',
+  keyPem: '',
   identity: { commonName, organizations: [membersGroup] },
 });
 
@@ -74,10 +76,19 @@ class Group {
     const journal = new Journal();
     const configuration = { voters: initial, votersOutgoing: [], learners: [] };
     const { node, receiver } = await startRaftNode(world, {
-      ...{ id, dataDirectory: '/data', stateMachine: journal, transport, telemetry: context.telemetry },
+      id,
+      dataDirectory: '/data',
+      stateMachine: journal,
+      transport,
+      telemetry: context.telemetry,
       bootstrap: initial.length > 0 ? { configuration, context: Buffer.from('begin') } : undefined,
-      ...{ electionTimeoutMs: 300, heartbeatIntervalMs: 50, leaseReads: false, learnerReadyEntries: 100 },
-      ...{ snapshotEntries: 10, snapshotKeepEntries: 5, logBytesMax: 64 << 20 },
+      electionTimeoutMs: 300,
+      heartbeatIntervalMs: 50,
+      leaseReads: false,
+      learnerReadyEntries: 100,
+      snapshotEntries: 10,
+      snapshotKeepEntries: 5,
+      logBytesMax: 64 << 20,
     });
     await serveWire(context, {
       address: { host: id, port },

@@ -5,11 +5,22 @@ import type { RaftMessage } from '../src/raft/types.js';
 import { SpareFollowers } from '../src/server/spare-followers.js';
 
 const append = (to: string, index: number, bytes = 10): RaftMessage => ({
-  ...{ from: 'a', to, term: 1, type: 'appendEntries', prevIndex: index - 1, prevTerm: 1, commit: index - 1 },
+  from: 'a',
+  to,
+  term: 1,
+  type: 'appendEntries',
+  prevIndex: index - 1,
+  prevTerm: 1,
+  commit: index - 1,
   entries: makeEntries(index, 1, [new Uint8Array(bytes)]),
 });
 const heartbeat = (to: string, round: number): RaftMessage => ({
-  ...{ from: 'a', to, term: 1, type: 'heartbeat', commit: 0, round },
+  from: 'a',
+  to,
+  term: 1,
+  type: 'heartbeat',
+  commit: 0,
+  round,
 });
 
 /** Records messages with their receiver and time, in ms. `c` is not needed for a majority. */

@@ -164,7 +164,9 @@ t.test('alarms block the affected operations, and are replicated', async (t) => 
     }),
   });
   const alarm = (action: 'activate' | 'deactivate', type: 'noSpace' | 'corrupt' | 'none'): Command => ({
-    ...{ type: 'alarm', action, alarm: type },
+    type: 'alarm',
+    action,
+    alarm: type,
     memberId: action === 'activate' ? (ids[0] ?? '') : '0'.repeat(16),
   });
   t.equal(run(2, put('a')), 'txn');

@@ -107,7 +107,9 @@ t.test('a segment rarely grows, and a full one is cut after its last frame', asy
     await wal.append({ entries: [entry(102)] });
     const { contents } = await open(world);
     return {
-      ...{ sizes, full: await file.size(), written: await writtenBytes(world) },
+      sizes,
+      full: await file.size(),
+      written: await writtenBytes(world),
       count: contents.entries.length,
     };
   });

@@ -24,7 +24,9 @@ export async function runExplore(options: {
   const core = await importWith('@kubelab/etcd-raft/core', plantedBug);
   for (const bounds of boundsDefault) {
     const found = explore(bounds, {
-      ...{ statesMax, core, plantedBug },
+      statesMax,
+      core,
+      plantedBug,
       progress: (states, depth) => progress(`${textOf(bounds)}: ${states} states, ${depth} steps deep `),
     });
     progress('');

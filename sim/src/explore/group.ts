@@ -178,8 +178,13 @@ export class Group {
     const log = new RaftLog({ index: 0, term: 0 }, entries, hardState.commit, 0);
     const configuration = { voters: names.slice(0, members), votersOutgoing: [], learners: [] };
     const config = {
-      ...{ id, electionTicks, heartbeatTicks: 1, leaseMs: 0, learnerReadyEntries: 1 },
-      ...{ random: () => longestTimeout, nowMs: () => 0 },
+      id,
+      electionTicks,
+      heartbeatTicks: 1,
+      leaseMs: 0,
+      learnerReadyEntries: 1,
+      random: () => longestTimeout,
+      nowMs: () => 0,
     };
     return new this.#Raft(config, { hardState, log, configuration });
   }
@@ -274,8 +279,16 @@ export class Group {
     const { role, term, leader, id, configuration, matchIndexes, log } = raft;
     this.#invariants.observe(name, {
       status: {
-        ...{ id, role, term, leader, configuration, matchIndexes },
-        ...{ lastIndex: log.lastIndex, commitIndex: log.commit, appliedIndex: log.applied, snapshotIndex: 0 },
+        id,
+        role,
+        term,
+        leader,
+        configuration,
+        matchIndexes,
+        lastIndex: log.lastIndex,
+        commitIndex: log.commit,
+        appliedIndex: log.applied,
+        snapshotIndex: 0,
       },
       applied,
       raft,

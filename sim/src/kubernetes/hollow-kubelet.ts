@@ -186,14 +186,25 @@ class HollowKubelet {
   #running(pod: Pod, { ip }: Container): PodStatus {
     const now = this.#now();
     const conditions = ['Initialized', 'Ready', 'ContainersReady'].map((type) => ({
-      ...{ type, status: 'True', lastTransitionTime: now },
+      type,
+      status: 'True',
+      lastTransitionTime: now,
     }));
     const containerStatuses = (pod.spec?.containers ?? []).map(({ name, image = '' }) => ({
-      ...{ name, image, imageID: '', ready: true, restartCount: 0, state: { running: { startedAt: now } } },
+      name,
+      image,
+      imageID: '',
+      ready: true,
+      restartCount: 0,
+      state: { running: { startedAt: now } },
     }));
     const scheduled = (pod.status?.conditions ?? []).filter(({ type }) => type === 'PodScheduled');
     return {
-      ...{ phase: 'Running', startTime: now, podIP: ip, podIPs: [{ ip }], containerStatuses },
+      phase: 'Running',
+      startTime: now,
+      podIP: ip,
+      podIPs: [{ ip }],
+      containerStatuses,
       conditions: [...scheduled, ...conditions],
     };
   }
@@ -201,12 +212,19 @@ class HollowKubelet {
   #over(pod: Pod, phase: 'Succeeded'): PodStatus {
     const now = this.#now();
     const containerStatuses = (pod.spec?.containers ?? []).map(({ name, image = '' }) => ({
-      ...{ name, image, imageID: '', ready: false, restartCount: 0 },
+      name,
+      image,
+      imageID: '',
+      ready: false,
+      restartCount: 0,
       state: { terminated: { exitCode: 0, startedAt: now, finishedAt: now } },
     }));
     const kept = (pod.status?.conditions ?? []).filter(({ type }) => !/Ready$/.test(type));
     const unready = ['Ready', 'ContainersReady'].map((type) => ({
-      ...{ type, status: 'False', reason: 'PodCompleted', lastTransitionTime: now },
+      type,
+      status: 'False',
+      reason: 'PodCompleted',
+      lastTransitionTime: now,
     }));
     return { ...pod.status, phase, conditions: [...kept, ...unready], containerStatuses };
   }
@@ -263,13 +281,12 @@ class HollowKubelet {
     const since = known?.status === 'True' ? (known.lastTransitionTime ?? now) : now;
     const capacity = { cpu: '8', memory: '16Gi', pods: '110' };
     const ready = {
-      ...{
-        type: 'Ready',
-        status: 'True',
-        reason: 'KubeletReady',
-        message: 'kubelet is posting ready status',
-      },
-      ...{ lastHeartbeatTime: now, lastTransitionTime: since },
+      type: 'Ready',
+      status: 'True',
+      reason: 'KubeletReady',
+      message: 'kubelet is posting ready status',
+      lastHeartbeatTime: now,
+      lastTransitionTime: since,
     };
     const { host, port } = this.#options.address;
     const addresses = [{ type: 'InternalIP', address: host }];

@@ -182,7 +182,10 @@ export class SimulatedCluster {
     const secureListen = { host: world.host, port: 6_443 };
     return startApiserver(world, {
       ...configOf(parts, tls),
-      ...{ secureListen, advertise: secureListen, serviceCidr: '10.96.0.0/16', defaultTolerationSeconds },
+      secureListen,
+      advertise: secureListen,
+      serviceCidr: '10.96.0.0/16',
+      defaultTolerationSeconds,
       tokens,
       serveSecure: async () => ({ address: secureListen, close: async () => undefined }),
       store: {

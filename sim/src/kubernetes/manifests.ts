@@ -87,7 +87,10 @@ export function job(name: string, isShortLived: boolean): KubeObject {
 export function shared(name: string, owners: readonly KubeObject[]): KubeObject {
   const { metadata, ...type } = head('v1', 'ConfigMap', name);
   const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name: owner, uid = '' } }) => ({
-    ...{ apiVersion, kind, name: owner, uid },
+    apiVersion,
+    kind,
+    name: owner,
+    uid,
     blockOwnerDeletion: true,
   }));
   return { ...type, metadata: { ...metadata, ownerReferences } };

@@ -211,7 +211,10 @@ function ownBytes(data: Buffer): Uint8Array {
 async function listen(options: ListenOptions): Promise<Listener> {
   const { host, port } = options.address;
   const https = createServer({
-    ...{ ca: options.tls.caPem, cert: options.tls.certPem, key: options.tls.keyPem, minVersion: 'TLSv1.3' },
+    ca: options.tls.caPem,
+    cert: options.tls.certPem,
+    key: options.tls.keyPem,
+    minVersion: 'TLSv1.3',
     requestCert: true,
     rejectUnauthorized: true,
     handshakeTimeout: handshakeTimeoutMs,

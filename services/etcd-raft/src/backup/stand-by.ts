@@ -3,9 +3,20 @@ import { serveWire, type WireContext, WireError, type WireServer, type WireServi
 import { backupMethods } from './contract.js';
 
 const storeMethods = [
-  ...['range', 'txn', 'compact', 'status'],
-  ...['leaseGrant', 'leaseRevoke', 'leaseKeepAlive', 'leaseTimeToLive', 'leaseLeases'],
-  ...['memberList', 'memberAddLearner', 'memberPromote', 'memberRemove', 'moveLeader'],
+  'range',
+  'txn',
+  'compact',
+  'status',
+  'leaseGrant',
+  'leaseRevoke',
+  'leaseKeepAlive',
+  'leaseTimeToLive',
+  'leaseLeases',
+  'memberList',
+  'memberAddLearner',
+  'memberPromote',
+  'memberRemove',
+  'moveLeader',
 ].map((name) => `store.${name}`);
 
 /** Serves the port of a member that takes no part in the store. Clients of the store turn to another one. */

@@ -69,8 +69,14 @@ export function readVersion(
   const name = Buffer.from(kv.key.buffer, kv.key.byteOffset, kv.key.byteLength).toString('latin1');
   const trace = kv.trace.byteLength > 255 ? new Uint8Array(0) : kv.trace;
   const version = new Version({
-    ...{ name, main, sub, createRevision: kept.createRevision, version: kept.version, lease: kept.lease },
-    ...{ valueLength: kept.value.byteLength, traceLength: trace.byteLength },
+    name,
+    main,
+    sub,
+    createRevision: kept.createRevision,
+    version: kept.version,
+    lease: kept.lease,
+    valueLength: kept.value.byteLength,
+    traceLength: trace.byteLength,
   });
   return { version, parts: [kv.key, kept.value, trace] };
 }

@@ -57,7 +57,9 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
   const state = new StoreState({
     openStore: (leases) =>
       new MvccStore({
-        ...{ backend, leases, timers: options.timers },
+        backend,
+        leases,
+        timers: options.timers,
         header: (revision) => ({ clusterId: options.clusterId, memberId: '', revision, raftTerm: 0 }),
       }),
     nowMs: options.nowMs,

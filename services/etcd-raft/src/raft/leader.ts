@@ -83,8 +83,14 @@ export class Leader {
 
   toJSON(): unknown {
     return [
-      ...[[...this.#progress], this.#uncommittedBytes, this.#reads, this.#pendingConfiguration],
-      ...[this.#transferee, this.#transferTicks, this.#leaseBroken, this.#heartbeatElapsed],
+      [...this.#progress],
+      this.#uncommittedBytes,
+      this.#reads,
+      this.#pendingConfiguration,
+      this.#transferee,
+      this.#transferTicks,
+      this.#leaseBroken,
+      this.#heartbeatElapsed,
       this.#roundElapsed,
     ];
   }

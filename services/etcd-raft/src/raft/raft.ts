@@ -8,7 +8,7 @@ import { Handover } from './handover.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
 import { assertRaft, type RaftLog } from './log.js';
 import type { Progress } from './progress.js';
-import { answerOutdated, answerPreVote } from './replies.js';
+import { answerOutdated, answerPreVote, answerVote } from './replies.js';
 import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata } from './types.js';
 
 /**
@@ -116,9 +116,21 @@ export class Raft {
   toJSON(): unknown {
     const { role, term, votedFor, leader, durableTerm, configuration, outbox, log } = this.#core;
     return [
-      ...[role, term, votedFor, leader, durableTerm, configuration, outbox, log, this.#leading],
-      ...[this.#timer, [...this.#votes].sort(), this.#handover],
-      ...[this.#stalled, this.#mayHaveHeard, this.#answeredRound],
+      role,
+      term,
+      votedFor,
+      leader,
+      durableTerm,
+      configuration,
+      outbox,
+      log,
+      this.#leading,
+      this.#timer,
+      [...this.#votes].sort(),
+      this.#handover,
+      this.#stalled,
+      this.#mayHaveHeard,
+      this.#answeredRound,
     ];
   }
 
@@ -338,7 +350,7 @@ export class Raft {
         this.#core.send(message.from, { type: 'preVoteReply', granted: false });
         break;
       case 'requestVote':
-        this.#vote(message);
+        if (answerVote(this.#core, message)) this.#timer.elapsed = 0;
         break;
       case 'preVoteReply':
         if (this.role === 'preCandidate') this.#countVote(message.from, message.granted);
@@ -381,18 +393,6 @@ export class Raft {
       default:
         message satisfies never;
     }
-  }
-
-  /** Grants one vote per term, to the first candidate whose log is at least as up-to-date (5.2, 5.4.1). */
-  #vote(message: RaftMessage & { type: 'requestVote' }): void {
-    const { votedFor, leader } = this.#core;
-    const free = votedFor === undefined ? leader === undefined : votedFor === message.from;
-    const granted = free && this.log.isUpToDate(message.lastIndex, message.lastTerm);
-    if (granted) {
-      this.#core.votedFor = message.from;
-      this.#timer.elapsed = 0;
-    }
-    this.#core.send(message.from, { type: 'requestVoteReply', granted });
   }
 
   #followLeader(leader: MemberId): void {

@@ -24,3 +24,16 @@ export function answerPreVote(core: Core, message: RaftMessage & { type: 'preVot
   const term = granted ? message.term : core.term;
   core.send(message.from, { type: 'preVoteReply', granted, term });
 }
+
+/**
+ * Grants one vote per term, to the first candidate whose log is at least as up-to-date (paper, 5.2 and
+ * 5.4.1). Returns whether the vote was granted.
+ */
+export function answerVote(core: Core, message: RaftMessage & { type: 'requestVote' }): boolean {
+  const { votedFor, leader } = core;
+  const free = votedFor === undefined ? leader === undefined : votedFor === message.from;
+  const granted = free && core.log.isUpToDate(message.lastIndex, message.lastTerm);
+  if (granted) core.votedFor = message.from;
+  core.send(message.from, { type: 'requestVoteReply', granted });
+  return granted;
+}

@@ -18,9 +18,16 @@ const outsider = 'kubelab:history';
 
 /** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */
 const reads = new Set([
-  ...['store.range', 'store.watch', 'store.status', 'store.leaseTimeToLive', 'store.leaseLeases'],
-  ...['/etcdserverpb.KV/Range', '/etcdserverpb.Watch/Watch', '/etcdserverpb.Cluster/MemberList'],
-  ...['/etcdserverpb.Lease/LeaseTimeToLive', '/etcdserverpb.Lease/LeaseLeases'],
+  'store.range',
+  'store.watch',
+  'store.status',
+  'store.leaseTimeToLive',
+  'store.leaseLeases',
+  '/etcdserverpb.KV/Range',
+  '/etcdserverpb.Watch/Watch',
+  '/etcdserverpb.Cluster/MemberList',
+  '/etcdserverpb.Lease/LeaseTimeToLive',
+  '/etcdserverpb.Lease/LeaseLeases',
   ...['Status', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`),
 ]);
 

@@ -79,13 +79,26 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   const { log } = telemetry;
   const leases = new LeaseKeeper({ world, node, lessor, log, electionTimeoutMs });
   const forwarder = new Forwarder({
-    ...{ world, node, state, links, leases },
+    world,
+    node,
+    state,
+    links,
+    leases,
     requestTimeoutMs: requestTimeoutBaseMs + 2 * electionTimeoutMs,
     leaderWaitMs: 2 * electionTimeoutMs,
   });
   const tokens = new Tokens(state.auth);
   const parts: ServerParts = {
-    ...{ world, telemetry, name, clusterId, memberId, node, state, forwarder, tokens, header },
+    world,
+    telemetry,
+    name,
+    clusterId,
+    memberId,
+    node,
+    state,
+    forwarder,
+    tokens,
+    header,
   };
   const publisher = new Publisher(parts, options.clientUrls);
   const compactor = new AutoCompactor(parts, options.autoCompaction);

@@ -20,7 +20,10 @@ export function openState(world: World, record: MemberRecord, backend: Backend) 
   let leader: MemberId | undefined;
   const { clusterId, id: memberId } = record;
   const header = (revision: number = state.store.revision): ResponseHeader => ({
-    ...{ clusterId, memberId, revision, raftTerm },
+    clusterId,
+    memberId,
+    revision,
+    raftTerm,
   });
   const state: StoreState = new StoreState({
     openStore: (leases) => new MvccStore({ backend, leases, timers: world.timers, header }),

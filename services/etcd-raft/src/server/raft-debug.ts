@@ -32,11 +32,18 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
   const named = (member: MemberId | undefined) => (member === undefined ? '' : nameOf(member));
   const followers = [...progress].map(([member, { match, next, state, inflight }]) => ({
     name: nameOf(member),
-    ...{ match, next, state, inflight },
+    match,
+    next,
+    state,
+    inflight,
   }));
   return {
     name: nameOf(id),
-    ...{ role, term, commitIndex, appliedIndex, lastIndex },
+    role,
+    term,
+    commitIndex,
+    appliedIndex,
+    lastIndex,
     vote: named(hardState.votedFor),
     leader: named(leader),
     voters: configuration.voters.map(nameOf),

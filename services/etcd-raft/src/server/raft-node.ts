@@ -82,7 +82,12 @@ export async function startRaftNode(
   try {
     const recovered = await recover({
       directory: dataDirectory,
-      ...{ wal, contents, snapshots, stateMachine, bootstrap, log },
+      wal,
+      contents,
+      snapshots,
+      stateMachine,
+      bootstrap,
+      log,
     });
     const node = new Node(world, options, { recovered, wal, snapshots });
     node.start();
@@ -143,7 +148,9 @@ class Node implements RaftNode, RaftReceiver {
     this.#timeouts = options;
     this.#raft = newRaft(world, options, recovered);
     this.#disk = new DiskAccess({
-      ...{ world, raft: this.#raft, log },
+      world,
+      raft: this.#raft,
+      log,
       stalledAfterMs: () => stalledElections * this.#timeouts.electionTimeoutMs,
     });
     this.#proposals = new Proposals(this.#raft, commitMetric(world.clock, options.telemetry.metrics));
@@ -166,7 +173,10 @@ class Node implements RaftNode, RaftReceiver {
       raft: this.#raft,
       wal,
       store: snapshots,
-      ...{ stateMachine: options.stateMachine, transport: options.transport, log, options },
+      stateMachine: options.stateMachine,
+      transport: options.transport,
+      log,
+      options,
       withDisk: (work) => this.#disk.use(work).finally(() => this.#schedule()),
       timePasses: () => this.#clock.catchUp(),
       changed: () => this.#schedule(),
@@ -273,7 +283,10 @@ class Node implements RaftNode, RaftReceiver {
     return {
       id,
       role: this.#role(),
-      ...{ term, leader, configuration, matchIndexes },
+      term,
+      leader,
+      configuration,
+      matchIndexes,
       lastIndex: log.lastIndex,
       commitIndex: log.commit,
       appliedIndex: log.applied,
@@ -461,7 +474,10 @@ function newRaft(world: World, options: RaftNodeOptions, { hardState, log, confi
   const { tickMs, electionTicks, heartbeatTicks } = ticksOf(options);
   return new Raft(
     {
-      ...{ id, electionTicks, heartbeatTicks, learnerReadyEntries },
+      id,
+      electionTicks,
+      heartbeatTicks,
+      learnerReadyEntries,
       random: () => world.random.next(),
       nowMs: () => world.clock.monotonicMs(),
       // The first tick after a vote may come at once, so a voter waits one tick less than its timeout.

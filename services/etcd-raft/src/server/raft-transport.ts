@@ -99,7 +99,10 @@ export function createRaftTransport(
       for (const [peer, { name, address }] of peers) {
         if (peer === id || clients.has(peer)) continue;
         const client = dialWire(context, {
-          ...{ addresses: [address], tls, to: name, describe },
+          addresses: [address],
+          tls,
+          to: name,
+          describe,
           refused: () => {
             for (const listener of refused) listener(peer);
           },

@@ -71,10 +71,21 @@ export function openSoloServer(
   follow(node);
   const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
   const running = createEtcdServer({
-    ...{ world, telemetry, node, state, links, header, electionTimeoutMs },
-    ...{ name: record.name, memberId: record.id, clusterId: record.clusterId, clientUrls: [] },
+    world,
+    telemetry,
+    node,
+    state,
+    links,
+    header,
+    electionTimeoutMs,
+    name: record.name,
+    memberId: record.id,
+    clusterId: record.clusterId,
+    clientUrls: [],
     ...serverDefaults,
-    ...{ hasher: createCheapPasswordHasher(), quotaBackendBytes: 0, autoCompaction: { mode: 'off' } },
+    hasher: createCheapPasswordHasher(),
+    quotaBackendBytes: 0,
+    autoCompaction: { mode: 'off' },
   });
   const close = async () => {
     running.close();
@@ -139,10 +150,16 @@ class SoloNode implements RaftNode {
   status(): RaftStatus {
     const index = this.#index;
     return {
-      ...{ id: this.#id, role: 'leader', term: 1, leader: this.#id },
+      id: this.#id,
+      role: 'leader',
+      term: 1,
+      leader: this.#id,
       configuration: { voters: [this.#id], votersOutgoing: [], learners: [] },
       matchIndexes: new Map(),
-      ...{ lastIndex: index, commitIndex: index, appliedIndex: index, snapshotIndex: index },
+      lastIndex: index,
+      commitIndex: index,
+      appliedIndex: index,
+      snapshotIndex: index,
     };
   }
 

@@ -115,7 +115,9 @@ export async function startMember(
   const { node, receiver, raft, clock } = await startRaftNode(world, {
     diskFailed,
     ...timing(config),
-    ...{ id: record.id, bootstrap: bootstrapOf(record), dataDirectory: config.dataDirectory },
+    id: record.id,
+    bootstrap: bootstrapOf(record),
+    dataDirectory: config.dataDirectory,
     stateMachine: state,
     transport: config.electOnDisconnect === false ? { ...transport, onRefused: () => undefined } : transport,
     telemetry,
@@ -127,8 +129,15 @@ export async function startMember(
   });
   follow(node);
   const running = createEtcdServer({
-    ...{ world, telemetry, node, state, links: peers, header },
-    ...{ name: record.name, memberId: record.id, clusterId: record.clusterId },
+    world,
+    telemetry,
+    node,
+    state,
+    links: peers,
+    header,
+    name: record.name,
+    memberId: record.id,
+    clusterId: record.clusterId,
     ...serverOptions(config),
   });
   config.observeServer?.(running.server, {
@@ -246,7 +255,8 @@ function openLinks(
   const addresses = () =>
     [...peersOf(own())].flatMap(([id, { address }]) => (id === record.id ? [] : [address]));
   const transport = createRaftTransport(context, {
-    ...{ id: record.id, tls },
+    id: record.id,
+    tls,
     unknown: (member) => unknownMembers.met(member, addresses()),
   });
   tellPeers(own());

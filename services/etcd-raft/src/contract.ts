@@ -1,7 +1,7 @@
 import type { MemberId } from '@kubelab/store';
 
 /**
- * The interface between the replicated log (src/raft, src/wal, src/server/raft-node.ts) and the state that it
+ * The interface between the replicated log (src/raft, src/wal, src/server/replication/raft-node.ts) and the state that it
  * replicates (src/state, src/mvcc). The log treats entries as bytes. The state machine knows
  * nothing of terms, peers or disks.
  */
@@ -109,7 +109,7 @@ export class RaftUnavailableError extends Error {
 
 /**
  * One member of the replicated log: the pure core with disk and network. startRaftNode
- * (src/server/raft-node.ts) creates it.
+ * (src/server/replication/raft-node.ts) creates it.
  */
 export interface RaftNode {
   /**

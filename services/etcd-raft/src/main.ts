@@ -2,9 +2,9 @@ import { FlagError, runComponent } from '@kubelab/component';
 import type { Address, World } from '@kubelab/world';
 import { startGuardedMember } from './backup/guarded-start.js';
 import type { Backend } from './mvcc/backend.js';
-import { readAutoCompaction, readDuration } from './server/auto-compaction.js';
-import { initialClusterTokenDefault } from './server/new-cluster.js';
-import { serverDefaults } from './server/open-state.js';
+import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
+import { serverDefaults } from './server/bootstrap/open-state.js';
+import { readAutoCompaction, readDuration } from './server/requests/auto-compaction.js';
 
 void runComponent({
   component: 'etcd-raft',

@@ -1,8 +1,8 @@
 import { FlagError, helpText, parseFlags } from '@kubelab/component';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
-import { initialClusterTokenDefault } from './server/new-cluster.js';
-import { restoreSnapshot } from './server/saved-snapshot.js';
+import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
+import { restoreSnapshot } from './server/bootstrap/saved-snapshot.js';
 
 /**
  * Like `etcdctl snapshot restore`: creates the data directory of one member of a new

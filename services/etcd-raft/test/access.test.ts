@@ -7,9 +7,9 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createInProcessNetwork, createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { gatewayCalls } from '../src/gateway/index.js';
-import { refuseAccess } from '../src/server/access.js';
 import { openSoloServer } from '../src/server/solo.js';
-import { storeService } from '../src/server/store-service.js';
+import { refuseAccess } from '../src/server/wire/access.js';
+import { storeService } from '../src/server/wire/store-service.js';
 import { bytes } from './etcd-cluster.js';
 import { type GrpcMember, startGrpcMember } from './grpc-member.js';
 

@@ -1,7 +1,7 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { RaftMessage } from '../src/raft/types.js';
-import { CommitNews } from '../src/server/commit-news.js';
+import { CommitNews } from '../src/server/replication/commit-news.js';
 
 const about = { from: 'a', to: 'b', term: 1 };
 const commit = (index: number): RaftMessage => ({ ...about, type: 'commit', commit: index });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { clientAddress } from '../src/server/new-cluster.js';
+import { clientAddress } from '../src/server/bootstrap/new-cluster.js';
 import { caller, EtcdCluster, get, put, refused, txnOf } from './etcd-cluster.js';
 
 const three = ['a', 'b', 'c'];

@@ -3,7 +3,7 @@ import { decodeTxn, type StoreEvent } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../src/etcd-server.js';
-import { restoreSnapshot } from '../src/server/saved-snapshot.js';
+import { restoreSnapshot } from '../src/server/bootstrap/saved-snapshot.js';
 import { bytes, caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-cluster.js';
 
 const three = ['a', 'b', 'c'];

@@ -6,7 +6,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld, type TlsMaterial } from '@kubelab/world';
 import type { EtcdServer } from '../src/etcd-server.js';
 import { type GatewayOptions, serveGateway } from '../src/gateway/gateway.adapter.js';
-import { serverDefaults } from '../src/server/open-state.js';
+import { serverDefaults } from '../src/server/bootstrap/open-state.js';
 import { openSoloServer } from '../src/server/solo.js';
 
 /** A cluster of one member with real gRPC, and a client that sends only the given headers. */

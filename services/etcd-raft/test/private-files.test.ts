@@ -2,7 +2,7 @@ import { chmodSync, readdirSync, statSync } from 'node:fs';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { LmdbBackend } from '../src/mvcc/lmdb-backend.adapter.js';
-import { claimDataDirectory } from '../src/server/data-directory.js';
+import { claimDataDirectory } from '../src/server/bootstrap/data-directory.js';
 
 const modeOf = (path: string) => (statSync(path).mode & 0o777).toString(8);
 

@@ -1,7 +1,7 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
-import { RaftClock } from '../src/server/raft-clock.js';
+import { RaftClock } from '../src/server/replication/raft-clock.js';
 import { elected, exchange, members } from './raft-group.js';
 
 const electionTimeoutMs = 1_000;

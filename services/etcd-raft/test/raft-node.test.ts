@@ -3,8 +3,13 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import type { Configuration, RaftNode, StateMachine } from '../src/contract.js';
-import { startRaftNode } from '../src/server/raft-node.js';
-import { createRaftTransport, membersGroup, type Peer, raftService } from '../src/server/raft-transport.js';
+import {
+  createRaftTransport,
+  membersGroup,
+  type Peer,
+  raftService,
+} from '../src/server/peers/raft-transport.js';
+import { startRaftNode } from '../src/server/replication/raft-node.js';
 
 const port = 2380;
 const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();

@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { makeEntries } from '../src/raft/entries.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { SpareFollowers } from '../src/server/spare-followers.js';
+import { SpareFollowers } from '../src/server/replication/spare-followers.js';
 
 const append = (to: string, index: number, bytes = 10): RaftMessage => ({
   from: 'a',

@@ -24,12 +24,12 @@ export const storeBugs = {
     effect: 'votes and acknowledgements leave before the disk has them',
     edits: [
       {
-        file: 'server/raft-node.js',
+        file: 'server/replication/raft-node.js',
         find: 'const send = () => {',
         replace: 'let isSent = false; const send = () => { if (isSent) return; isSent = true;',
       },
       {
-        file: 'server/raft-node.js',
+        file: 'server/replication/raft-node.js',
         find: 'const sinceMs = this.#disk.take();',
         replace: 'const sinceMs = this.#disk.take(); send();',
       },
@@ -39,7 +39,7 @@ export const storeBugs = {
     effect: 'a vote is forgotten by a crash',
     edits: [
       {
-        file: 'server/raft-node.js',
+        file: 'server/replication/raft-node.js',
         find: 'if (hardState === undefined && entries.length === 0) {',
         replace: `if (hardState !== undefined && entries.length === 0) { send(); this.#raft.persisted(ready); return; }
           if (hardState === undefined && entries.length === 0) {`,
@@ -82,12 +82,12 @@ export const storeBugs = {
     effect: 'a snapshot says that it holds an entry applied after its image was taken',
     edits: [
       {
-        file: 'server/snapshots.js',
+        file: 'server/replication/snapshots.js',
         find: 'const chunks = stateMachine.snapshot({ reusesMemory: true });',
         replace: 'const chunks = [...stateMachine.snapshot()];',
       },
       {
-        file: 'server/snapshots.js',
+        file: 'server/replication/snapshots.js',
         find: 'const file = await store.write(metadata, chunks);',
         replace: `let file = await store.write(metadata, chunks);
           if (raft.log.applied > metadata.index && !this.#parts.stopped()) file = await store.write(this.#metadata(), chunks);`,
@@ -108,7 +108,7 @@ export const storeBugs = {
     effect: 'after a restart the last entry that the state holds is applied again',
     edits: [
       {
-        file: 'server/raft-node.js',
+        file: 'server/replication/raft-node.js',
         find: 'const { id, leaseReads, learnerReadyEntries } = options;',
         replace: `const { id, leaseReads, learnerReadyEntries } = options;
           if (log.applied > log.snapshot.index) log.applied -= 1;`,

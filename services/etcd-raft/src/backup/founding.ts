@@ -1,7 +1,7 @@
 import type { ClusterId, MemberId } from '@kubelab/store';
 import { dialWire, noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
-import { membersGroup } from '../server/raft-transport.js';
+import { membersGroup } from '../server/peers/raft-transport.js';
 
 /*
  * A member without a log cannot tell whether it is new or has lost its disk. In the second case it has

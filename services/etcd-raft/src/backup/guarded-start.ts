@@ -1,9 +1,9 @@
 import { type RunningComponent, withDataDirectory } from '@kubelab/component';
 import type { WireContext, WireServer, WireService } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import { type MemberRecord, readDataDirectory } from '../server/data-directory.js';
-import { newCluster, urlOf } from '../server/new-cluster.js';
-import { askForCluster } from '../server/peers.js';
+import { type MemberRecord, readDataDirectory } from '../server/bootstrap/data-directory.js';
+import { newCluster, urlOf } from '../server/bootstrap/new-cluster.js';
+import { askForCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
 import { WalCorruptionError } from '../wal/wal.js';
 import { fencedRole, lostDataRemedy, UnusableDataError } from './contract.js';

@@ -1,7 +1,7 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { checkingHash } from '../bolt/with-hash.js';
-import { restoreSnapshot } from '../server/saved-snapshot.js';
+import { restoreSnapshot } from '../server/bootstrap/saved-snapshot.js';
 import type { NewStore, RestorableMember } from './contract.js';
 
 /** Has the id of the attempt that fenced the member. */

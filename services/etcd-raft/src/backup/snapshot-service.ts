@@ -2,7 +2,7 @@ import { StoreError, toWireError } from '@kubelab/store';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { hashBytes, withHash } from '../bolt/with-hash.js';
 import type { EtcdServer } from '../etcd-server.js';
-import { refuseAccess } from '../server/access.js';
+import { refuseAccess } from '../server/wire/access.js';
 import { backupMethods } from './contract.js';
 
 /** Serves snapshots for `kubelab backup`. */

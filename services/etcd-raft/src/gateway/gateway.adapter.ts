@@ -11,7 +11,7 @@ import { type GrpcStatus, toGrpcStatus } from '@kubelab/store/etcd';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
-import { refuseAccess } from '../server/access.js';
+import { refuseAccess } from '../server/wire/access.js';
 import { callerOf } from './caller.js';
 import type { Output, StreamCall, UnaryCall } from './calls.js';
 import { gatewayCalls } from './index.js';
@@ -27,7 +27,7 @@ export interface GatewayOptions {
   readonly telemetry: Telemetry;
   readonly address: Address;
   /**
-   * Clients must present a certificate signed by tls.caPem. src/server/access.ts decides
+   * Clients must present a certificate signed by tls.caPem. src/server/wire/access.ts decides
    * which of them may use the store.
    */
   readonly tls: TlsMaterial;

@@ -16,10 +16,10 @@ import type { Caller, EtcdServer, ServerWatch, WatchSink } from '../etcd-server.
 import { MemoryBackend } from '../mvcc/memory-backend.js';
 import { createCheapPasswordHasher } from '../state/passwords.adapter.js';
 import type { StoreState } from '../state/state-machine.js';
-import { createEtcdServer } from './create-etcd-server.js';
-import { bootstrapOf, newCluster } from './new-cluster.js';
-import { openState, serverDefaults } from './open-state.js';
-import { PeerLinks } from './peers.js';
+import { bootstrapOf, newCluster } from './bootstrap/new-cluster.js';
+import { openState, serverDefaults } from './bootstrap/open-state.js';
+import { PeerLinks } from './peers/peers.js';
+import { createEtcdServer } from './requests/create-etcd-server.js';
 
 /** A single member holds no elections, but the minimum time to live of leases is derived from this. */
 const electionTimeoutMs = 1_000;

@@ -12,24 +12,31 @@ import type { Backend } from '../mvcc/backend.js';
 import { MemoryBackend } from '../mvcc/memory-backend.js';
 import { createPasswordHasher, type PasswordHasher } from '../state/passwords.adapter.js';
 import type { StoreState } from '../state/state-machine.js';
-import type { AutoCompaction } from './auto-compaction.js';
-import { createEtcdServer, type RunningEtcdServer } from './create-etcd-server.js';
 import {
   claimDataDirectory,
   type InitialMember,
   type MemberRecord,
   readDataDirectory,
-} from './data-directory.js';
-import { memberService } from './member-service.js';
-import { addressOf, bootstrapOf, clientAddress, type NewCluster, newCluster, urlOf } from './new-cluster.js';
-import { openState, serverDefaults } from './open-state.js';
-import { askForCluster, PeerLinks, peerService } from './peers.js';
-import { raftDebugService } from './raft-debug.js';
-import { raftMetrics } from './raft-metrics.js';
-import { type RaftNodeOptions, startRaftNode } from './raft-node.js';
-import { createRaftTransport, type Peer, type RaftReceiver, raftService } from './raft-transport.js';
-import { storeService } from './store-service.js';
-import { UnknownMembers } from './unknown-members.js';
+} from './bootstrap/data-directory.js';
+import {
+  addressOf,
+  bootstrapOf,
+  clientAddress,
+  type NewCluster,
+  newCluster,
+  urlOf,
+} from './bootstrap/new-cluster.js';
+import { openState, serverDefaults } from './bootstrap/open-state.js';
+import { UnknownMembers } from './bootstrap/unknown-members.js';
+import { askForCluster, PeerLinks, peerService } from './peers/peers.js';
+import { createRaftTransport, type Peer, type RaftReceiver, raftService } from './peers/raft-transport.js';
+import { raftDebugService } from './replication/raft-debug.js';
+import { raftMetrics } from './replication/raft-metrics.js';
+import { type RaftNodeOptions, startRaftNode } from './replication/raft-node.js';
+import type { AutoCompaction } from './requests/auto-compaction.js';
+import { createEtcdServer, type RunningEtcdServer } from './requests/create-etcd-server.js';
+import { memberService } from './wire/member-service.js';
+import { storeService } from './wire/store-service.js';
 
 /** The replicated state of a member, so that the simulator can compare members. */
 export interface ReplicatedState {

@@ -1,0 +1,107 @@
+import { dataDirectoryError } from '@kubelab/component';
+import type { ClusterId, MemberId } from '@kubelab/store';
+import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
+import { lostDataRemedy, UnusableDataError } from '../../backup/contract.js';
+
+const recordName = 'member.json';
+const recordFormat = 1;
+
+/**
+ * The member that owns a data directory, and the initial cluster. This record takes precedence
+ * over the flags of later starts.
+ */
+export interface MemberRecord {
+  readonly name: string;
+  readonly id: MemberId;
+  readonly clusterId: ClusterId;
+  /** Empty for a member that joined an existing cluster, which learns the members from its leader. */
+  readonly initialMembers: readonly InitialMember[];
+  /**
+   * For a member that joined: the other members at that time. It uses their
+   * addresses until its state has them.
+   */
+  readonly joined?: readonly InitialMember[] | undefined;
+  /** The cluster began with a saved snapshot, so its id need not follow from the flags. */
+  readonly restored?: true;
+}
+
+export interface InitialMember {
+  readonly id: MemberId;
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+/**
+ * Records the member as owner of the folder, or checks that it is. A member that used another's log could
+ * vote twice in one term. The write also proves that the folder is writable before the member promises
+ * anything. Returns the record of the first start. Rejects with an Error that says what to do.
+ */
+export async function claimDataDirectory(
+  world: World,
+  directory: string,
+  member: MemberRecord,
+): Promise<MemberRecord> {
+  const path = `${directory}/${recordName}`;
+  try {
+    await world.disk.makeDirectory(directory, { private: true });
+    const known = (await world.disk.exists(path)) ? parse(path, await world.disk.readFile(path)) : undefined;
+    if (known !== undefined && (known.name !== member.name || known.clusterId !== member.clusterId)) {
+      throw new Error(
+        `data directory ${directory} belongs to ${known.name} of cluster ${known.clusterId}, not to ${member.name} of cluster ` +
+          `${member.clusterId}: start that member with it, or give this one another --data-dir`,
+      );
+    }
+    const record = known ?? member;
+    await world.disk.writeFileAtomic(path, encodeDocument(recordFormat, record));
+    return record;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw dataDirectoryError(directory, error);
+  }
+}
+
+/** The record of the folder's owner; undefined for a new folder. */
+export async function readDataDirectory(world: World, directory: string): Promise<MemberRecord | undefined> {
+  const path = `${directory}/${recordName}`;
+  try {
+    return (await world.disk.exists(path)) ? parse(path, await world.disk.readFile(path)) : undefined;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw dataDirectoryError(directory, error);
+  }
+}
+
+function parse(path: string, bytes: Uint8Array): MemberRecord {
+  const damaged = (why: string) =>
+    new UnusableDataError(`${path} is damaged (${why}). ${lostDataRemedy('NAME')}`);
+  try {
+    const record = decodeDocument(path, bytes, recordFormat);
+    if (isRecord(record)) return record;
+  } catch (error) {
+    throw error instanceof DamagedDocumentError ? damaged(error.message) : error;
+  }
+  throw damaged('not the record of a member');
+}
+
+function isRecord(value: unknown): value is MemberRecord {
+  return (
+    hasTexts(value, 'name', 'id', 'clusterId') &&
+    has(value, 'initialMembers', isInitialMembers) &&
+    has(value, 'joined', (joined) => joined === undefined || isInitialMembers(joined))
+  );
+}
+
+function isInitialMembers(value: unknown): value is InitialMember[] {
+  return (
+    Array.isArray(value) &&
+    value.every((member) => hasTexts(member, 'id', 'name') && has(member, 'peerUrls', Array.isArray))
+  );
+}
+
+function hasTexts(value: unknown, ...names: string[]): boolean {
+  return names.every((name) => has(value, name, (field) => typeof field === 'string'));
+}
+
+function has(value: unknown, name: string, check: (field: unknown) => boolean): boolean {
+  return typeof value === 'object' && value !== null && check(Reflect.get(value, name));
+}

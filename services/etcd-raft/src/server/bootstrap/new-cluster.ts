@@ -1,0 +1,64 @@
+import type { Address } from '@kubelab/world';
+import { encodeMemberFacts, initialClusterId, initialMemberId } from '../../state/members.js';
+import type { Bootstrap } from '../replication/recovery.js';
+import type { MemberRecord } from './data-directory.js';
+
+export const initialClusterTokenDefault = 'etcd-cluster';
+
+export interface NewCluster {
+  /** The name of this member. */
+  readonly name: string;
+  /** All members, including this one. */
+  readonly initialCluster: Readonly<Record<string, Address>>;
+  /** Distinguishes clusters that have the same members. */
+  readonly initialClusterToken?: string | undefined;
+}
+
+/** Computes the ids of the cluster and its members. Each of the first members gets the same result. */
+export function newCluster(config: NewCluster): MemberRecord {
+  const token = config.initialClusterToken ?? initialClusterTokenDefault;
+  const initialMembers = Object.entries(config.initialCluster).map(([name, address]) => {
+    const peerUrls = [urlOf(address)];
+    return { id: initialMemberId(token, name, peerUrls), name, peerUrls };
+  });
+  const clusterId = initialClusterId(
+    token,
+    initialMembers.map(({ id }) => id),
+  );
+  const id = initialMembers.find(({ name }) => name === config.name)?.id ?? '';
+  return { name: config.name, id, clusterId, initialMembers };
+}
+
+export function bootstrapOf({ initialMembers }: MemberRecord): Bootstrap | undefined {
+  if (initialMembers.length === 0) return undefined;
+  const ordered = [...initialMembers].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const voters = ordered.map(({ id }) => id);
+  return {
+    configuration: { voters, votersOutgoing: [], learners: [] },
+    context: encodeMemberFacts(ordered),
+  };
+}
+
+/**
+ * The address at which clients reach a member. If it listens on all addresses, this is the
+ * host that the other members use.
+ */
+export function clientAddress({
+  name,
+  initialCluster,
+  listen,
+  listenClient,
+}: NewCluster & { readonly listen: Address; readonly listenClient?: Address | undefined }): Address {
+  const { host, port } = listenClient ?? listen;
+  const isAll = host === '0.0.0.0' || host === '::';
+  return { host: (isAll ? initialCluster[name]?.host : undefined) ?? host, port };
+}
+
+export function urlOf({ host, port }: Address): string {
+  return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+export function addressOf(url: string): Address | undefined {
+  const [, host, port] = /^https?:\/\/\[?([^/]+?)\]?:(\d{1,5})$/.exec(url) ?? [];
+  return host === undefined ? undefined : { host, port: Number(port) };
+}

@@ -1,0 +1,84 @@
+import { StoreError } from '@kubelab/store';
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { loadState } from '../../bolt/load-state.js';
+import type { MvccStore } from '../../mvcc/mvcc-store.js';
+import { SnapshotStore } from '../../wal/snapshot-file.js';
+import { claimDataDirectory, readDataDirectory } from './data-directory.js';
+import { bootstrapOf, type NewCluster, newCluster } from './new-cluster.js';
+
+/** Start of a new cluster's log; see recovery.ts. */
+const firstIndex = 1;
+const firstTerm = 0;
+
+export interface RestoreOptions extends NewCluster {
+  /** A file from `etcdctl snapshot save`, of kubelab's store or of etcd; see src/bolt. */
+  readonly snapshotPath: string;
+  /** Set this for a copy of an etcd member's database, which has no hash at its end. */
+  readonly skipHashCheck?: boolean;
+  /**
+   * Like etcd's `--bump-revision` with `--mark-compacted`: adds this to the revision, and compacts there. A
+   * client that has seen later revisions than the snapshot's then gets `compacted`, and reads everything
+   * again.
+   */
+  readonly bumpRevision?: number;
+  /**
+   * Bumps the revision to this one, and writes every key again. So not even the revision of a single key goes
+   * back, which clients that compare resourceVersions rely on.
+   */
+  readonly continuesAt?: number;
+  readonly dataDirectory: string;
+  readonly log: Logger;
+}
+
+/**
+ * Creates the data directory of one member of a new cluster from a saved state: keys with their
+ * revisions, leases, users and alarms, but not the old members. Run it for each member with the same
+ * snapshot before starting any of them.
+ */
+export async function restoreSnapshot(
+  world: World,
+  options: RestoreOptions,
+): Promise<{ readonly revision: number; readonly foreignPasswords: readonly string[] }> {
+  const { dataDirectory, snapshotPath, name } = options;
+  if (!(name in options.initialCluster))
+    throw new Error(`${name} is not in its initial cluster: add it to --initial-cluster`);
+  if ((await readDataDirectory(world, dataDirectory)) !== undefined)
+    throw new Error(`data directory ${dataDirectory} has a member in it already: choose another --data-dir`);
+  const record = newCluster(options);
+  const bootstrap = bootstrapOf(record);
+  if (bootstrap === undefined) throw new Error('a cluster has at least one member');
+  const { bumpRevision = 0, continuesAt = 0 } = options;
+  const bump = (saved: number) => Math.max(saved + bumpRevision, continuesAt);
+  const file = await world.disk.open(snapshotPath);
+  const { state, foreignPasswords } = await loadState(file, {
+    skipHashCheck: options.skipHashCheck ?? false,
+    bump: bumpRevision > 0 || continuesAt > 0 ? bump : undefined,
+    clusterId: record.clusterId,
+    timers: world.timers,
+    nowMs: () => world.clock.monotonicMs(),
+  }).finally(() => file.close());
+  if (continuesAt > 0) writeAgain(state.store);
+  state.members.begin(bootstrap.configuration, bootstrap.context);
+  state.finishBatch(firstIndex);
+  const { revision } = state.store;
+  await world.disk.makeDirectory(dataDirectory);
+  const snapshots = new SnapshotStore(world.disk, `${dataDirectory}/snapshots`, options.log);
+  const metadata = { index: firstIndex, term: firstTerm, configuration: bootstrap.configuration };
+  await snapshots.write(metadata, state.snapshot());
+  // This comes last, so that an interrupted restore does not leave a directory that looks complete.
+  await claimDataDirectory(world, dataDirectory, { ...record, restored: true });
+  await state.store.close('etcdserver: server stopped');
+  return { revision, foreignPasswords };
+}
+
+function writeAgain(store: MvccStore): void {
+  const all = store.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  if (all instanceof StoreError) throw all;
+  for (const { key, value, lease } of all.kvs) {
+    const put = { type: 'put', key, value, lease } as const;
+    const result = store.txn({ compare: [], success: [put], failure: [] }, undefined);
+    if (result instanceof StoreError) throw result;
+  }
+  store.compact(store.revision);
+}

@@ -1,0 +1,51 @@
+import type { MemberId } from '@kubelab/store';
+import type { WireContext } from '@kubelab/wire';
+import type { Address, TlsMaterial } from '@kubelab/world';
+import { askForCluster } from '../peers/peers.js';
+import type { InitialMember } from './data-directory.js';
+
+/** Time limit for each member that is asked. */
+const askDeadlineMs = 1_000;
+/**
+ * Shortest interval between questions. A removed member that still sends messages is unknown too,
+ * and must not cause more of them.
+ */
+const askEveryMs = 1_000;
+
+/**
+ * Finds the addresses of members that send messages to this one but are not in its state. This happens if it
+ * has not yet received the entry that added its leader. Without the leader's address it could acknowledge
+ * nothing, and would never catch up (etcd: addRemoteFromRequest). So it asks the members that it knows.
+ */
+export class UnknownMembers {
+  readonly #context: WireContext;
+  readonly #tls: TlsMaterial;
+  readonly #learned: (members: readonly InitialMember[]) => void;
+  #asking = false;
+
+  constructor(context: WireContext, tls: TlsMaterial, learned: (members: readonly InitialMember[]) => void) {
+    this.#context = context;
+    this.#tls = tls;
+    this.#learned = learned;
+  }
+
+  /** `addresses`: those of the known members. */
+  met(member: MemberId, addresses: readonly Address[]): void {
+    if (this.#asking) return;
+    this.#asking = true;
+    void this.#ask(member, addresses);
+  }
+
+  async #ask(member: MemberId, addresses: readonly Address[]): Promise<void> {
+    const { world, telemetry } = this.#context;
+    try {
+      const tls = this.#tls;
+      const { members } = await askForCluster(this.#context, { addresses, tls, deadlineMs: askDeadlineMs });
+      if (members.some(({ id }) => id === member)) this.#learned(members);
+    } catch (error) {
+      telemetry.log.debug({ error, member }, 'no member could identify an unknown one');
+    }
+    await world.timers.sleep(askEveryMs);
+    this.#asking = false;
+  }
+}

@@ -1,0 +1,75 @@
+import type { MemberId } from '@kubelab/store';
+import type { Timer, World } from '@kubelab/world';
+import type { RaftMessage } from '../../raft/types.js';
+import type { RaftTransport } from '../peers/raft-transport.js';
+
+/**
+ * If commits follow each other within this time, further entries are likely soon,
+ * and they carry the commit index.
+ */
+const trafficMs = 5;
+/** How long the commit index waits for such entries. */
+const patienceMs = 2;
+
+/**
+ * Delays messages that only report a new commit index (`commit`); passes all others on. A single write is
+ * reported as soon as its caller has the answer. In a series of writes, the entries of each carry the commit
+ * index of the one before, which saves every member a message, a wake-up and a pass of its loop. The answer
+ * to a read index never overtakes the commit index.
+ */
+export class CommitNews {
+  readonly #world: Pick<World, 'clock' | 'timers'>;
+  readonly #transport: Pick<RaftTransport, 'send'>;
+  readonly #held = new Map<MemberId, RaftMessage>();
+  #timer: Timer | undefined;
+  #latestMs = Number.NEGATIVE_INFINITY;
+
+  constructor(world: Pick<World, 'clock' | 'timers'>, transport: Pick<RaftTransport, 'send'>) {
+    this.#world = world;
+    this.#transport = transport;
+  }
+
+  send(message: RaftMessage): void {
+    if (message.type === 'commit') {
+      this.#held.set(message.to, message);
+      this.#timer ??= this.#soon();
+      return;
+    }
+    if (this.#held.size > 0) this.#overtake(message);
+    this.#transport.send(message);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#held.clear();
+  }
+
+  /** Entries and heartbeats carry a commit index that is at least as high. */
+  #overtake(message: RaftMessage): void {
+    const held = this.#held.get(message.to);
+    if (held === undefined) return;
+    const tells = message.type === 'appendEntries' || message.type === 'heartbeat';
+    if (!tells && message.type !== 'readIndexReply') return;
+    this.#held.delete(message.to);
+    if (!tells) this.#transport.send(held);
+    if (this.#held.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #soon(): Timer {
+    const nowMs = this.#world.clock.monotonicMs();
+    const traffic = nowMs - this.#latestMs < trafficMs;
+    this.#latestMs = nowMs;
+    const { timers } = this.#world;
+    const tell = () => this.#tell();
+    return traffic ? timers.setTimeout(tell, patienceMs) : timers.setImmediate(tell);
+  }
+
+  #tell(): void {
+    this.#timer = undefined;
+    const held = [...this.#held.values()];
+    this.#held.clear();
+    for (const message of held) this.#transport.send(message);
+  }
+}

@@ -1,0 +1,85 @@
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { Raft } from '../../raft/raft.js';
+
+export interface DiskAccessParts {
+  readonly world: Pick<World, 'clock'>;
+  readonly raft: Pick<Raft, 'diskStalled'>;
+  readonly log: Logger;
+  /**
+   * Time without a response after which another member should lead. Shorter delays are
+   * normal if members share a disk.
+   */
+  readonly stalledAfterMs: () => number;
+}
+
+/**
+ * Gives the disk to one writer at a time: the loop, which writes the log, or a snapshot. Tells the core
+ * when the disk does not respond.
+ */
+export class DiskAccess {
+  readonly #parts: DiskAccessParts;
+  /** Start of the current use. */
+  #sinceMs: number | undefined;
+  #isStalled = false;
+  #waiting: (() => void)[] = [];
+
+  constructor(parts: DiskAccessParts) {
+    this.#parts = parts;
+  }
+
+  get isFree(): boolean {
+    return this.#sinceMs === undefined;
+  }
+
+  /** Takes the disk, which must be free. Returns the time. */
+  take(): number {
+    const nowMs = this.#parts.world.clock.monotonicMs();
+    this.#sinceMs = nowMs;
+    return nowMs;
+  }
+
+  release(): void {
+    this.#sinceMs = undefined;
+    if (this.#isStalled) {
+      this.#isStalled = false;
+      this.#parts.raft.diskStalled(false);
+      this.#parts.log.info({}, 'the disk responds again');
+    }
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const free of waiting) free();
+  }
+
+  /** Waits until the disk is free, and keeps it while `work` runs. */
+  async use<T>(work: () => Promise<T>): Promise<T> {
+    while (!this.isFree) await new Promise<void>((free) => this.#waiting.push(free));
+    this.take();
+    try {
+      return await work();
+    } finally {
+      this.release();
+    }
+  }
+
+  get isStalled(): boolean {
+    return this.#isStalled;
+  }
+
+  /** The time at which check() must be called, because the current use counts as stalled then. */
+  get checkAtMs(): number {
+    if (this.#isStalled || this.#sinceMs === undefined) return Number.POSITIVE_INFINITY;
+    return this.#sinceMs + this.#parts.stalledAfterMs();
+  }
+
+  check(): void {
+    const nowMs = this.#parts.world.clock.monotonicMs();
+    if (this.#sinceMs === undefined || nowMs < this.checkAtMs) return;
+    this.#isStalled = true;
+    this.#parts.log.warn(
+      { stalledMs: nowMs - this.#sinceMs },
+      'the disk does not respond; this member does not lead until it does',
+    );
+    this.#parts.raft.diskStalled(true);
+  }
+}

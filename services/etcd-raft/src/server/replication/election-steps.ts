@@ -1,0 +1,203 @@
+import type { MemberId } from '@kubelab/store';
+import { failureOf, type StepCause, type StepWait, secondsText, type Telemetry } from '@kubelab/telemetry';
+import { membersOf } from '../../raft/configuration.js';
+import type { Raft } from '../../raft/raft.js';
+import type { RaftMessage, Ready, Role } from '../../raft/types.js';
+
+/** A member that learns of a leader later than this was away, and the election is not the reason. */
+const newsMs = 5_000;
+const startMs = 60_000;
+
+export interface ElectionStepsParts {
+  readonly telemetry: Pick<Telemetry, 'tracer' | 'instance'>;
+  readonly raft: Raft;
+  readonly disk: { readonly isStalled: boolean };
+  readonly nameOf: (member: MemberId) => string;
+  readonly electionTimeoutMs: () => number;
+}
+
+/** Records this member's part in elections, for the stories of incidents. It only reads the core. */
+export class ElectionSteps {
+  readonly #parts: ElectionStepsParts;
+  #role: Role;
+  #term: number;
+  #leader: MemberId | undefined;
+  /** The step with which this member was left without a leader. */
+  #trouble: StepCause | undefined;
+  /** The grants that have arrived in the current round of pre-votes or votes. */
+  #grants: StepCause[] = [];
+  /** The subject of the last pre-vote. A candidate that gets no majority asks again and again. */
+  #lastPreVote = '';
+  /** The index of the entry with which this member began to lead, until that is committed. */
+  #firstIndex: number | undefined;
+  /** Whether it has known a leader since it started. */
+  #hasFollowed = false;
+
+  constructor(parts: ElectionStepsParts) {
+    this.#parts = parts;
+    this.#role = parts.raft.role;
+    this.#term = parts.raft.term;
+  }
+
+  /** Call it before the core handles the message. */
+  heard(message: RaftMessage): void {
+    if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
+    const isPreVote = message.type === 'preVoteReply';
+    if (!message.granted || this.#role !== (isPreVote ? 'preCandidate' : 'candidate')) return;
+    const subject = `${this.#ballot(message.term, message.to)}/${this.#parts.nameOf(message.from)}`;
+    const kind = isPreVote ? 'raft.preVote' : 'raft.vote';
+    if (!this.#grants.some((known) => known.subject === subject)) this.#grants.push({ kind, subject });
+  }
+
+  /** Call it for each Ready, before its messages are sent. */
+  passed(ready: Ready): void {
+    this.look();
+    if (this.#role === 'leader') {
+      this.#lookAtCommit();
+      return;
+    }
+    for (const message of ready.messages) this.#sent(message);
+    for (const message of ready.messagesAfterPersist) this.#sent(message);
+  }
+
+  /** Records a change of role, term or leader. `isRefused`: a connection has just been refused. */
+  look(isRefused = false): void {
+    const { role, term, leader, id } = this.#parts.raft;
+    if (role === this.#role && term === this.#term && leader === this.#leader) return;
+    const before = { role: this.#role, term: this.#term, leader: this.#leader };
+    [this.#role, this.#term, this.#leader] = [role, term, leader];
+    if (before.leader === id) this.#steppedDown(term > before.term);
+    else if (before.leader !== undefined && leader === undefined && term === before.term)
+      this.#leaderLost(before.leader, isRefused);
+    if (role === 'preCandidate') this.#preCampaign();
+    else if (role === 'candidate') this.#campaign();
+    else if (role === 'leader') this.#elected();
+    else if (leader !== undefined) this.#followed(leader);
+  }
+
+  #leaderLost(leader: MemberId, isRefused: boolean): void {
+    const name = this.#parts.nameOf(leader);
+    const kubernetes = 'etcd always waits for its election timeout, 1 to 2 s';
+    this.#trouble = { kind: 'raft.leaderLost', subject: this.#self() };
+    this.#parts.telemetry.tracer.step({
+      kind: 'raft.leaderLost',
+      subject: this.#self(),
+      text: isRefused
+        ? `finds that the leader ${name} has ended: the connection closed, and the next one is refused`
+        : `has heard nothing from the leader ${name} for an election timeout`,
+      causes: [{ ...failureOf(name), inferred: isRefused ? undefined : true }],
+      wait: isRefused ? { setting: '--elect-on-disconnect', value: 'true', kubernetes } : this.#timeout(),
+    });
+  }
+
+  #steppedDown(isOutdated: boolean): void {
+    const { tracer, instance } = this.#parts.telemetry;
+    const { raft, nameOf, disk } = this.#parts;
+    const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
+    this.#firstIndex = undefined;
+    this.#trouble = { kind: 'raft.steppedDown', subject: this.#self() };
+    tracer.step({
+      kind: 'raft.steppedDown',
+      subject: this.#self(),
+      text: isOutdated
+        ? `learns of term ${this.#term}, and is no longer the leader`
+        : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'no majority answers'}`,
+      causes: suspects.map((name) => ({ ...failureOf(name), inferred: true })),
+      endsHere: isOutdated ? true : undefined,
+      wait: isOutdated ? undefined : this.#timeout(),
+    });
+  }
+
+  #preCampaign(): void {
+    const subject = this.#ballot(this.#term + 1, this.#parts.raft.id);
+    this.#grants = [];
+    this.#parts.telemetry.tracer.step({
+      kind: 'raft.preCampaign',
+      subject,
+      text: `asks the others whether they would elect it in term ${this.#term + 1} (pre-vote)`,
+      causes: [this.#trouble ?? this.#start()],
+    });
+  }
+
+  #campaign(): void {
+    this.#parts.telemetry.tracer.step({
+      kind: 'raft.campaign',
+      subject: this.#ballot(this.#term, this.#parts.raft.id),
+      text: `begins term ${this.#term} as a candidate, votes for itself, and asks for votes`,
+      causes: this.#grants.splice(0),
+    });
+  }
+
+  #elected(): void {
+    const causes = this.#grants.splice(0);
+    this.#trouble = undefined;
+    this.#hasFollowed = true;
+    this.#firstIndex = this.#parts.raft.log.lastIndex;
+    const text = `has ${causes.length + 1} votes, a majority, and is the leader of term ${this.#term}`;
+    this.#parts.telemetry.tracer.step({ kind: 'raft.elected', subject: `term/${this.#term}`, text, causes });
+  }
+
+  #lookAtCommit(): void {
+    if (this.#firstIndex === undefined || this.#parts.raft.log.commit < this.#firstIndex) return;
+    const subject = `term/${this.#term}`;
+    this.#parts.telemetry.tracer.step({
+      kind: 'raft.committed',
+      subject,
+      text: `commits the first entry of term ${this.#term} (index ${this.#firstIndex}): writes work again`,
+      causes: [{ kind: 'raft.elected', subject }],
+    });
+    this.#firstIndex = undefined;
+  }
+
+  #followed(leader: MemberId): void {
+    const subject = `term/${this.#term}`;
+    this.#parts.telemetry.tracer.step({
+      kind: 'raft.followed',
+      subject,
+      text: `follows ${this.#parts.nameOf(leader)} in term ${this.#term}`,
+      causes: [
+        ...(this.#hasFollowed ? [] : [this.#start()]),
+        { kind: 'raft.elected', subject, withinMs: newsMs, otherwise: true },
+        ...(this.#trouble === undefined ? [] : [{ ...this.#trouble, otherwise: true } as const]),
+      ],
+    });
+    this.#hasFollowed = true;
+    this.#trouble = undefined;
+    this.#lastPreVote = '';
+  }
+
+  #sent(message: RaftMessage): void {
+    if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
+    if (!message.granted) return;
+    const { tracer, instance } = this.#parts.telemetry;
+    const [ballot, name] = [this.#ballot(message.term, message.to), this.#parts.nameOf(message.to)];
+    const subject = `${ballot}/${instance}`;
+    if (message.type === 'requestVoteReply') {
+      const text = `votes for ${name} in term ${message.term}`;
+      tracer.step({ kind: 'raft.vote', subject, text, causes: [{ kind: 'raft.campaign', subject: ballot }] });
+    } else if (subject !== this.#lastPreVote) {
+      this.#lastPreVote = subject;
+      const text = `would elect ${name} in term ${message.term}`;
+      const causes = [{ kind: 'raft.preCampaign', subject: ballot } as const];
+      tracer.step({ kind: 'raft.preVote', subject, text, causes });
+    }
+  }
+
+  #timeout(): StepWait {
+    const ms = this.#parts.electionTimeoutMs();
+    const value = `${secondsText(ms)} to ${secondsText(2 * ms)}`;
+    return { setting: '--election-timeout', value, kubernetes: '1 s to 2 s in etcd' };
+  }
+
+  #start(): StepCause {
+    return { kind: 'component.started', subject: this.#self(), withinMs: startMs };
+  }
+
+  #self(): string {
+    return `component/${this.#parts.telemetry.instance}`;
+  }
+
+  #ballot(term: number, candidate: MemberId): string {
+    return `vote/${term}/${this.#parts.nameOf(candidate)}`;
+  }
+}

@@ -1,0 +1,164 @@
+import type { MemberId } from '@kubelab/store';
+import { type MembershipChange, RaftUnavailableError } from '../../contract.js';
+import { decodeConfigurationData, isJoint } from '../../raft/configuration.js';
+import type { Raft } from '../../raft/raft.js';
+import type { Entry } from '../../raft/types.js';
+import type { CommitTimer } from './raft-metrics.js';
+
+/** Limit of pending proposals; further ones are refused with `tooManyProposals`. */
+const proposalsMax = 20_000;
+/** Limit for the proposals that are not appended yet. */
+const queuedBytesMax = 64 << 20;
+
+interface Waiting {
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+interface Proposal extends Waiting {
+  readonly data: Uint8Array;
+}
+
+/** Proposals of this member whose outcome is still open. */
+export class Proposals {
+  readonly #raft: Raft;
+  readonly #timer: CommitTimer;
+  #queued: Proposal[] = [];
+  #queuedBytes = 0;
+  /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
+  readonly #appended = new Map<number, Waiting & { readonly term: number; readonly appendedMs: number }>();
+  /**
+   * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
+   */
+  #leavingJoint: { readonly waiting: Waiting; readonly result: unknown } | undefined;
+
+  constructor(raft: Raft, timer: CommitTimer) {
+    this.#raft = raft;
+    this.#timer = timer;
+  }
+
+  /** The reason why this member cannot propose; undefined if it can. */
+  refusal(): RaftUnavailableError | undefined {
+    const { role, leader, transferee } = this.#raft;
+    if (role === 'leader' && transferee !== undefined)
+      return new RaftUnavailableError('transferring', `leadership goes over to ${transferee}`, {
+        leader: transferee,
+      });
+    if (role === 'leader') return undefined;
+    if (leader === undefined)
+      return new RaftUnavailableError('noLeader', 'there is no leader at this moment');
+    return new RaftUnavailableError('notLeader', `${leader} leads`, { leader });
+  }
+
+  /** Queues a proposal. All proposals of one turn are appended together. */
+  add(data: Uint8Array): Promise<unknown> {
+    const refusal = this.refusal();
+    if (refusal !== undefined) return Promise.reject(refusal);
+    if (this.#queued.length + this.#appended.size >= proposalsMax)
+      return Promise.reject(
+        new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
+      );
+    if (this.#queuedBytes > 0 && this.#queuedBytes + data.byteLength > queuedBytesMax)
+      return Promise.reject(tooMuch());
+    this.#queuedBytes += data.byteLength;
+    return new Promise((resolve, reject) => void this.#queued.push({ data, resolve, reject }));
+  }
+
+  /** Throws InvalidMembershipChangeError. */
+  addChange(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
+    // Earlier proposals must come first in the log.
+    this.flush();
+    const outcome = this.#raft.proposeChange(changes, context);
+    switch (outcome) {
+      case 'notLeader':
+      case 'transferring':
+        return Promise.reject(this.refusal() ?? tooMuch());
+      case 'tooMuch':
+        return Promise.reject(tooMuch());
+      case 'changing':
+        return Promise.reject(
+          new RaftUnavailableError('changing', 'another membership change is not done yet'),
+        );
+      case 'unhealthy':
+        return Promise.reject(new RaftUnavailableError('unhealthy', 'too few voters answer for this change'));
+      case 'learnerNotReady':
+        return Promise.reject(
+          new RaftUnavailableError('learnerNotReady', 'the learner has not caught up yet'),
+        );
+      default:
+        return new Promise((resolve, reject) => {
+          const appendedMs = this.#timer.nowMs();
+          this.#appended.set(outcome.first, { resolve, reject, term: outcome.term, appendedMs });
+        });
+    }
+  }
+
+  /** Appends the queued proposals to the log. */
+  flush(): void {
+    if (this.#queued.length === 0) return;
+    const proposals = this.#queued;
+    this.#queued = [];
+    this.#queuedBytes = 0;
+    const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
+    if (typeof outcome === 'string') {
+      const refused = outcome === 'tooMuch' ? tooMuch() : (this.refusal() ?? tooMuch());
+      for (const proposal of proposals) proposal.reject(refused);
+      return;
+    }
+    const appendedMs = this.#timer.nowMs();
+    proposals.forEach(({ resolve, reject }, at) => {
+      this.#appended.set(outcome.first + at, { resolve, reject, term: outcome.term, appendedMs });
+    });
+  }
+
+  /** Reports the result of an applied entry to its proposer. */
+  answer(entry: Entry, result: unknown): void {
+    const waiting = this.#appended.get(entry.index);
+    if (waiting !== undefined) this.#appended.delete(entry.index);
+    if (waiting?.term === entry.term) this.#timer.applied(waiting.appendedMs);
+    if (entry.type === 'configuration') this.#configurationApplied(entry, waiting, result);
+    else if (waiting?.term === entry.term) waiting.resolve(result);
+    else waiting?.reject(this.#replaced());
+  }
+
+  #configurationApplied(
+    entry: Entry,
+    waiting: (Waiting & { readonly term: number }) | undefined,
+    result: unknown,
+  ): void {
+    if (waiting !== undefined && waiting.term !== entry.term) waiting.reject(this.#replaced());
+    const own = waiting?.term === entry.term ? waiting : undefined;
+    if (isJoint(decodeConfigurationData(entry.data).configuration)) {
+      if (own !== undefined) this.#leavingJoint = { waiting: own, result };
+      return;
+    }
+    own?.resolve(result);
+    this.#leavingJoint?.waiting.resolve(this.#leavingJoint.result);
+    this.#leavingJoint = undefined;
+  }
+
+  /** This member lost leadership. Its proposals may or may not be committed. */
+  lost(leader: MemberId | undefined): void {
+    this.fail(
+      new RaftUnavailableError('leadershipLost', 'leadership was lost', { leader, mayHaveCommitted: true }),
+    );
+  }
+
+  fail(reason: RaftUnavailableError): void {
+    for (const waiting of [...this.#queued, ...this.#appended.values()]) waiting.reject(reason);
+    this.#leavingJoint?.waiting.reject(reason);
+    this.#leavingJoint = undefined;
+    this.#queued = [];
+    this.#queuedBytes = 0;
+    this.#appended.clear();
+  }
+
+  #replaced(): RaftUnavailableError {
+    const { leader } = this.#raft;
+    return new RaftUnavailableError('leadershipLost', 'another leader replaced the proposal', { leader });
+  }
+}
+
+function tooMuch(): RaftUnavailableError {
+  return new RaftUnavailableError('tooManyProposals', 'too much is proposed and not committed');
+}

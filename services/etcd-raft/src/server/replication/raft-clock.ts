@@ -1,0 +1,167 @@
+import type { RaftElectionTimer } from '@kubelab/telemetry/recording';
+import type { Timer, World } from '@kubelab/world';
+import type { Raft } from '../../raft/raft.js';
+
+/** Smaller delays of a wake-up are normal. */
+const punctualMs = 50;
+/** After a late wake-up, a member waits for its leader this many times the delay. */
+const patienceFactor = 2;
+/** Limit of that additional waiting for one silence, in election timeouts. */
+const patienceElections = 2;
+/** Tolerance for rounding errors, in ticks. */
+const rounding = 1e-6;
+
+export interface RaftClockOptions {
+  readonly tickMs: number;
+  readonly electionTimeoutMs: number;
+}
+
+/**
+ * Drives the ticks of a Raft core without a timer for each tick: the member sleeps until
+ * the next tick that has an effect.
+ *
+ * The member's own time stops between the moment when it should have woken up and the moment when it does. So
+ * a process that was stopped, or got no processor, handles the messages that have arrived before it considers
+ * its leader silent. The leader may have been delayed just as much, so a member that wakes up late also waits
+ * longer for it. docs/architecture.md, "Failure detection", lists the resulting limits.
+ */
+export class RaftClock {
+  readonly #world: Pick<World, 'clock' | 'timers'>;
+  readonly #raft: Raft;
+  readonly #woke: () => void;
+  #options: RaftClockOptions;
+  #timer: Timer | undefined;
+  /** In the member's own time, which is the monotonic clock minus `#overdueMs`. */
+  #wakeAtMs = Number.POSITIVE_INFINITY;
+  #overdueMs = 0;
+  /** The core has received all ticks up to this time. */
+  #tickedToMs: number;
+  /** Delay of recent wake-ups: the largest one, halved with each later wake-up. */
+  #lateMs = 0;
+  /** In the member's own time: a silent leader is tolerated until then. */
+  #patientUntilMs = 0;
+  /** Additional waiting during the current silence. */
+  #patienceMs = 0;
+  #stopped = false;
+
+  /** `woke` is called after each sleep, when the core has received its ticks. */
+  constructor(
+    world: Pick<World, 'clock' | 'timers'>,
+    raft: Raft,
+    options: RaftClockOptions,
+    woke: () => void,
+  ) {
+    this.#world = world;
+    this.#raft = raft;
+    this.#options = options;
+    this.#woke = woke;
+    this.#tickedToMs = world.clock.monotonicMs();
+  }
+
+  setOptions(options: RaftClockOptions): void {
+    this.catchUp();
+    this.#options = options;
+  }
+
+  /**
+   * Must be called before the core handles any input. Passes on the ticks so far, except
+   * the next one that has an effect.
+   */
+  catchUp(): void {
+    this.#tell(this.#raft.ticksUntilDue - 1);
+  }
+
+  /**
+   * Sleeps until the core's next tick with an effect, or until `untilMs`
+   * (monotonic clock) if that is earlier.
+   */
+  sleep(untilMs: number): void {
+    if (this.#stopped) return;
+    const wakeAtMs = Math.min(this.#dueMs(), untilMs - this.#overdueMs);
+    // An early wake-up is cheaper than a new timer for each message.
+    if (this.#timer !== undefined && this.#wakeAtMs <= wakeAtMs) return;
+    this.#timer?.cancel();
+    const nowMs = this.#nowMs();
+    this.#wakeAtMs = Math.max(wakeAtMs, nowMs);
+    const { timers } = this.#world;
+    // Node.js may fire a timer a millisecond early, hence the additional one. setImmediate lets messages that
+    // have arrived be handled before the time is checked.
+    const delayMs = this.#wakeAtMs - nowMs + 1;
+    this.#timer = timers.setTimeout(() => timers.setImmediate(() => this.#wake()), delayMs);
+  }
+
+  /**
+   * Returns the timer of a member that may start an election. It includes the additional waiting after a late
+   * wake-up.
+   */
+  electionTimer(): RaftElectionTimer {
+    const dueMs = this.#dueMs();
+    const startedMs = this.#tickedToMs - this.#raft.electionElapsed * this.#options.tickMs;
+    return {
+      timeoutMs: Math.round(dueMs - startedMs),
+      leftMs: Math.max(0, Math.round(dueMs - this.#nowMs())),
+    };
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Returns the time of the core's next tick with an effect, in the member's own time. */
+  #dueMs(): number {
+    const dueMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
+    return Math.max(dueMs, this.#follows() ? this.#patientUntilMs : 0);
+  }
+
+  #wake(): void {
+    if (this.#stopped) return;
+    const lateMs = this.#world.clock.monotonicMs() - this.#overdueMs - this.#wakeAtMs;
+    this.#lateMs = Math.max(lateMs, this.#lateMs / 2);
+    const nowMs = this.#nowMs();
+    const { ticksUntilDue } = this.#raft;
+    const isDue = this.#passedTicks(nowMs) >= ticksUntilDue;
+    if (!isDue) this.#patienceMs = 0;
+    this.#tell(isDue && this.#waitsLonger(nowMs) ? ticksUntilDue - 1 : ticksUntilDue);
+    this.#timer = undefined;
+    this.#wakeAtMs = Number.POSITIVE_INFINITY;
+    this.#woke();
+  }
+
+  /** Whether to tolerate the silent leader for longer, because this member has been delayed itself. */
+  #waitsLonger(nowMs: number): boolean {
+    if (!this.#follows()) return false;
+    if (nowMs < this.#patientUntilMs) return true;
+    const leftMs = patienceElections * this.#options.electionTimeoutMs - this.#patienceMs;
+    if (this.#lateMs < punctualMs || leftMs <= 0) return false;
+    const moreMs = Math.min(leftMs, patienceFactor * this.#lateMs);
+    this.#patienceMs += moreMs;
+    this.#patientUntilMs = nowMs + moreMs;
+    return true;
+  }
+
+  #follows(): boolean {
+    return this.#raft.role === 'follower' && this.#raft.leader !== undefined;
+  }
+
+  /** Passes on at most `ticksMax` of the elapsed ticks. Of the rest only one is kept. */
+  #tell(ticksMax: number): void {
+    const nowMs = this.#nowMs();
+    const ticks = Math.min(ticksMax, this.#passedTicks(nowMs));
+    for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();
+    const { tickMs } = this.#options;
+    this.#tickedToMs = Math.max(this.#tickedToMs + ticks * tickMs, nowMs - tickMs);
+  }
+
+  #passedTicks(nowMs: number): number {
+    return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + rounding);
+  }
+
+  /** Returns the member's own time. */
+  #nowMs(): number {
+    const nowMs = this.#world.clock.monotonicMs() - this.#overdueMs;
+    if (nowMs <= this.#wakeAtMs) return nowMs;
+    this.#overdueMs += nowMs - this.#wakeAtMs;
+    return this.#wakeAtMs;
+  }
+}

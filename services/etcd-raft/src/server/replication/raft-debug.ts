@@ -1,0 +1,63 @@
+import { requireOperator } from '@kubelab/component';
+import type { MemberId } from '@kubelab/store';
+import type { RaftMemberStatus, RaftTermStart } from '@kubelab/telemetry/recording';
+import { noBytes, type WireService } from '@kubelab/wire';
+import type { RaftNode } from '../../contract.js';
+import { isVoter } from '../../raft/configuration.js';
+import type { RaftLog } from '../../raft/log.js';
+import type { Raft } from '../../raft/raft.js';
+import type { RaftClock } from './raft-clock.js';
+
+/** The terms of this many entries at the end of the log are reported. */
+const entriesMax = 64;
+
+export interface RaftDebugSource {
+  readonly node: RaftNode;
+  readonly raft: () => Raft;
+  readonly clock: Pick<RaftClock, 'electionTimer'>;
+  readonly nameOf: (id: MemberId) => string;
+}
+
+/** Serves `debug.raft` {} -> RaftMemberStatus of this member. Only for members of kubelab:operators. */
+export function raftDebugService(source: RaftDebugSource): WireService {
+  return {
+    authorize: requireOperator,
+    unary: { 'debug.raft': () => ({ head: raftMemberStatus(source), payload: noBytes }) },
+  };
+}
+
+function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftMemberStatus {
+  const { id, role, term, leader, commitIndex, appliedIndex, lastIndex } = node.status();
+  const { log, hardState, progress, configuration } = raft();
+  const named = (member: MemberId | undefined) => (member === undefined ? '' : nameOf(member));
+  const followers = [...progress].map(([member, { match, next, state, inflight }]) => ({
+    name: nameOf(member),
+    match,
+    next,
+    state,
+    inflight,
+  }));
+  return {
+    name: nameOf(id),
+    role,
+    term,
+    commitIndex,
+    appliedIndex,
+    lastIndex,
+    vote: named(hardState.votedFor),
+    leader: named(leader),
+    voters: configuration.voters.map(nameOf),
+    firstIndex: log.firstIndex,
+    terms: latestTerms(log),
+    ...(role === 'leader' ? { followers } : {}),
+    ...(role !== 'leader' && isVoter(configuration, id) ? { electionTimer: clock.electionTimer() } : {}),
+  };
+}
+
+function latestTerms(log: RaftLog): RaftTermStart[] {
+  const first = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
+  return log
+    .between(first, log.lastIndex)
+    .filter(({ term }, at, entries) => term !== entries[at - 1]?.term)
+    .map(({ index, term }) => ({ index, term }));
+}

@@ -1,0 +1,77 @@
+import type { Metrics } from '@kubelab/telemetry';
+import type { Clock } from '@kubelab/world';
+import type { RaftNode, RaftStatus } from '../../contract.js';
+
+const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048];
+
+/**
+ * Metrics of a member under etcd's names (https://etcd.io/docs/v3.5/metrics/). Those that
+ * etcd lacks start with kubelab_.
+ */
+export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
+  const gauge = (name: string, help: string) => metrics.gauge(name, help);
+  const counter = (name: string, help: string) => metrics.counter(name, help);
+  const hasLeader = gauge('etcd_server_has_leader', '1 if this member knows a leader.');
+  const isLeader = gauge('etcd_server_is_leader', '1 if this member is the leader.');
+  const changes = counter(
+    'etcd_server_leader_changes_seen_total',
+    'Number of leader changes that this member has seen.',
+  );
+  const committed = gauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
+  const applied = gauge('etcd_server_proposals_applied_total', 'Applied index.');
+  const term = gauge('kubelab_raft_term', 'Term.');
+  const last = gauge('kubelab_raft_last_index', 'Last index of its log.');
+  const behind = metrics.gauge(
+    'kubelab_raft_follower_lag_entries',
+    'On the leader: number of entries that a follower does not have yet.',
+    ['follower'],
+  );
+  let leader: RaftStatus['leader'];
+  changes.add({}, 0);
+  node.onStatusChange((status) => {
+    if (status.leader !== undefined && status.leader !== leader) changes.add({});
+    leader = status.leader ?? leader;
+  });
+  metrics.collect(() => {
+    const status = node.status();
+    hasLeader.set({}, status.leader === undefined ? 0 : 1);
+    isLeader.set({}, status.role === 'leader' ? 1 : 0);
+    committed.set({}, status.commitIndex);
+    applied.set({}, status.appliedIndex);
+    term.set({}, status.term);
+    last.set({}, status.lastIndex);
+    behind.clear();
+    for (const [follower, match] of status.matchIndexes)
+      if (follower !== status.id) behind.set({ follower }, status.lastIndex - match);
+  });
+}
+
+/** Measures proposals from their append to the leader's log until they are applied. */
+export interface CommitTimer {
+  nowMs(): number;
+  applied(appendedMs: number): void;
+}
+
+export function commitMetric(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics): CommitTimer {
+  const seconds = metrics.histogram(
+    'kubelab_raft_commit_duration_seconds',
+    'On the leader: time from the append of a proposal until it is committed and applied.',
+    [],
+    [...fsyncBuckets, 4.096, 8.192],
+  );
+  return {
+    nowMs: () => clock.monotonicMs(),
+    applied: (appendedMs) => seconds.observe({}, (clock.monotonicMs() - appendedMs) / 1_000),
+  };
+}
+
+/** Records the duration of each append to the log with its fsync, in milliseconds. */
+export function fsyncMetric(metrics: Metrics): (tookMs: number) => void {
+  const seconds = metrics.histogram(
+    'etcd_disk_wal_fsync_duration_seconds',
+    'Time to write and sync entries to the log.',
+    [],
+    fsyncBuckets,
+  );
+  return (tookMs) => seconds.observe({}, tookMs / 1_000);
+}

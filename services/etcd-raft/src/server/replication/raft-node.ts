@@ -1,0 +1,488 @@
+import type { MemberId } from '@kubelab/store';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+import {
+  type MembershipChange,
+  type RaftNode,
+  type RaftStatus,
+  RaftUnavailableError,
+  type StateMachine,
+} from '../../contract.js';
+import { decodeConfigurationData, isVoter } from '../../raft/configuration.js';
+import { Raft } from '../../raft/raft.js';
+import type { Entry, RaftMessage, Ready } from '../../raft/types.js';
+import { SnapshotStore } from '../../wal/snapshot-file.js';
+import { Wal } from '../../wal/wal.js';
+import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
+import { CommitNews } from './commit-news.js';
+import { DiskAccess } from './disk-access.js';
+import { ElectionSteps } from './election-steps.js';
+import { PendingReads } from './pending-reads.js';
+import { Proposals } from './proposals.js';
+import { RaftClock, type RaftClockOptions } from './raft-clock.js';
+import { commitMetric, fsyncMetric } from './raft-metrics.js';
+import { RaftSpans } from './raft-spans.js';
+import { type Bootstrap, type Recovered, recover } from './recovery.js';
+import { type CompactionOptions, Snapshots } from './snapshots.js';
+import { SpareFollowers } from './spare-followers.js';
+import { ticksOf } from './ticks.js';
+
+/** Election timeouts without a response from the disk before this member gives up leadership. */
+const stalledElections = 4;
+const stopPollMs = 1;
+/** Part of an election timeout that a lease leaves unused, because clocks run at different speeds. */
+const clockDriftShare = 0.1;
+
+export interface RaftNodeOptions extends CompactionOptions {
+  readonly id: MemberId;
+  /**
+   * The initial members of a new cluster. Undefined for a member that joins a cluster; it waits for the
+   * leader. Ignored if there is a log already.
+   */
+  readonly bootstrap: Bootstrap | undefined;
+  readonly dataDirectory: string;
+  readonly stateMachine: StateMachine;
+  readonly transport: RaftTransport;
+  readonly telemetry: Telemetry;
+  /** For the stories of incidents. Default: the id. */
+  readonly nameOf?: ((member: MemberId) => string) | undefined;
+  /** A follower waits for a leader between once and twice this long. */
+  readonly electionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  /**
+   * The leader answers reads by its lease, which assumes clocks of about equal speed.
+   * Otherwise reads use ReadIndex.
+   */
+  readonly leaseReads: boolean;
+  /** A learner that lacks more entries is not promoted. */
+  readonly learnerReadyEntries: number;
+  /** Called when a write to disk failed. The member has stopped taking part and must be restarted. */
+  readonly diskFailed?: ((error: Error) => void) | undefined;
+  /** Called after each step of the loop, for the simulator's invariants. */
+  readonly observe?: ((observation: RaftObservation) => void) | undefined;
+}
+
+export interface RaftObservation {
+  readonly status: RaftStatus;
+  /** Entries applied in this step. */
+  readonly applied: readonly Entry[];
+  readonly raft: Raft;
+}
+
+/** Starts a member from its data directory. Rejects with WalCorruptionError, WalFormatError or DiskError. */
+export async function startRaftNode(
+  world: World,
+  options: RaftNodeOptions,
+): Promise<Readonly<{ node: RaftNode; receiver: RaftReceiver; raft: () => Raft; clock: RaftClock }>> {
+  const { dataDirectory, stateMachine, bootstrap } = options;
+  const { log } = options.telemetry;
+  if (options.snapshotKeepEntries < 1) throw new RangeError('snapshotKeepEntries must be at least 1');
+  const snapshots = new SnapshotStore(world.disk, `${dataDirectory}/snapshots`, log);
+  const { wal, contents } = await Wal.open(world.disk, `${dataDirectory}/wal`, log);
+  try {
+    const recovered = await recover({
+      directory: dataDirectory,
+      wal,
+      contents,
+      snapshots,
+      stateMachine,
+      bootstrap,
+      log,
+    });
+    const node = new Node(world, options, { recovered, wal, snapshots });
+    node.start();
+    return { node, receiver: node, raft: () => node.raft, clock: node.clock };
+  } catch (error) {
+    await wal.close();
+    throw error;
+  }
+}
+
+interface Transfer {
+  readonly to: MemberId;
+  readonly resolve: () => void;
+  readonly reject: (error: RaftUnavailableError) => void;
+  readonly deadline: Timer;
+}
+
+/**
+ * The loop around the core. It collects the inputs of one event-loop turn (messages, proposals, ticks),
+ * then repeats until there is nothing to do: send messages, write to disk, apply committed entries. While
+ * the disk is writing, everything continues that does not depend on it, and new entries are collected for
+ * the next write (group commit).
+ */
+class Node implements RaftNode, RaftReceiver {
+  readonly #world: World;
+  readonly #options: RaftNodeOptions;
+  readonly #raft: Raft;
+  readonly #wal: Wal;
+  readonly #disk: DiskAccess;
+  readonly #proposals: Proposals;
+  readonly #reads: PendingReads;
+  readonly #snapshots: Snapshots;
+  readonly #spans: RaftSpans;
+  readonly #steps: ElectionSteps;
+  /** Sends the core's messages to `#spares`. May delay those that only report a commit index. */
+  readonly #news: CommitNews;
+  /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
+  readonly #spares: SpareFollowers;
+  readonly #fsynced: (tookMs: number) => void;
+  readonly #listeners = new Set<(status: RaftStatus) => void>();
+  #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
+  #lastStatus: RaftStatus;
+  #scheduled = false;
+  #transfer: Transfer | undefined;
+  #stopped: RaftUnavailableError | undefined;
+  readonly #clock: RaftClock;
+
+  constructor(
+    world: World,
+    options: RaftNodeOptions,
+    parts: { readonly recovered: Recovered; readonly wal: Wal; readonly snapshots: SnapshotStore },
+  ) {
+    const { recovered, wal, snapshots } = parts;
+    const { log } = options.telemetry;
+    this.#world = world;
+    this.#options = options;
+    this.#wal = wal;
+    this.#timeouts = options;
+    this.#raft = newRaft(world, options, recovered);
+    this.#disk = new DiskAccess({
+      world,
+      raft: this.#raft,
+      log,
+      stalledAfterMs: () => stalledElections * this.#timeouts.electionTimeoutMs,
+    });
+    this.#proposals = new Proposals(this.#raft, commitMetric(world.clock, options.telemetry.metrics));
+    this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#woke());
+    this.#reads = new PendingReads(world, this.#raft);
+    this.#spans = new RaftSpans(options.telemetry.tracer, world);
+    const { telemetry, nameOf = String } = options;
+    const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
+    this.#steps = new ElectionSteps({
+      telemetry,
+      raft: this.#raft,
+      disk: this.#disk,
+      nameOf,
+      electionTimeoutMs,
+    });
+    this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.isSpare(member));
+    this.#news = new CommitNews(world, this.#spares);
+    this.#fsynced = fsyncMetric(options.telemetry.metrics);
+    this.#snapshots = new Snapshots({
+      raft: this.#raft,
+      wal,
+      store: snapshots,
+      stateMachine: options.stateMachine,
+      transport: options.transport,
+      log,
+      options,
+      withDisk: (work) => this.#disk.use(work).finally(() => this.#schedule()),
+      timePasses: () => this.#clock.catchUp(),
+      changed: () => this.#schedule(),
+      diskFailed: (error) => this.#diskFailed(error),
+      stopped: () => this.#stopped !== undefined,
+    });
+    options.transport.onRefused((member) => {
+      if (this.#stopped !== undefined) return;
+      this.#clock.catchUp();
+      this.#raft.unreachable(member);
+      this.#steps.look(true);
+      this.#schedule();
+    });
+    this.#lastStatus = this.status();
+    const { lastIndex, commitIndex, appliedIndex, term } = this.#lastStatus;
+    log.info({ term, lastIndex, commitIndex, appliedIndex }, 'raft starts');
+  }
+
+  start(): void {
+    this.#schedule();
+  }
+
+  #woke(): void {
+    this.#disk.check();
+    this.#reads.retry();
+    this.#run();
+  }
+
+  #clockOptions(): RaftClockOptions {
+    return { tickMs: ticksOf(this.#timeouts).tickMs, electionTimeoutMs: this.#timeouts.electionTimeoutMs };
+  }
+
+  enqueue(data: Uint8Array): Promise<unknown> {
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    this.#schedule();
+    return this.#proposals.add(data);
+  }
+
+  readIndex(): Promise<void> {
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    this.#schedule();
+    return this.#reads.add();
+  }
+
+  async changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
+    if (this.#stopped !== undefined) throw this.#stopped;
+    this.#schedule();
+    return this.#proposals.addChange(changes, context);
+  }
+
+  transferLeadership(to: MemberId): Promise<void> {
+    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    const outcome = this.#raft.transferLeadership(to);
+    if (outcome === 'notLeader')
+      return Promise.reject(this.#proposals.refusal() ?? this.#notDone('badTransferee', to));
+    if (outcome === 'badTransferee') return Promise.reject(this.#notDone('badTransferee', to));
+    if (to === this.#raft.id) return Promise.resolve();
+    this.#transfer?.reject(this.#notDone('transferTimeout', this.#transfer.to));
+    this.#transfer?.deadline.cancel();
+    this.#schedule();
+    return new Promise((resolve, reject) => {
+      const deadline = this.#world.timers.setTimeout(() => {
+        if (this.#transfer?.deadline !== deadline) return;
+        this.#transfer = undefined;
+        reject(this.#notDone('transferTimeout', to));
+      }, this.#timeouts.electionTimeoutMs);
+      this.#transfer = { to, resolve, reject, deadline };
+    });
+  }
+
+  #notDone(reason: 'badTransferee' | 'transferTimeout', to: MemberId): RaftUnavailableError {
+    const what = reason === 'badTransferee' ? `${to} is no voting member` : `${to} did not take over in time`;
+    return new RaftUnavailableError(reason, what, { leader: this.#raft.leader });
+  }
+
+  setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {
+    if (this.#options.leaseReads)
+      throw new RangeError('lease reads rely on the timeouts that the members started with');
+    const ticks = ticksOf(timeouts);
+    this.#timeouts = timeouts;
+    this.#clock.setOptions(this.#clockOptions());
+    this.#raft.setTicks(ticks);
+    this.#schedule();
+  }
+
+  message(message: RaftMessage): void {
+    if (this.#stopped !== undefined || message.to !== this.#raft.id) return;
+    this.#clock.catchUp();
+    this.#steps.heard(message);
+    this.#raft.step(message);
+    this.#steps.look();
+    // Most messages of an idle group, such as answers to heartbeats, leave nothing to do.
+    if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
+    else this.#rest();
+  }
+
+  async snapshot(transfer: SnapshotTransfer): Promise<SnapshotSink> {
+    if (this.#stopped !== undefined) throw this.#stopped;
+    return this.#snapshots.receive(transfer);
+  }
+
+  status(): RaftStatus {
+    const { log, term, leader, id, configuration, matchIndexes } = this.#raft;
+    return {
+      id,
+      role: this.#role(),
+      term,
+      leader,
+      configuration,
+      matchIndexes,
+      lastIndex: log.lastIndex,
+      commitIndex: log.commit,
+      appliedIndex: log.applied,
+      snapshotIndex: log.snapshot.index,
+    };
+  }
+
+  /** For inspection between two steps of the loop. */
+  get clock(): RaftClock {
+    return this.#clock;
+  }
+
+  get raft(): Raft {
+    return this.#raft;
+  }
+
+  /**
+   * A method, not a private getter: getters cost a call into the runtime, and
+   * every pass of the loop needs this.
+   */
+  #role(): RaftStatus['role'] {
+    const { role, configuration, id } = this.#raft;
+    return role === 'follower' && !isVoter(configuration, id) ? 'learner' : role;
+  }
+
+  onStatusChange(listener: (status: RaftStatus) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  async stop(): Promise<void> {
+    this.#end(new RaftUnavailableError('stopped', 'this member stops'));
+    await this.#options.transport.close();
+    while (!this.#disk.isFree || this.#snapshots.busy) await this.#world.timers.sleep(stopPollMs);
+    await this.#wal.close();
+  }
+
+  /* ------------------------------------------------------------ the loop */
+
+  #schedule(): void {
+    if (this.#scheduled || this.#stopped !== undefined) return;
+    this.#scheduled = true;
+    this.#world.timers.setImmediate(() => {
+      this.#scheduled = false;
+      this.#run();
+    });
+  }
+
+  #run(): void {
+    this.#clock.catchUp();
+    while (this.#stopped === undefined) {
+      this.#proposals.flush();
+      this.#reads.ask();
+      const { isFree } = this.#disk;
+      if (!this.#raft.hasReady(isFree)) break;
+      this.#pass(this.#raft.takeReady(isFree));
+    }
+    this.#rest();
+  }
+
+  #rest(): void {
+    this.#announce();
+    this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.checkAtMs));
+  }
+
+  /** Carries out one Ready of the core: sends, writes to disk, applies. */
+  #pass(ready: Ready): void {
+    this.#steps.passed(ready);
+    for (const message of ready.messages) this.#news.send(message);
+    for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
+    this.#persist(ready);
+    this.#apply(ready.committed);
+    for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index);
+    this.#reads.release(this.#raft.log.applied);
+    this.#announce();
+    this.#options.observe?.({ status: this.status(), applied: ready.committed, raft: this.#raft });
+    this.#snapshots.maybeCompact();
+  }
+
+  /** Starts to write to the disk. When that is done, tells the core and sends the messages that waited. */
+  #persist(ready: Ready): void {
+    const { entries, hardState, messagesAfterPersist } = ready;
+    const send = () => {
+      for (const message of messagesAfterPersist) this.#options.transport.send(message);
+    };
+    if (hardState === undefined && entries.length === 0) {
+      send();
+      return;
+    }
+    const sinceMs = this.#disk.take();
+    const durable = this.#spans.append(entries, this.#raft.role);
+    this.#wal.append({ hardState, entries }).then(
+      () => {
+        durable?.();
+        this.#fsynced(this.#world.clock.monotonicMs() - sinceMs);
+        if (this.#stopped === undefined) {
+          this.#clock.catchUp();
+          this.#raft.persisted(ready);
+          send();
+        }
+        this.#disk.release();
+        this.#run();
+      },
+      (error: unknown) => {
+        this.#disk.release();
+        this.#diskFailed(error);
+      },
+    );
+  }
+
+  #apply(committed: readonly Entry[]): void {
+    const last = committed.at(-1);
+    if (last === undefined) return;
+    const applied = this.#spans.apply(committed);
+    for (const entry of committed) this.#proposals.answer(entry, this.#applyOne(entry));
+    applied?.();
+    this.#raft.appliedTo(last.index);
+    this.#options.stateMachine.finishBatch(last.index);
+  }
+
+  #applyOne({ index, type, data }: Entry): unknown {
+    const { stateMachine } = this.#options;
+    if (type === 'normal') return data.byteLength === 0 ? undefined : stateMachine.apply(index, data);
+    const { configuration, context } = decodeConfigurationData(data);
+    this.#raft.applyConfiguration(configuration);
+    this.#options.telemetry.log.info({ index, ...configuration }, 'configuration');
+    return stateMachine.applyConfiguration(index, configuration, context);
+  }
+
+  /**
+   * Notifies listeners if role, term or leader changed. If this member lost leadership, its pending proposals
+   * fail, since their outcome is unknown.
+   */
+  #announce(): void {
+    const { term, leader } = this.#raft;
+    const before = this.#lastStatus;
+    if (this.#transfer !== undefined && this.#transfer.to === leader) {
+      this.#transfer.deadline.cancel();
+      this.#transfer.resolve();
+      this.#transfer = undefined;
+    }
+    // Check this first, because it runs in each pass of the loop.
+    if (this.#role() === before.role && term === before.term && leader === before.leader) return;
+    this.#steps.look();
+    const status = this.status();
+    this.#lastStatus = status;
+    if (before.role === 'leader' && (status.role !== 'leader' || status.term !== before.term))
+      this.#proposals.lost(status.leader);
+    this.#options.telemetry.log.info({ role: status.role, term, leader }, 'raft state');
+    for (const listener of this.#listeners) listener(status);
+  }
+
+  /* ------------------------------------------------------------ the end */
+
+  /**
+   * After a failed write the content of the disk is unknown. This member stops;
+   * a restart reads what is there.
+   */
+  #diskFailed(error: unknown): void {
+    this.#options.telemetry.log.error({ error }, 'the disk failed; this member stops taking part');
+    const why = error instanceof Error ? error.message : String(error);
+    const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${why}`, {
+      mayHaveCommitted: true,
+    });
+    this.#end(reason);
+    this.#options.diskFailed?.(reason);
+  }
+
+  #end(reason: RaftUnavailableError): void {
+    if (this.#stopped !== undefined) return;
+    this.#stopped = reason;
+    this.#clock.stop();
+    this.#news.stop();
+    this.#spares.stop();
+    this.#transfer?.deadline.cancel();
+    this.#transfer?.reject(reason);
+    this.#reads.fail(reason);
+    this.#proposals.fail(reason);
+    for (const listener of this.#listeners) listener(this.status());
+  }
+}
+
+function newRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: Recovered): Raft {
+  const { id, leaseReads, learnerReadyEntries } = options;
+  const { tickMs, electionTicks, heartbeatTicks } = ticksOf(options);
+  return new Raft(
+    {
+      id,
+      electionTicks,
+      heartbeatTicks,
+      learnerReadyEntries,
+      random: () => world.random.next(),
+      nowMs: () => world.clock.monotonicMs(),
+      // The first tick after a vote may come at once, so a voter waits one tick less than its timeout.
+      leaseMs: leaseReads ? (electionTicks - 1) * tickMs * (1 - clockDriftShare) : 0,
+    },
+    { hardState, log, configuration },
+  );
+}

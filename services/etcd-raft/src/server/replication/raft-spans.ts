@@ -1,0 +1,82 @@
+import type { Traceparent, Tracer } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { Entry } from '../../raft/types.js';
+import { sampledTraceOf } from '../../state/entry-trace.js';
+
+/** Limit of entries traced from append to commit at a time. Beyond it only append and apply are recorded. */
+const followedMax = 1_024;
+
+/**
+ * Records what this member does for a sampled write: append with fsync, the wait for the quorum, and
+ * apply. The parent of each span is the apiserver's context, which is stored in the entry, so that no
+ * trace is torn when a member dies.
+ */
+export class RaftSpans {
+  readonly #tracer: Tracer;
+  readonly #clock: World['clock'];
+  readonly #durableMs = new Map<number, number>();
+
+  constructor(tracer: Tracer, world: Pick<World, 'clock'>) {
+    this.#tracer = tracer;
+    this.#clock = world.clock;
+  }
+
+  /**
+   * Call it before the write, and the returned function when the write is durable.
+   * Undefined if no entry is sampled.
+   */
+  append(entries: readonly Entry[], role: string): (() => void) | undefined {
+    const sampled = this.#sampled(entries);
+    if (sampled === undefined) return undefined;
+    const startMs = this.#clock.monotonicMs();
+    return () => {
+      for (const { trace, index, term } of sampled) {
+        const facts = {
+          'raft.index': index,
+          'raft.term': term,
+          'raft.role': role,
+          'raft.entries': entries.length,
+        };
+        this.#tracer.record('raft append+fsync', trace, startMs, facts);
+        if (this.#durableMs.size < followedMax) this.#durableMs.set(index, this.#clock.monotonicMs());
+      }
+    };
+  }
+
+  /** Call it before the entries are applied, and the returned function afterwards. */
+  apply(committed: readonly Entry[]): (() => void) | undefined {
+    const sampled = this.#sampled(committed);
+    if (sampled === undefined) {
+      if (this.#durableMs.size >= followedMax) this.#durableMs.clear();
+      return undefined;
+    }
+    const nowMs = this.#clock.monotonicMs();
+    for (const { trace, index, term } of sampled) {
+      const facts = { 'raft.index': index, 'raft.term': term };
+      // If the quorum had the entry before this member's own disk, there was no wait.
+      this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, facts);
+      this.#durableMs.delete(index);
+    }
+    return () => {
+      for (const { trace, index } of sampled)
+        this.#tracer.record('raft apply', trace, nowMs, { 'raft.index': index });
+    };
+  }
+
+  #sampled(entries: readonly Entry[]): SampledEntry[] | undefined {
+    let found: SampledEntry[] | undefined;
+    for (const { index, term, type, data } of entries) {
+      const trace = type === 'normal' ? sampledTraceOf(data) : undefined;
+      if (trace === undefined) continue;
+      found ??= [];
+      found.push({ trace, index, term });
+    }
+    return found;
+  }
+}
+
+interface SampledEntry {
+  readonly trace: Traceparent;
+  readonly index: number;
+  readonly term: number;
+}

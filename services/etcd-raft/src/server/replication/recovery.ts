@@ -1,0 +1,141 @@
+import type { Logger } from '@kubelab/telemetry';
+import { lostDataRemedy, UnusableDataError } from '../../backup/contract.js';
+import type { Configuration, StateMachine } from '../../contract.js';
+import { noMembers } from '../../raft/configuration.js';
+import { RaftLog } from '../../raft/log.js';
+import type { Entry, HardState, SnapshotMetadata } from '../../raft/types.js';
+import type { SnapshotFile, SnapshotStore } from '../../wal/snapshot-file.js';
+import type { Wal, WalContents } from '../../wal/wal.js';
+
+/** The initial configuration of a new cluster, with the state machine's data about its members. */
+export interface Bootstrap {
+  readonly configuration: Configuration;
+  readonly context: Uint8Array;
+}
+
+/**
+ * The log of a new cluster starts after this index, which stands for the initial configuration. New members
+ * receive it as part of a snapshot.
+ */
+const bootstrapIndex = 1;
+const bootstrapTerm = 0;
+
+export interface Recovered {
+  readonly hardState: HardState;
+  readonly log: RaftLog;
+  readonly configuration: Configuration;
+}
+
+/**
+ * Restores a member after a start: the newest state that the state machine or a
+ * snapshot has, and the log after it.
+ */
+export async function recover(parts: {
+  readonly directory: string;
+  readonly wal: Wal;
+  readonly contents: WalContents;
+  readonly snapshots: SnapshotStore;
+  readonly stateMachine: StateMachine;
+  readonly bootstrap: Bootstrap | undefined;
+  readonly log: Logger;
+}): Promise<Recovered> {
+  const { wal, contents, snapshots, stateMachine, bootstrap } = parts;
+  const isNew = contents.entries.length === 0 && contents.snapshot === undefined;
+  const { state, newest } = await newestState(stateMachine, snapshots);
+  if (state === undefined && isNew && bootstrap === undefined)
+    return { ...empty(contents.hardState), configuration: noMembers };
+  // Only a directory without any snapshot may start as a new cluster. If a snapshot exists but is damaged, as
+  // in a restored cluster, data would be lost.
+  const begins = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
+  const known = state ?? (begins ? begin(stateMachine, bootstrap) : undefined);
+  const missing = new UnusableDataError(
+    `${parts.directory}: the log begins after entry ${beginOf(contents)} and no whole snapshot reaches it. ${lostDataRemedy('NAME')}`,
+  );
+  if (known === undefined) throw missing;
+  const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
+  const term =
+    termAt.get(known.index) ??
+    [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === known.index)?.term ??
+    (known.index === bootstrapIndex ? bootstrapTerm : undefined);
+  if (term === undefined || beginOf(contents) > known.index) throw missing;
+  const metadata = { ...known, term };
+  if (termAt.get(known.index) === term) return continued(contents, metadata);
+  if (contents.snapshot?.index === known.index)
+    return {
+      hardState: contents.hardState,
+      log: logFrom(contents, metadata),
+      configuration: known.configuration,
+    };
+  // The process crashed between writing the snapshot and recording it in the log. The log ends before the
+  // snapshot, or has another entry at its index.
+  if (newest === undefined || newest.metadata.index < known.index)
+    await snapshots.write(metadata, stateMachine.snapshot());
+  return resetTo(wal, contents.hardState, metadata);
+}
+
+function beginOf({ entries, snapshot }: WalContents): number {
+  return Math.max((entries[0]?.index ?? 1) - 1, snapshot?.index ?? 0);
+}
+
+function empty(hardState: HardState): Omit<Recovered, 'configuration'> {
+  return { hardState, log: new RaftLog({ index: 0, term: 0 }, [], 0) };
+}
+
+interface State {
+  readonly index: number;
+  readonly configuration: Configuration;
+}
+
+/**
+ * Chooses the later of two states: the one that the state machine made durable
+ * itself, and the newest snapshot.
+ */
+async function newestState(
+  stateMachine: StateMachine,
+  snapshots: SnapshotStore,
+): Promise<{ readonly state: State | undefined; readonly newest: SnapshotFile | undefined }> {
+  const { durable } = stateMachine;
+  // The state machine's own state is replaced only by a snapshot that has been verified.
+  const newest =
+    durable === undefined
+      ? await snapshots.load((chunks) => stateMachine.restore(chunks))
+      : await snapshots.newest();
+  if (newest === undefined || (durable !== undefined && durable.index >= newest.metadata.index))
+    return { state: durable, newest };
+  if (durable !== undefined) await stateMachine.restore(snapshots.chunks(newest));
+  stateMachine.finishBatch(newest.metadata.index);
+  return { state: newest.metadata, newest };
+}
+
+function begin(stateMachine: StateMachine, { configuration, context }: Bootstrap): State {
+  stateMachine.applyConfiguration(bootstrapIndex, configuration, context);
+  stateMachine.finishBatch(bootstrapIndex);
+  return { index: bootstrapIndex, configuration };
+}
+
+/**
+ * The log contains the entry of the current state. Earlier entries are kept too, for
+ * followers that are slightly behind.
+ */
+function continued(
+  { hardState, entries }: WalContents,
+  { index, configuration }: SnapshotMetadata,
+): Recovered {
+  const [first, ...rest] = entries;
+  const base = first === undefined ? { index: 0, term: 0 } : { index: first.index, term: first.term };
+  return { hardState, log: new RaftLog(base, rest, hardState.commit, index), configuration };
+}
+
+function logFrom({ hardState, entries }: WalContents, { index, term }: SnapshotMetadata): RaftLog {
+  const after: Entry[] = entries.filter((entry) => entry.index > index);
+  return new RaftLog({ index, term }, after, hardState.commit);
+}
+
+/** Restarts the log after a snapshot, and adopts the term of the snapshot's last entry if it is newer. */
+export async function resetTo(wal: Wal, before: HardState, metadata: SnapshotMetadata): Promise<Recovered> {
+  const { index, term, configuration } = metadata;
+  const votedFor = term > before.term ? undefined : before.votedFor;
+  const hardState = { term: Math.max(before.term, term), votedFor, commit: index };
+  await wal.append({ hardState, snapshot: metadata, entries: [] });
+  return { hardState, log: new RaftLog(metadata, [], index), configuration };
+}

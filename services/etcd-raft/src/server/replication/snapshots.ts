@@ -1,0 +1,274 @@
+import type { MemberId } from '@kubelab/store';
+import type { Logger } from '@kubelab/telemetry';
+import type { StateMachine } from '../../contract.js';
+import type { Raft } from '../../raft/raft.js';
+import type { SnapshotMetadata } from '../../raft/types.js';
+import type { IncomingSnapshot, SnapshotFile, SnapshotStore } from '../../wal/snapshot-file.js';
+import type { Wal } from '../../wal/wal.js';
+import type { RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
+import { resetTo } from './recovery.js';
+
+export interface CompactionOptions {
+  /** Minimum of applied entries between two snapshots. Snapshots of a large state are rarer. */
+  readonly snapshotEntries: number;
+  /** Entries to keep behind a snapshot, for followers that are slightly behind. At least 1. */
+  readonly snapshotKeepEntries: number;
+  /**
+   * Limit of the log's size in memory, however few entries it has. With a large snapshot, half of the
+   * snapshot's size if that is more.
+   */
+  readonly logBytesMax: number;
+}
+
+interface Parts {
+  readonly raft: Raft;
+  readonly wal: Wal;
+  readonly store: SnapshotStore;
+  readonly stateMachine: StateMachine;
+  readonly transport: RaftTransport;
+  readonly log: Logger;
+  readonly options: CompactionOptions;
+  /** Runs `work` while the log writes nothing else to disk. */
+  readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Must be called before the core hears from a leader. */
+  readonly timePasses: () => void;
+  /** Called when the core has something to do. */
+  readonly changed: () => void;
+  readonly diskFailed: (error: unknown) => void;
+  readonly stopped: () => boolean;
+}
+
+/** Part of the log that is kept when it exceeds its size limit. */
+const keptShare = 0.5;
+/**
+ * The log must grow by this part of the newest snapshot before the next one is made. The cost of snapshots
+ * is then proportional to the data written, however large the state is (dissertation, 5.1.2). Small
+ * snapshots cost too little to matter.
+ */
+const growthShare = 0.25;
+/**
+ * Size limit of the log, as a part of the newest snapshot. When the log exceeds it, the part that is removed
+ * is `growthShare` of the snapshot.
+ */
+const logShare = growthShare / (1 - keptShare);
+const smallImageBytes = 4 << 20;
+
+/**
+ * Manages the snapshots of one member, beside the loop. They are made so that the log can be shortened, sent
+ * to followers that need removed entries, and installed when a leader sends one.
+ */
+export class Snapshots {
+  readonly #parts: Parts;
+  #making: Promise<SnapshotFile | undefined> | undefined;
+  #incoming: IncomingSnapshot | undefined;
+  /** The file of an incoming snapshot is being opened. */
+  #isOpening = false;
+  #working = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Whether any work on the disk is in progress. */
+  get busy(): boolean {
+    return this.#working > 0;
+  }
+
+  /**
+   * Shortens the log when it has grown enough. If the state is only in memory, a snapshot is written first.
+   */
+  maybeCompact(): void {
+    if (this.#making !== undefined || !this.#hasGrown()) return;
+    const { raft, options, stateMachine, store } = this.#parts;
+    const { log } = raft;
+    const { durable } = stateMachine;
+    const last = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
+    const upTo = Math.min(
+      last - 1,
+      Math.max(last - options.snapshotKeepEntries, log.indexKeeping(this.#logBytesMax * keptShare)),
+    );
+    if (upTo <= log.snapshot.index) return;
+    // After a restart the newest snapshot is often recent enough, because the log was
+    // not shortened before the stop.
+    if (durable !== undefined || (store.latest?.metadata.index ?? 0) >= upTo)
+      void this.#background(() => this.#cut(upTo));
+    else void this.#make((file) => this.#cut(Math.min(upTo, file.metadata.index)));
+  }
+
+  #hasGrown(): boolean {
+    const { raft, options } = this.#parts;
+    const { log } = raft;
+    if (log.bytes > this.#logBytesMax) return true;
+    if (log.applied - log.snapshot.index < options.snapshotEntries + options.snapshotKeepEntries)
+      return false;
+    return this.#imageBytes < smallImageBytes || log.grownBytes >= this.#imageBytes * growthShare;
+  }
+
+  /**
+   * Size of the newest snapshot, or of the state if that has shrunk since then: the next snapshot will be
+   * small, so there is no reason to keep a long log in memory. If the state is on disk, the log can be
+   * shortened without a snapshot, so it counts as 0.
+   */
+  get #imageBytes(): number {
+    const { stateMachine, store } = this.#parts;
+    if (stateMachine.durable !== undefined) return 0;
+    return Math.min(store.latest?.bytes ?? 0, stateMachine.sizeBytes ?? Number.POSITIVE_INFINITY);
+  }
+
+  get #logBytesMax(): number {
+    return Math.max(this.#parts.options.logBytesMax, this.#imageBytes * logShare);
+  }
+
+  async #cut(upTo: number): Promise<void> {
+    const { raft, wal, stopped } = this.#parts;
+    if (stopped() || upTo <= raft.log.snapshot.index) return;
+    raft.log.compact(upTo);
+    await wal.releaseTo(upTo);
+  }
+
+  #metadata(): SnapshotMetadata {
+    const { log, configuration } = this.#parts.raft;
+    return { index: log.applied, term: log.termAt(log.applied) ?? 0, configuration };
+  }
+
+  /** Writes a snapshot of the current state. Undefined if the disk failed. */
+  #make(then: (file: SnapshotFile) => Promise<void>): Promise<SnapshotFile | undefined> {
+    const { stateMachine, store } = this.#parts;
+    const metadata = this.#metadata();
+    const chunks = stateMachine.snapshot({ reusesMemory: true });
+    this.#making = this.#background(async () => {
+      const file = await store.write(metadata, chunks);
+      await then(file);
+      return file;
+    });
+    void this.#making.finally(() => {
+      this.#making = undefined;
+    });
+    return this.#making;
+  }
+
+  /** Sends a snapshot to a follower whose log ends before this member's log starts. */
+  send(to: MemberId): void {
+    const { raft, transport, log, store, changed } = this.#parts;
+    const { term } = raft;
+    void this.#background(async () => {
+      let index: number | undefined;
+      try {
+        const file = await this.#fresh();
+        if (file === undefined) return;
+        const { metadata, bytes, checksum } = file;
+        log.info({ to, index: metadata.index, bytes }, 'sending a snapshot');
+        const transfer = { from: raft.id, term, index: metadata.index, bytes, checksum };
+        await transport.sendSnapshot(to, transfer, (offset) => store.pieces(file, offset));
+        index = metadata.index;
+      } catch (error) {
+        log.warn({ to, error }, 'a snapshot was not received; it is sent again');
+      } finally {
+        raft.snapshotSent(to, index);
+        changed();
+      }
+    });
+  }
+
+  /** Returns a snapshot from which the follower can continue with this member's log. */
+  async #fresh(): Promise<SnapshotFile | undefined> {
+    const { raft, store } = this.#parts;
+    const under = await this.#making;
+    const newest = under ?? (await store.newest());
+    if (newest !== undefined && newest.metadata.index >= raft.log.snapshot.index) return newest;
+    return this.#making ?? this.#make(async () => undefined);
+  }
+
+  /* ------------------------------------------------------------ incoming */
+
+  async receive(transfer: SnapshotTransfer): Promise<SnapshotSink> {
+    const { raft, store, changed, timePasses } = this.#parts;
+    const { from, term, index, bytes } = transfer;
+    const heard = () => {
+      timePasses();
+      if (!raft.leaderHeard(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
+      changed();
+    };
+    heard();
+    if (index <= raft.log.commit) {
+      const finish = async () => this.#acknowledge();
+      return { offset: bytes, write: async () => undefined, finish, abandon: async () => undefined };
+    }
+    if (this.#incoming !== undefined || this.#isOpening)
+      throw new SnapshotRefusedError('another snapshot is on its way in');
+    this.#isOpening = true;
+    const incoming = await store.receive(transfer).finally(() => {
+      this.#isOpening = false;
+    });
+    this.#incoming = incoming;
+    const end = () => {
+      if (this.#incoming === incoming) this.#incoming = undefined;
+    };
+    return {
+      offset: incoming.offset,
+      write: (piece) => {
+        // During the transfer the leader may send nothing else, so each piece counts as a sign of life.
+        heard();
+        return incoming.write(piece);
+      },
+      abandon: async () => {
+        end();
+        await incoming.close();
+      },
+      finish: async () => {
+        try {
+          const file = await incoming.finish();
+          heard();
+          await this.#background(() => this.#install(file));
+        } finally {
+          end();
+        }
+      },
+    };
+  }
+
+  /**
+   * The snapshot file is already on disk. Now the log records it, then the state is replaced. After a crash
+   * in between, a restart finds either the old or the new state.
+   */
+  async #install(file: SnapshotFile): Promise<void> {
+    const { raft, wal, store, stateMachine, log, withDisk } = this.#parts;
+    const { metadata } = file;
+    await withDisk(async () => {
+      if (metadata.index <= raft.log.commit) return;
+      raft.beginRestore();
+      await resetTo(wal, raft.hardState, metadata);
+      await stateMachine.restore(store.chunks(file));
+      raft.restored(metadata);
+      stateMachine.finishBatch(metadata.index);
+      log.info({ index: metadata.index, bytes: file.bytes }, 'restored from a snapshot');
+    });
+    this.#acknowledge();
+  }
+
+  #acknowledge(): void {
+    const { raft, changed } = this.#parts;
+    raft.acknowledge(raft.log.commit);
+    changed();
+  }
+
+  /**
+   * Runs work in the background. An error means that the disk failed or the state is
+   * unusable, so the member must stop.
+   */
+  async #background<T>(work: () => Promise<T>): Promise<T | undefined> {
+    this.#working += 1;
+    try {
+      return await work();
+    } catch (error) {
+      this.#parts.diskFailed(error);
+      return undefined;
+    } finally {
+      this.#working -= 1;
+    }
+  }
+}
+
+export class SnapshotRefusedError extends Error {
+  override readonly name = 'SnapshotRefusedError';
+}

@@ -1,0 +1,114 @@
+import { type ResponseHeader, storeError } from '@kubelab/store';
+import type { AuthServer, Caller } from '../../etcd-server.js';
+import type { AuthOperation } from '../../state/entry.js';
+import type { PasswordHasher } from '../../state/passwords.adapter.js';
+import { admitCommand, originOf, readBarrier, type ServerParts, throwIf } from './parts.js';
+
+const tokenKeyBytes = 32;
+const saltBytes = 16;
+
+/** Manages users and roles for clients. Changes go through the log; passwords are hashed before that. */
+export function createAuthServer(parts: ServerParts, hasher: PasswordHasher): AuthServer {
+  const { random } = parts.world;
+  const change = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>
+    admitCommand(parts, { type: 'auth', operation }, caller);
+  const hashOf = (password: string) => hasher.hash(password, random.bytes(saltBytes));
+  return {
+    enable: (caller) => change({ type: 'enable', tokenKey: random.bytes(tokenKeyBytes) }, caller),
+    disable: (caller) => change({ type: 'disable' }, caller),
+    authenticate: (name, password, { signal }) => authenticate(parts, hasher, { name, password, signal }),
+    userAdd: async ({ name, password, noPassword }, caller) => {
+      if (name === '') throw storeError('userEmpty');
+      await admitAdmin(parts, caller);
+      const passwordHash = noPassword ? '' : await hashOf(password);
+      return change({ type: 'userAdd', user: name, passwordHash }, caller);
+    },
+    userChangePassword: async (user, password, caller) => {
+      await admitAdmin(parts, caller);
+      // A user without a password is identified by its certificate only, and stays so.
+      const hasNone = parts.state.auth.user(user)?.passwordHash === '';
+      const passwordHash = hasNone ? '' : await hashOf(password);
+      return change({ type: 'userChangePassword', user, passwordHash }, caller);
+    },
+    userDelete: (user, caller) => change({ type: 'userDelete', user }, caller),
+    userGrantRole: (user, role, caller) => change({ type: 'userGrantRole', user, role }, caller),
+    userRevokeRole: (user, role, caller) => change({ type: 'userRevokeRole', user, role }, caller),
+    roleAdd: (role, caller) => change({ type: 'roleAdd', role }, caller),
+    roleDelete: (role, caller) => change({ type: 'roleDelete', role }, caller),
+    roleGrantPermission: (role, permission, caller) =>
+      change({ type: 'roleGrantPermission', role, permission }, caller),
+    roleRevokePermission: (role, range, caller) =>
+      change({ type: 'roleRevokePermission', role, ...range }, caller),
+    ...reads(parts),
+  };
+}
+
+/** Checks the caller before a password is hashed, because hashing is slow. */
+async function admitAdmin(parts: ServerParts, caller: Caller): Promise<void> {
+  await readBarrier(parts);
+  throwIf(parts.state.auth.checkAdmin(originOf(parts, caller)));
+}
+
+function reads(
+  parts: ServerParts,
+): Pick<AuthServer, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'> {
+  const { auth } = parts.state;
+  /** `own`: whether this user may read it about itself. */
+  const admit = async (caller: Caller, own: (user: string) => boolean = () => false) => {
+    await readBarrier(parts);
+    const origin = originOf(parts, caller);
+    const refused = auth.checkAdmin(origin);
+    if (refused?.code === 'permissionDenied' && origin.user !== undefined && own(origin.user)) return;
+    throwIf(refused);
+  };
+  return {
+    status: async (caller) => {
+      await admit(caller, () => true);
+      return { header: parts.header(), enabled: auth.enabled, authRevision: auth.revision };
+    },
+    userGet: async (name, caller) => {
+      await admit(caller, (user) => user === name);
+      const user = auth.user(name);
+      if (user === undefined) throw storeError('userNotFound');
+      return { header: parts.header(), roles: user.roles };
+    },
+    userList: async (caller) => {
+      await admit(caller);
+      return { header: parts.header(), users: auth.users() };
+    },
+    roleGet: async (name, caller) => {
+      await admit(caller, (user) => auth.user(user)?.roles.includes(name) === true);
+      const role = auth.role(name);
+      if (role === undefined) throw storeError('roleNotFound');
+      return { header: parts.header(), permissions: role.permissions };
+    },
+    roleList: async (caller) => {
+      await admit(caller);
+      return { header: parts.header(), roles: auth.roles() };
+    },
+  };
+}
+
+/** Neither the error nor the time taken reveals whether the user exists. */
+async function authenticate(
+  parts: ServerParts,
+  hasher: PasswordHasher,
+  {
+    name,
+    password,
+    signal,
+  }: { readonly name: string; readonly password: string; readonly signal: AbortSignal },
+): Promise<{ readonly header: ResponseHeader; readonly token: string }> {
+  const { auth } = parts.state;
+  await readBarrier(parts);
+  for (;;) {
+    if (!auth.enabled) throw storeError('authNotEnabled');
+    const passwordHash = auth.user(name)?.passwordHash ?? '';
+    const matches = await hasher.matches(password, passwordHash, signal);
+    // Hashing takes a while, so the password may have been changed meanwhile.
+    if ((auth.user(name)?.passwordHash ?? '') !== passwordHash) continue;
+    if (!auth.enabled) throw storeError('authNotEnabled');
+    if (!matches) throw storeError('authFailed');
+    return { header: parts.header(), token: parts.tokens.issue(name, parts.world.clock.nowMs()) };
+  }
+}

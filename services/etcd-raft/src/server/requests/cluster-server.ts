@@ -1,0 +1,106 @@
+import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
+import type { MembershipChange } from '../../contract.js';
+import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
+import { addedMemberId, encodeMemberFacts } from '../../state/members.js';
+import { admitCommand, originOf, readBarrier, type ServerParts, throwIf } from './parts.js';
+
+/** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
+const learnersMax = 1;
+const nonceLength = 21;
+
+type ClusterCalls = Pick<
+  EtcdServer,
+  'memberList' | 'memberAdd' | 'memberRemove' | 'memberUpdate' | 'memberPromote'
+>;
+
+/**
+ * Changes the membership. Invalid changes are refused here, and so are those that would risk the majority
+ * (etcd: strict reconfig check).
+ */
+export function createClusterServer(parts: ServerParts): ClusterCalls {
+  const { members } = parts.state;
+  const admit = async (caller: Caller) => {
+    await readBarrier(parts);
+    throwIf(parts.state.auth.checkAdmin(originOf(parts, caller)));
+  };
+  const change = async (
+    changes: readonly MembershipChange[],
+    context: Uint8Array = new Uint8Array(0),
+  ): Promise<MembersResponse> => {
+    const { revision } = await parts.forwarder.changeMembership(changes, context);
+    return { header: parts.header(revision), members: members.list };
+  };
+  return {
+    memberList: async ({ linearizable }, caller) => {
+      if (linearizable) await readBarrier(parts);
+      originOf(parts, caller);
+      return { header: parts.header(), members: members.list };
+    },
+    memberAdd: async ({ peerUrls, isLearner }, caller) => {
+      checkUrls(peerUrls);
+      await admit(caller);
+      const { list } = members;
+      if (list.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
+        throw storeError('peerUrlExists');
+      if (isLearner && list.filter((member) => member.isLearner).length >= learnersMax)
+        throw storeError('tooManyLearners');
+      if (!isLearner) checkStarted(list, { voters: 1, started: 0 });
+      const id = addedMemberId(parts.clusterId, peerUrls, parts.world.random.id(nonceLength));
+      const facts = { id, name: '', peerUrls };
+      const added = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
+      const response = await change([added], encodeMemberFacts([facts]));
+      const member = members.get(id) ?? { ...facts, clientUrls: [], isLearner };
+      return { ...response, member };
+    },
+    memberRemove: async (id, caller) => {
+      await admit(caller);
+      const member = memberOf(parts, id);
+      const started = member.name === '' ? 0 : -1;
+      if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
+      return change([{ type: 'remove', id }]);
+    },
+    memberUpdate: async ({ id, peerUrls }, caller) => {
+      checkUrls(peerUrls);
+      await admit(caller);
+      memberOf(parts, id);
+      const others = members.list.filter((member) => member.id !== id);
+      if (others.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
+        throw storeError('peerUrlExists');
+      const header = await admitCommand(parts, { type: 'memberUpdate', id, peerUrls }, caller);
+      return { header, members: members.list };
+    },
+    memberPromote: async (id, caller) => {
+      await admit(caller);
+      const { isLearner, name } = memberOf(parts, id);
+      if (!isLearner) throw storeError('notLearner');
+      // A learner that never started would only add a vote that is missing, even if it lacks few entries.
+      if (name === '') throw storeError('learnerNotReady');
+      return change([{ type: 'promote', id }]);
+    },
+  };
+}
+
+function memberOf({ state }: ServerParts, id: MemberId): Member {
+  const member = state.members.get(id);
+  if (member === undefined) throw storeError('memberNotFound');
+  return member;
+}
+
+function checkUrls(urls: readonly string[]): void {
+  if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^/]+:\d{1,5}$/.test(url)))
+    throw invalidArgument('given member URLs are invalid');
+}
+
+/** After the change, a majority of the voters must have started at least once. */
+function checkStarted(
+  members: readonly Member[],
+  change: { readonly voters: number; readonly started: number },
+): void {
+  const before = members.filter((member) => !member.isLearner);
+  const started = before.filter((member) => member.name !== '').length + change.started;
+  const voters = before.length + change.voters;
+  // A cluster of one member may always add a second, which cannot have started yet.
+  if (before.length === 1 && change.voters > 0 && started === 1) return;
+  if (started >= Math.floor(voters / 2) + 1) return;
+  throw storeError('notEnoughStarted');
+}

@@ -1,0 +1,261 @@
+import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/store';
+import type { Timer, World } from '@kubelab/world';
+import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
+import type { ApplyResult, StoreState } from '../../state/state-machine.js';
+import type { Applied, LeaseTime, PeerCalls, PeerLinks } from '../peers/peers.js';
+import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
+
+/**
+ * Limit of requests that wait for a leader, and of those that wait for their effect on this member; further
+ * ones are refused or do not wait.
+ */
+const waitingMax = 20_000;
+/** Delay before a retry if the leader refused although it still leads. */
+const retryDelayMs = 10;
+
+export interface ForwarderOptions {
+  readonly world: World;
+  readonly node: RaftNode;
+  readonly state: StoreState;
+  readonly links: PeerLinks;
+  /** Lease requests that the leader handles itself. */
+  readonly leases: Pick<PeerCalls, 'leaseKeepAlive' | 'leaseTimeToLive'>;
+  /** As in etcd: 5 s plus twice the election timeout. */
+  readonly requestTimeoutMs: number;
+  /** How long a request waits for the end of an election. */
+  readonly leaderWaitMs: number;
+}
+
+/**
+ * Passes entries to the leader, which may be this member. A proposal that was certainly not
+ * appended is retried until a leader accepts it or `leaderWaitMs` is over; one that may have been appended is
+ * not. When a proposal resolves, its effect is visible on this member too.
+ */
+export class Forwarder {
+  readonly #options: ForwarderOptions;
+  /** Requests to this member as the leader: they go to `node` and `leases`. */
+  readonly #own: PeerCalls;
+  #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
+  /** The leader, if it is another member. */
+  #leaderElsewhere: MemberId | undefined;
+  readonly #leaderWaiters = new Set<() => void>();
+  readonly #leave: readonly (() => void)[];
+
+  constructor(options: ForwarderOptions) {
+    const { node, state, leases } = options;
+    this.#options = options;
+    this.#own = {
+      enqueue: async (entry) => appliedOf(await this.#inTime(node.enqueue(entry))),
+      changeMembership: async (changes, context) =>
+        appliedOf(await this.#inTime(node.changeMembership(changes, context))),
+      leaseKeepAlive: (id) => leases.leaseKeepAlive(id),
+      leaseTimeToLive: (id) => leases.leaseTimeToLive(id),
+    };
+    this.#leave = [
+      state.onApplied((index) => this.#releaseWaiting(index)),
+      node.onStatusChange((status) => this.#follow(status)),
+    ];
+    this.#follow(node.status());
+  }
+
+  /** Serves requests from other members, which consider this one the leader. It does not forward them. */
+  get asLeader(): PeerCalls {
+    const once = async <T>(run: () => Promise<T>): Promise<T> => {
+      try {
+        return await run();
+      } catch (error) {
+        throw storeErrorOf(error);
+      }
+    };
+    return {
+      enqueue: (entry) => once(() => this.#own.enqueue(entry)),
+      changeMembership: (changes, context) => once(() => this.#own.changeMembership(changes, context)),
+      leaseKeepAlive: (id) => once(() => this.#own.leaseKeepAlive(id)),
+      leaseTimeToLive: (id) => once(() => this.#own.leaseTimeToLive(id)),
+    };
+  }
+
+  /** Resolves when the leader has applied the entry, and this member too, unless it is far behind. */
+  forward(entry: Uint8Array): Promise<Applied> {
+    return this.#untilVisible((leader) => leader.enqueue(entry));
+  }
+
+  changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<Applied> {
+    return this.#untilVisible((leader) => leader.changeMembership(changes, context));
+  }
+
+  leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
+    return this.#onLeader((leader) => leader.leaseKeepAlive(id));
+  }
+
+  leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
+    return this.#onLeader((leader) => leader.leaseTimeToLive(id));
+  }
+
+  /**
+   * Resolves when everything that was committed before the call has been applied here.
+   * Waits for the end of an election.
+   */
+  async readBarrier(): Promise<void> {
+    const { world, node, leaderWaitMs } = this.#options;
+    let untilMs: number | undefined;
+    for (;;) {
+      try {
+        return await node.readIndex();
+      } catch (error) {
+        if (!isMisdirected(error)) throw storeErrorOf(error);
+        const nowMs = world.clock.monotonicMs();
+        untilMs ??= nowMs + leaderWaitMs;
+        if (nowMs >= untilMs) throw unavailable(error);
+        await this.#leaderChange(untilMs - nowMs, node.status().leader !== undefined);
+      }
+    }
+  }
+
+  close(): void {
+    for (const leave of this.#leave) leave();
+    for (const { resolve } of this.#waiting) resolve();
+    this.#waiting = [];
+    this.#wakeLeaderWaiters();
+  }
+
+  /** Runs the request on the leader, then waits until this member has applied its entry too. */
+  async #untilVisible(run: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
+    const applied = await this.#onLeader(run);
+    if (applied.index > this.#options.state.appliedIndex) await this.#untilAppliedHere(applied.index);
+    return applied;
+  }
+
+  /**
+   * Runs the request on the leader. Retries while there is none, or the leader
+   * certainly did not append the entry.
+   */
+  async #onLeader<T>(run: (leader: PeerCalls) => Promise<T>): Promise<T> {
+    const { world, node, leaderWaitMs } = this.#options;
+    let untilMs: number | undefined;
+    for (;;) {
+      const elsewhere = this.#leaderElsewhere;
+      const outcome =
+        elsewhere === undefined ? await this.#runHere(run) : await this.#runRemotely(elsewhere, run);
+      if (!(outcome instanceof Error)) return outcome.result;
+      const nowMs = world.clock.monotonicMs();
+      untilMs ??= nowMs + leaderWaitMs;
+      if (nowMs >= untilMs) throw outcome;
+      await this.#leaderChange(untilMs - nowMs, node.status().leader !== undefined);
+    }
+  }
+
+  /**
+   * Limits the time of a proposal. A leader whose followers answer but have stalled disks
+   * stays leader and commits nothing.
+   */
+  #inTime<T>(work: Promise<T>): Promise<T> {
+    const { world, requestTimeoutMs } = this.#options;
+    return new Promise((resolve, reject) => {
+      const late = () => reject(storeError('timeout', { mayHaveExecuted: true }));
+      const timer = world.timers.setTimeout(late, requestTimeoutMs);
+      void work.then(resolve, reject).finally(() => timer.cancel());
+    });
+  }
+
+  /** Returns the error if a retry is allowed. */
+  async #runHere<T>(run: (leader: PeerCalls) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
+    try {
+      return { result: await run(this.#own) };
+    } catch (error) {
+      if (isMisdirected(error)) return unavailable(error);
+      throw storeErrorOf(error);
+    }
+  }
+
+  /** Returns the error if a retry is allowed. */
+  async #runRemotely<T>(
+    leader: MemberId,
+    run: (leader: PeerCalls) => Promise<T>,
+  ): Promise<{ readonly result: T } | StoreError> {
+    try {
+      return { result: await run(this.#options.links.calls(leader, this.#options.requestTimeoutMs)) };
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      if (error.code === 'noLeader' || (error.code === 'unavailable' && error.retryable)) return error;
+      throw error;
+    }
+  }
+
+  /** Resolves when role, term or leader change, or after a delay. */
+  #leaderChange(leftMs: number, leaderKnown: boolean): Promise<void> {
+    if (this.#leaderWaiters.size >= waitingMax) throw storeError('tooManyRequests');
+    return new Promise((resolve) => {
+      const delayMs = leaderKnown ? Math.min(retryDelayMs, leftMs) : leftMs;
+      let timer: Timer | undefined;
+      const over = () => {
+        timer?.cancel();
+        this.#leaderWaiters.delete(over);
+        resolve();
+      };
+      timer = this.#options.world.timers.setTimeout(over, delayMs);
+      this.#leaderWaiters.add(over);
+    });
+  }
+
+  #follow({ id, leader }: RaftStatus): void {
+    this.#leaderElsewhere = leader === id ? undefined : leader;
+    if (this.#leaderElsewhere !== undefined) this.#options.links.warm(this.#leaderElsewhere);
+    this.#wakeLeaderWaiters();
+  }
+
+  #wakeLeaderWaiters(): void {
+    for (const over of [...this.#leaderWaiters]) over();
+  }
+
+  /**
+   * Waits until this member has applied an entry that the leader has already applied. The time is limited:
+   * the request has succeeded, even if this member is far behind.
+   */
+  #untilAppliedHere(index: number): Promise<void> {
+    if (this.#waiting.length >= waitingMax) return Promise.resolve();
+    return new Promise((resolve) => {
+      let timer: Timer | undefined;
+      const waiting = {
+        index,
+        resolve: () => {
+          timer?.cancel();
+          resolve();
+        },
+      };
+      timer = this.#options.world.timers.setTimeout(() => {
+        this.#waiting = this.#waiting.filter((other) => other !== waiting);
+        resolve();
+      }, this.#options.leaderWaitMs);
+      this.#waiting.push(waiting);
+    });
+  }
+
+  #releaseWaiting(index: number): void {
+    if (this.#waiting.length === 0) return;
+    const reached = this.#waiting.filter((waiting) => waiting.index <= index);
+    if (reached.length === 0) return;
+    this.#waiting = this.#waiting.filter((waiting) => waiting.index > index);
+    for (const { resolve } of reached) resolve();
+  }
+}
+
+function appliedOf(result: unknown): Applied {
+  if (!isApplyResult(result)) throw storeError('corrupt', { detail: 'the state machine gave no result' });
+  switch (result.type) {
+    case 'refused':
+      throw result.error;
+    case 'done':
+      return result;
+    case 'txn': {
+      const { index, revision, succeeded, responses } = result;
+      return { index, revision, txn: { succeeded, responses } };
+    }
+    default:
+      return result satisfies never;
+  }
+}
+
+function isApplyResult(result: unknown): result is ApplyResult {
+  return typeof result === 'object' && result !== null && 'type' in result;
+}

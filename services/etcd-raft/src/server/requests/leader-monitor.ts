@@ -1,0 +1,55 @@
+import type { Timer, World } from '@kubelab/world';
+import type { RaftNode } from '../../contract.js';
+import type { KnownLeader } from '../../etcd-server.js';
+
+/** Number of election timeouts without a leader, as in etcd. */
+const lostElections = 3;
+
+/**
+ * Notifies streams that need a leader once this member has had none for three election
+ * timeouts, because it may be cut off.
+ */
+export class LeaderMonitor implements KnownLeader {
+  readonly #node: RaftNode;
+  readonly #streams = new Set<() => void>();
+  readonly #leave: () => void;
+  /** Runs while there is no leader. */
+  #patience: Timer | undefined;
+  #lost = false;
+
+  constructor(world: World, node: RaftNode, electionTimeoutMs: number) {
+    this.#node = node;
+    const look = () => {
+      if (this.known) {
+        this.#patience?.cancel();
+        this.#patience = undefined;
+        this.#lost = false;
+      } else this.#patience ??= world.timers.setTimeout(() => this.#end(), lostElections * electionTimeoutMs);
+    };
+    this.#leave = node.onStatusChange(look);
+    look();
+  }
+
+  get known(): boolean {
+    return this.#node.status().leader !== undefined;
+  }
+
+  whenLost(tell: () => void): () => void {
+    if (this.#lost) tell();
+    else this.#streams.add(tell);
+    return () => void this.#streams.delete(tell);
+  }
+
+  close(): void {
+    this.#leave();
+    this.#patience?.cancel();
+    this.#streams.clear();
+  }
+
+  #end(): void {
+    this.#lost = true;
+    const streams = [...this.#streams];
+    this.#streams.clear();
+    for (const tell of streams) tell();
+  }
+}

@@ -1,0 +1,157 @@
+import { type LeaseId, storeError } from '@kubelab/store';
+import type { Logger } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+import type { RaftNode, RaftStatus } from '../../contract.js';
+import { type Command, encodeEntry, type Origin } from '../../state/entry.js';
+import type { Lessor } from '../../state/lessor.js';
+import type { LeaseTime } from '../peers/peers.js';
+import { isMisdirected } from './raft-errors.js';
+
+/** Interval at which the leader looks for expired leases, as in etcd. Without leases it does not look. */
+const checkMs = 500;
+const readyRetryMs = 50;
+
+const own: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
+
+export interface LeaseKeeperOptions {
+  readonly world: World;
+  readonly node: RaftNode;
+  readonly lessor: Lessor;
+  readonly log: Logger;
+  readonly electionTimeoutMs: number;
+}
+
+/**
+ * The leader's handling of leases. Leases expire by the leader's clock, the leader proposes to revoke them,
+ * and only the leader renews them. A new leader starts only after it has applied everything that was
+ * committed before its term (ReadIndex), so that it knows every lease.
+ */
+export class LeaseKeeper {
+  readonly #options: LeaseKeeperOptions;
+  readonly #stop: () => void;
+  #ticker: Timer | undefined;
+  /** Set while this member leads, with the term. */
+  #ready: { readonly term: number; readonly promoted: Promise<boolean> } | undefined;
+  #closed = false;
+
+  constructor(options: LeaseKeeperOptions) {
+    this.#options = options;
+    this.#stop = options.node.onStatusChange((status) => this.#changed(status));
+    options.lessor.onGrant(() => this.#checkSoon());
+    this.#changed(options.node.status());
+  }
+
+  /** Renews a lease. ttl -1 means that it does not exist. Rejects with RaftUnavailableError or StoreError. */
+  async leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
+    await this.#isReady();
+    const { lessor, node } = this.#options;
+    for (;;) {
+      const renewed = lessor.renew(id, this.#nowMs());
+      if (typeof renewed === 'object') return { ttl: renewed.ttl, grantedTtl: renewed.ttl };
+      if (renewed === 'expired' || renewed === 'notFound') return { ttl: -1, grantedTtl: 0 };
+      // The log has a checkpoint with the time that was left before this renewal. A later leader would use
+      // it, so it is cleared before the client gets an answer.
+      const checkpoints = [{ id, remainingTtl: 0 }];
+      await node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints }, own));
+    }
+  }
+
+  async leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
+    await this.#isReady();
+    const remainingMs = this.#options.lessor.remainingMs(id, this.#nowMs());
+    const lease = this.#options.lessor.get(id);
+    return lease === undefined || remainingMs === undefined
+      ? { ttl: -1, grantedTtl: 0 }
+      : { ttl: Math.floor(remainingMs / 1000), grantedTtl: lease.ttl };
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#stop();
+    this.#demote();
+  }
+
+  /**
+   * Resolves when this member may handle leases. If it does not lead, it rejects with the error of enqueue().
+   */
+  async #isReady(): Promise<void> {
+    const ready = this.#ready;
+    if (ready !== undefined && (await ready.promoted) && this.#ready === ready) return;
+    // If this member does not lead, enqueue() appends nothing and rejects with the leader's id.
+    await this.#options.node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, own));
+    if (this.#ready === undefined || !(await this.#ready.promoted)) throw storeError('noLeader');
+  }
+
+  #changed({ role, term }: RaftStatus): void {
+    if (this.#closed) return;
+    if (role !== 'leader') {
+      this.#demote();
+      return;
+    }
+    if (this.#ready?.term === term) return;
+    this.#demote();
+    this.#ready = { term, promoted: this.#promote(term) };
+  }
+
+  async #promote(term: number): Promise<boolean> {
+    const { node, lessor, world, electionTimeoutMs } = this.#options;
+    while (this.#leads(term)) {
+      try {
+        await node.readIndex();
+        if (!this.#leads(term)) break;
+        lessor.promote(this.#nowMs(), electionTimeoutMs);
+        this.#checkSoon();
+        return true;
+      } catch (error) {
+        this.#options.log.debug({ error }, 'leases wait until this leader has caught up');
+        await world.timers.sleep(readyRetryMs);
+      }
+    }
+    return false;
+  }
+
+  #leads(term: number): boolean {
+    const status = this.#options.node.status();
+    return !this.#closed && status.role === 'leader' && status.term === term;
+  }
+
+  #demote(): void {
+    this.#ready = undefined;
+    this.#ticker?.cancel();
+    this.#ticker = undefined;
+    this.#options.lessor.demote();
+  }
+
+  #checkSoon(): void {
+    const { lessor, world } = this.#options;
+    if (this.#ticker !== undefined || !lessor.isPrimary || lessor.size === 0) return;
+    this.#ticker = world.timers.setTimeout(() => {
+      this.#ticker = undefined;
+      this.#check();
+      this.#checkSoon();
+    }, checkMs);
+  }
+
+  /**
+   * Proposes revocations and checkpoints; the lessor limits their number. Those that fail are proposed
+   * again later, or by the next leader.
+   */
+  #check(): void {
+    const { lessor } = this.#options;
+    const nowMs = this.#nowMs();
+    for (const id of lessor.takeExpired(nowMs)) this.#enqueue({ type: 'leaseRevoke', id });
+    const checkpoints = lessor.takeCheckpoints(nowMs);
+    if (checkpoints.length > 0) this.#enqueue({ type: 'leaseCheckpoint', checkpoints });
+  }
+
+  #enqueue(command: Command): void {
+    const { node, log } = this.#options;
+    node.enqueue(encodeEntry(command, own)).catch((error: unknown) => {
+      if (!isMisdirected(error)) log.warn({ error, command: command.type }, 'a lease could not be processed');
+    });
+  }
+
+  #nowMs(): number {
+    return this.#options.world.clock.monotonicMs();
+  }
+}

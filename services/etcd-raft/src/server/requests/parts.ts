@@ -1,0 +1,98 @@
+import { type ResponseHeader, StoreError, storeError } from '@kubelab/store';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { RaftNode } from '../../contract.js';
+import type { Caller, ClusterIdentity } from '../../etcd-server.js';
+import { type Command, encodeEntry, type Origin } from '../../state/entry.js';
+import type { StoreState } from '../../state/state-machine.js';
+import type { Tokens } from '../../state/tokens.js';
+import type { Applied } from '../peers/peers.js';
+import type { Forwarder } from './forwarder.js';
+
+/** The parts of a member that the functions of its client interface share. */
+export interface ServerParts extends ClusterIdentity {
+  readonly world: World;
+  readonly telemetry: Telemetry;
+  readonly name: string;
+  readonly node: RaftNode;
+  readonly state: StoreState;
+  readonly forwarder: Forwarder;
+  readonly tokens: Tokens;
+  /** Returns a response header. `revision` defaults to the store's. */
+  readonly header: (revision?: number) => ResponseHeader;
+}
+
+/** Origin of entries that the cluster itself proposes. */
+const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
+
+/**
+ * Determines the user of a request if authentication is enabled: from the token if there is one, otherwise
+ * from the client certificate. Throws `invalidAuthToken`.
+ */
+export function originOf({ state, tokens, world }: ServerParts, caller: Caller): Origin {
+  const { auth } = state;
+  const { trace, token } = caller;
+  if (!auth.enabled) return { trace, user: undefined, authRevision: 0, internal: false };
+  const authRevision = auth.revision;
+  if (token === undefined || token === '')
+    return { trace, user: caller.identity?.commonName, authRevision, internal: false };
+  const user = tokens.verify(token, world.clock.nowMs());
+  if (user === undefined) throw storeError('invalidAuthToken');
+  return { trace, user, authRevision, internal: false };
+}
+
+/** Resolves when everything that was committed before the call has been applied here. */
+export function readBarrier({ forwarder }: ServerParts): Promise<void> {
+  return forwarder.readBarrier();
+}
+
+/** Attempts per entry, if users and roles keep changing. */
+const admissionsMax = 4;
+
+/**
+ * Writes an entry on behalf of a caller. If users or roles change before the entry is applied, all members
+ * refuse it. It is then checked again under the new rules and forwarded again.
+ */
+export async function admit(
+  parts: ServerParts,
+  caller: Caller,
+  encode: (origin: Origin) => Uint8Array,
+): Promise<Applied> {
+  for (let attempt = 1; ; attempt += 1) {
+    const origin = originOf(parts, caller);
+    try {
+      return await parts.forwarder.forward(encode(origin));
+    } catch (error) {
+      if (!isStale(error, origin) || attempt >= admissionsMax) throw error;
+      await readBarrier(parts);
+    }
+  }
+}
+
+function isStale(error: unknown, { user }: Origin): boolean {
+  if (!(error instanceof StoreError)) return false;
+  return error.code === 'authOldRevision' || (error.code === 'userEmpty' && user === undefined);
+}
+
+/** Writes an entry on behalf of the cluster itself. */
+export function forwardInternal(parts: ServerParts, command: Command): Promise<Applied> {
+  return parts.forwarder.forward(encodeEntry(command, internalOrigin));
+}
+
+export async function admitCommand(
+  parts: ServerParts,
+  command: Command,
+  caller: Caller,
+): Promise<ResponseHeader> {
+  const { revision } = await admit(parts, caller, (origin) => encodeEntry(command, origin));
+  return parts.header(revision);
+}
+
+export function throwIf(error: StoreError | undefined): void {
+  if (error !== undefined) throw error;
+}
+
+export function ensured<T>(result: T | StoreError): T {
+  if (result instanceof StoreError) throw result;
+  return result;
+}

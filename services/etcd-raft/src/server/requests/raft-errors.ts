@@ -1,0 +1,54 @@
+import { StoreError, storeError } from '@kubelab/store';
+import { InvalidMembershipChangeError, RaftUnavailableError } from '../../contract.js';
+
+/**
+ * Maps errors of the log to StoreErrors, which tell the caller whether a retry is safe. Returns other errors
+ * unchanged.
+ */
+export function storeErrorOf(error: unknown): unknown {
+  if (error instanceof InvalidMembershipChangeError)
+    return new StoreError('invalidArgument', `etcdserver: ${error.message}`, { cause: error });
+  return error instanceof RaftUnavailableError ? unavailable(error) : error;
+}
+
+export function unavailable(error: RaftUnavailableError): StoreError {
+  const { reason, message, mayHaveCommitted } = error;
+  const lost = (text: string) =>
+    new StoreError('unavailable', `etcdserver: ${text}`, {
+      retryable: !mayHaveCommitted,
+      mayHaveExecuted: mayHaveCommitted,
+      cause: error,
+    });
+  switch (reason) {
+    case 'tooManyProposals':
+      return storeError('tooManyRequests', { cause: error });
+    case 'notLeader':
+    case 'noLeader':
+    case 'transferring':
+      return storeError('noLeader', { cause: error });
+    case 'leadershipLost':
+      return lost('leader changed');
+    case 'stopped':
+      return lost('server stopped');
+    case 'diskFailed':
+      return lost(message);
+    case 'changing':
+    case 'unhealthy':
+      return new StoreError('unhealthyCluster', 'etcdserver: unhealthy cluster', { cause: error });
+    case 'learnerNotReady':
+      return storeError('learnerNotReady', { cause: error });
+    case 'badTransferee':
+      return storeError('badLeaderTransferee', { cause: error });
+    case 'transferTimeout':
+      return storeError('leaderTransferTimeout', { cause: error });
+    default:
+      return reason satisfies never;
+  }
+}
+
+/** Whether the entry was certainly not appended, and a retry will help, here or on another member. */
+export function isMisdirected(error: unknown): error is RaftUnavailableError {
+  if (!(error instanceof RaftUnavailableError) || error.mayHaveCommitted) return false;
+  const { reason } = error;
+  return reason === 'notLeader' || reason === 'noLeader' || reason === 'transferring';
+}

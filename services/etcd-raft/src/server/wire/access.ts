@@ -1,0 +1,95 @@
+import { type KeyRange, prefixEnd, type StoreError, storeError, type TxnRequest } from '@kubelab/store';
+import type { Identity } from '@kubelab/world';
+import { covers, mergePermissions } from '../../state/permissions.js';
+
+/**
+ * Groups that may use the store, on both the wire port and the gRPC port. The group comes from the
+ * organizations (O) of the client certificate. Any other certificate of the cluster is not enough: nodes,
+ * kube-proxies, schedulers and members have one too, and the store contains every Secret. etcd's users and
+ * roles (src/state/auth.ts) can only restrict access further.
+ */
+const groupsThatMayUse = ['kubelab:apiservers', 'kubelab:operators'];
+
+/** Operators with read access only. The dashboard reads the history of objects. */
+const readers = ['dashboard-0'];
+
+/** An operator that must work without the store, and must never learn the values of Secrets. */
+const outsider = 'kubelab:history';
+
+/** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */
+const reads = new Set([
+  'store.range',
+  'store.watch',
+  'store.status',
+  'store.leaseTimeToLive',
+  'store.leaseLeases',
+  '/etcdserverpb.KV/Range',
+  '/etcdserverpb.Watch/Watch',
+  '/etcdserverpb.Cluster/MemberList',
+  '/etcdserverpb.Lease/LeaseTimeToLive',
+  '/etcdserverpb.Lease/LeaseLeases',
+  ...['Status', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`),
+]);
+
+/**
+ * chaos-0 writes and reads keys of its own to check the store. It needs neither other keys nor other
+ * methods, although it is an operator.
+ */
+const checker = {
+  commonName: 'kubelab:chaos-0',
+  methods: ['store.range', 'store.txn', 'store.watch', 'store.status'],
+  prefix: '/kubelab-verdict/',
+} as const;
+const prefixBytes = new TextEncoder().encode(checker.prefix);
+const checkerKeys = mergePermissions([
+  { type: 'readWrite', key: prefixBytes, rangeEnd: prefixEnd(prefixBytes) },
+]).write;
+
+/**
+ * Only reports whether this member knows a leader. Like `/healthz` it is open to
+ * every certificate of the cluster.
+ */
+const open = new Set(['/grpc.health.v1.Health/Check']);
+
+/**
+ * Returns the reason to refuse the method, or undefined if it is allowed. The detail is for people;
+ * etcd's clients get only etcd's text.
+ */
+export function refuseAccess(identity: Identity | undefined, method: string): StoreError | undefined {
+  if (open.has(method)) return undefined;
+  const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
+  if (!organizations.some((group) => groupsThatMayUse.includes(group)))
+    return denied(`${method} is for members of ${groupsThatMayUse.join(' or ')}; this is ${commonName}`);
+  if (commonName === outsider) return denied(`${commonName} may not use the store`);
+  if (readers.includes(commonName) && !reads.has(method))
+    return denied(`${method} may write; ${commonName} may only read`);
+  if (commonName === checker.commonName && !checker.methods.some((allowed) => allowed === method))
+    return denied(`${commonName} may not use ${method}`);
+  return undefined;
+}
+
+/**
+ * Returns the reason to refuse access to these keys, or undefined. `ranges` is
+ * called only if the keys matter.
+ */
+export function refuseKeys(
+  { commonName }: Identity,
+  ranges: () => readonly KeyRange[],
+): StoreError | undefined {
+  if (commonName !== checker.commonName || ranges().every((range) => covers(checkerKeys, range)))
+    return undefined;
+  return denied(`${commonName} may only use keys below ${checker.prefix}`);
+}
+
+/** The keys that a transaction compares, reads and writes. */
+export function rangesOf({ compare, success, failure }: TxnRequest): readonly KeyRange[] {
+  const operations = [...success, ...failure];
+  return [
+    ...compare,
+    ...operations.flatMap((operation) => (operation.type === 'txn' ? rangesOf(operation) : [operation])),
+  ];
+}
+
+function denied(detail: string): StoreError {
+  return storeError('permissionDenied', { detail });
+}

@@ -1,0 +1,41 @@
+import { StoreError, storeError, toWireError } from '@kubelab/store';
+import { type Message, noBytes, type RequestContext, type WireService } from '@kubelab/wire';
+import type { Caller, EtcdServer } from '../../etcd-server.js';
+import { refuseAccess } from './access.js';
+
+/** Lists and changes the members over packages/wire, for the supervisor. etcdctl does the same over gRPC. */
+export function memberService(server: EtcdServer): WireService {
+  const answering =
+    (answer: (head: unknown, caller: Caller) => Promise<object>) =>
+    async ({ head }: Message, { peer, trace, signal }: RequestContext): Promise<Message> => {
+      try {
+        return {
+          head: await answer(head, { identity: peer, token: undefined, trace, signal }),
+          payload: noBytes,
+        };
+      } catch (error) {
+        throw error instanceof StoreError ? toWireError(error) : error;
+      }
+    };
+  return {
+    authorize: (peer, method) => {
+      const refused = refuseAccess(peer, method);
+      if (refused !== undefined) throw toWireError(refused);
+    },
+    unary: {
+      'store.memberList': answering((_head, caller) => server.memberList({ linearizable: true }, caller)),
+      'store.memberAddLearner': answering((head, caller) =>
+        server.memberAdd({ peerUrls: [textIn(head, 'url')], isLearner: true }, caller),
+      ),
+      'store.memberPromote': answering((head, caller) => server.memberPromote(textIn(head, 'id'), caller)),
+      'store.memberRemove': answering((head, caller) => server.memberRemove(textIn(head, 'id'), caller)),
+      'store.moveLeader': answering((head, caller) => server.moveLeader(textIn(head, 'id'), caller)),
+    },
+  };
+}
+
+function textIn(head: unknown, name: string): string {
+  const value: unknown = typeof head === 'object' && head !== null ? Reflect.get(head, name) : undefined;
+  if (typeof value !== 'string') throw storeError('invalidArgument', { detail: `${name} must be a text` });
+  return value;
+}

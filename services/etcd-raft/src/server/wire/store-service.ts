@@ -1,0 +1,150 @@
+import {
+  BytesError,
+  decodeLeaseGrant,
+  decodeLeaseId,
+  decodeRange,
+  decodeTxn,
+  decodeWatch,
+  describeStoreMessage,
+  encodeLeaseGrantResponse,
+  encodeLeasesResponse,
+  encodeRangeResponse,
+  encodeTimeToLiveResponse,
+  encodeTxnResponse,
+  type KeyRange,
+  StoreError,
+  storeError,
+  toWireError,
+} from '@kubelab/store';
+import { type Message, noBytes, type RequestContext, type WireService } from '@kubelab/wire';
+import type { Caller, EtcdServer } from '../../etcd-server.js';
+import { rangesOf, refuseAccess, refuseKeys } from './access.js';
+import { serveWatch } from './watch-session.js';
+
+export interface StoreServiceOptions {
+  readonly server: EtcdServer;
+  /** Name of the leader, as clients know it, if another member leads; otherwise undefined. */
+  readonly leaderElsewhere: () => string | undefined;
+}
+
+type Answer = (request: Message, caller: Caller) => Promise<Message>;
+
+/**
+ * Serves the store over packages/wire, for apiservers and operators. Errors are StoreErrors, mapped as in
+ * packages/store. A follower forwards writes and names the leader in the head of its response, so that the
+ * client sends the next one there.
+ */
+export function storeService({ server, leaderElsewhere }: StoreServiceOptions): WireService {
+  const answering =
+    (answer: Answer) =>
+    async (request: Message, context: RequestContext): Promise<Message> => {
+      try {
+        return await answer(request, new WireCaller(context));
+      } catch (error) {
+        throw refusal(error, leaderElsewhere());
+      }
+    };
+  const payload = (bytes: Uint8Array): Message => ({ head: null, payload: bytes });
+  const written = (bytes: Uint8Array): Message => {
+    const leader = leaderElsewhere();
+    return { head: leader === undefined ? null : { leader }, payload: bytes };
+  };
+  return {
+    authorize: (peer, method) => {
+      const refused = refuseAccess(peer, method);
+      if (refused !== undefined) throw toWireError(refused);
+    },
+    describe: describeStoreMessage,
+    unary: {
+      'store.range': answering(async (request, caller) => {
+        const range = decodeRange(request.payload);
+        admitKeys(caller, () => [range]);
+        return payload(encodeRangeResponse(await server.range(range, caller)));
+      }),
+      'store.txn': answering(async (request, caller) => {
+        admitKeys(caller, () => rangesOf(decodeTxn(request.payload)));
+        return written(encodeTxnResponse(await server.txn(request.payload, caller)));
+      }),
+      'store.compact': answering(async ({ head }, caller) => {
+        await server.compact(readCompact(head), caller);
+        return written(noBytes);
+      }),
+      'store.leaseGrant': answering(async (request, caller) =>
+        written(encodeLeaseGrantResponse(await server.leaseGrant(decodeLeaseGrant(request.payload), caller))),
+      ),
+      'store.leaseRevoke': answering(async (request, caller) => {
+        await server.leaseRevoke(decodeLeaseId(request.payload).id, caller);
+        return written(noBytes);
+      }),
+      'store.leaseKeepAlive': answering(async (request, caller) => {
+        const { id } = decodeLeaseId(request.payload);
+        return written(encodeLeaseGrantResponse(await server.leaseKeepAlive(id, caller)));
+      }),
+      'store.leaseTimeToLive': answering(async (request, caller) =>
+        payload(
+          encodeTimeToLiveResponse(await server.leaseTimeToLive(decodeLeaseId(request.payload), caller)),
+        ),
+      ),
+      'store.leaseLeases': answering(async (_request, caller) =>
+        payload(encodeLeasesResponse(await server.leaseLeases(caller))),
+      ),
+      'store.status': answering(async (_request, caller) => ({
+        head: await server.status(caller),
+        payload: noBytes,
+      })),
+    },
+    stream: {
+      'store.watch': async (stream, request, context) => {
+        try {
+          const caller = new WireCaller(context);
+          const watch = decodeWatch(request.payload);
+          admitKeys(caller, () => [watch]);
+          await serveWatch({ server, stream, request: watch, caller });
+        } catch (error) {
+          throw refusal(error, undefined);
+        }
+      },
+    },
+  };
+}
+
+function admitKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): void {
+  const refused = identity === undefined ? undefined : refuseKeys(identity, ranges);
+  if (refused !== undefined) throw refused;
+}
+
+/** A class, because V8 creates object literals with a getter slowly. */
+class WireCaller implements Caller {
+  readonly identity: Caller['identity'];
+  readonly token = undefined;
+  readonly trace: string | undefined;
+  readonly #context: RequestContext;
+
+  constructor(context: RequestContext) {
+    this.identity = context.peer;
+    this.trace = context.trace;
+    this.#context = context;
+  }
+
+  /** Created on demand, because few callers need it and it costs more than the rest of a request. */
+  get signal(): AbortSignal {
+    return this.#context.signal;
+  }
+}
+
+function readCompact(head: unknown): { readonly revision: number; readonly physical: boolean } {
+  const field = (name: string): unknown =>
+    typeof head === 'object' && head !== null ? Reflect.get(head, name) : undefined;
+  const revision = field('revision');
+  if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
+    throw storeError('invalidArgument', { detail: 'revision is a whole number from 1 on' });
+  return { revision, physical: field('physical') === true };
+}
+
+/** `leader` tells the client which member to ask instead. */
+function refusal(error: unknown, leader: string | undefined): unknown {
+  if (error instanceof StoreError) return toWireError(error, leader);
+  if (error instanceof BytesError)
+    return toWireError(storeError('invalidArgument', { detail: error.message }));
+  return error;
+}

@@ -2,7 +2,7 @@ import type { Configuration, MembershipChange } from '../src/contract.js';
 import { decodeConfigurationData } from '../src/raft/configuration.js';
 import { RaftLog } from '../src/raft/log.js';
 import { Raft } from '../src/raft/raft.js';
-import type { Entry, HardState, RaftConfig, RaftMessage } from '../src/raft/types.js';
+import type { Entry, HardState, RaftConfig, RaftMessage, ReadState } from '../src/raft/types.js';
 
 export const members = ['a', 'b', 'c'];
 const fresh: HardState = { term: 0, votedFor: undefined, commit: 0 };
@@ -45,9 +45,11 @@ export function member(id: string, saved: Saved = {}): Raft {
   );
 }
 
-/** Persists everything at once, and returns all messages. */
-export function settle(raft: Raft): RaftMessage[] {
-  const sent: RaftMessage[] = [];
+/** Persists and applies everything at once. Returns the rest of each Ready. */
+export function processReady(raft: Raft) {
+  const messages: RaftMessage[] = [];
+  const readStates: ReadState[] = [];
+  const snapshotsWanted: string[] = [];
   while (raft.hasReady(true)) {
     const ready = raft.takeReady(true);
     raft.persisted(ready);
@@ -55,9 +57,16 @@ export function settle(raft: Raft): RaftMessage[] {
       if (type === 'configuration') raft.applyConfiguration(decodeConfigurationData(data).configuration);
     const applied = ready.committed.at(-1);
     if (applied !== undefined) raft.appliedTo(applied.index);
-    sent.push(...ready.messages, ...ready.messagesAfterPersist);
+    messages.push(...ready.messages, ...ready.messagesAfterPersist);
+    readStates.push(...ready.readStates);
+    snapshotsWanted.push(...ready.snapshotsWanted);
   }
-  return sent;
+  return { messages, readStates, snapshotsWanted };
+}
+
+/** Persists and applies everything at once, and returns all messages. */
+export function settle(raft: Raft): RaftMessage[] {
+  return processReady(raft).messages;
 }
 
 /** Delivers messages until there are none left. `passes` can drop some of them. */
@@ -70,7 +79,7 @@ export function exchange(
     if (messages.length === 0) return;
     for (const message of messages) rafts.find((raft) => raft.id === message.to)?.step(message);
   }
-  throw new Error('they do not come to an end');
+  throw new Error('the members still send messages after 200 rounds');
 }
 
 /** Ticks all members and delivers their messages, `ticks` times. */

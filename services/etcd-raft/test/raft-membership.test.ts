@@ -12,25 +12,22 @@ const configurationOf = (raft: Raft) => {
   return { voters: voters.join(''), outgoing: votersOutgoing.join(''), learners: learners.join('') };
 };
 
-t.test(
-  'one voter more or less is gone to directly, more at once by way of a joint configuration (6)',
-  async (t) => {
-    const now = votersOf('a', 'b', 'c');
-    t.same(changed(now, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
-    t.same(changed(now, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
-    t.same(
-      changed(now, [
-        { type: 'remove', id: 'c' },
-        { type: 'addVoter', id: 'd' },
-      ]),
-      {
-        voters: ['a', 'b', 'd'],
-        votersOutgoing: ['a', 'b', 'c'],
-        learners: [],
-      },
-    );
-  },
-);
+t.test('a change of one voter applies directly; a larger one needs a joint configuration (6)', async (t) => {
+  const now = votersOf('a', 'b', 'c');
+  t.same(changed(now, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
+  t.same(changed(now, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
+  t.same(
+    changed(now, [
+      { type: 'remove', id: 'c' },
+      { type: 'addVoter', id: 'd' },
+    ]),
+    {
+      voters: ['a', 'b', 'd'],
+      votersOutgoing: ['a', 'b', 'c'],
+      learners: [],
+    },
+  );
+});
 
 t.test('invalid changes are refused', async (t) => {
   const now = { ...votersOf('a'), learners: ['l'] };
@@ -84,18 +81,15 @@ t.test('a change that could cost the majority is refused while a voter does not 
   t.match(asked('promote', 'd'), { term: 1 }, 'three of four are there');
 });
 
-t.test(
-  'a leader that has committed nothing yet does not know who is there, and changes nothing',
-  async (t) => {
-    const rafts = ['a', 'b', 'c'].map((name) => member(name));
-    live(rafts, 10, ({ type }) => type !== 'appendReply');
-    const a = at(rafts, 'a');
-    t.equal(a.role, 'leader');
-    t.equal(change(a, { type: 'remove', id: 'b' }), 'changing');
-    live(rafts, 1);
-    t.match(change(a, { type: 'remove', id: 'b' }), { term: 1 });
-  },
-);
+t.test('a leader refuses membership changes until it has committed an entry', async (t) => {
+  const rafts = ['a', 'b', 'c'].map((name) => member(name));
+  live(rafts, 10, ({ type }) => type !== 'appendReply');
+  const a = at(rafts, 'a');
+  t.equal(a.role, 'leader');
+  t.equal(change(a, { type: 'remove', id: 'b' }), 'changing');
+  live(rafts, 1);
+  t.match(change(a, { type: 'remove', id: 'b' }), { term: 1 });
+});
 
 t.test('a learner gets the log and does not vote; after its promotion it does', async (t) => {
   const rafts = [...elected(), joiner('d')];
@@ -173,7 +167,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
   live(rafts, 40);
   t.ok(
     rest.every((raft) => raft.term <= 3),
-    'the removed one does not disturb',
+    'the removed member does not disrupt the others',
   );
 });
 

@@ -3,26 +3,23 @@ import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
 import { at, bytes, elected, entry, exchange, live, member, settle } from './raft-group.js';
 
-t.test(
-  'a member that hears nothing asks first, then stands, and wins with a majority (5.2, pre-vote)',
-  async (t) => {
-    const rafts = elected();
-    t.same(
-      rafts.map((raft) => raft.role),
-      ['leader', 'follower', 'follower'],
-    );
-    t.same(
-      rafts.map((raft) => raft.term),
-      [1, 1, 1],
-    );
-    t.same(
-      rafts.map((raft) => raft.leader),
-      ['a', 'a', 'a'],
-    );
-  },
-);
+t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
+  const rafts = elected();
+  t.same(
+    rafts.map((raft) => raft.role),
+    ['leader', 'follower', 'follower'],
+  );
+  t.same(
+    rafts.map((raft) => raft.term),
+    [1, 1, 1],
+  );
+  t.same(
+    rafts.map((raft) => raft.leader),
+    ['a', 'a', 'a'],
+  );
+});
 
-t.test('a pre-vote does not change the term, so a partitioned member does not disturb', async (t) => {
+t.test('a partitioned member asks for pre-votes without raising its term', async (t) => {
   const rafts = elected();
   const c = at(rafts, 'c');
   for (let tick = 0; tick < 50; tick += 1) {
@@ -41,7 +38,7 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
   t.same(settle(b), []);
 });
 
-t.test('if nobody listens at the address of the leader, voters campaign one after the other', async (t) => {
+t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
   const rafts = elected();
   const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
   for (const raft of [b, c]) raft.unreachable('a');
@@ -53,18 +50,15 @@ t.test('if nobody listens at the address of the leader, voters campaign one afte
   t.same([b.role, c.leader], ['leader', 'b']);
 });
 
-t.test(
-  'that nobody listens is a hint: who hears the leader refuses, and the leader is followed again',
-  async (t) => {
-    const rafts = elected();
-    const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
-    b.unreachable('c');
-    t.equal(b.leader, 'a', 'another than the leader');
-    c.unreachable('a');
-    live(rafts, 3);
-    t.same([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
-  },
-);
+t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
+  const rafts = elected();
+  const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
+  b.unreachable('c');
+  t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
+  c.unreachable('a');
+  live(rafts, 3);
+  t.same([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
+});
 
 t.test('a started member asks repeatedly for the leader until it finds one', async (t) => {
   const asked = (raft: Raft, ticks: number) => {
@@ -79,8 +73,8 @@ t.test('a started member asks repeatedly for the leader until it finds one', asy
   t.ok(asked(c, 10) >= 3, 'within one election timeout');
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 0, commit: 0, round: 1 });
   t.equal(c.leader, 'a');
-  t.equal(asked(c, 10), 0, 'a whole timeout for a leader that was heard');
-  t.equal(asked(c, 10), 2, 'then for none: it asks again sooner');
+  t.equal(asked(c, 10), 0, 'after a heartbeat it waits a whole election timeout');
+  t.equal(asked(c, 10), 2, 'once the leader is silent, it retries sooner');
   t.equal(
     asked(member('c', { config: { leaseMs: 1_000 } }), 10),
     0,
@@ -88,7 +82,7 @@ t.test('a started member asks repeatedly for the leader until it finds one', asy
   );
 });
 
-t.test('clients wait for a leader that may still answer by its lease', async (t) => {
+t.test('with leases, a follower keeps following an unreachable leader', async (t) => {
   const c = member('c', { config: { leaseMs: 1_000 } });
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 1, commit: 0, round: 1 });
   c.unreachable('a');
@@ -137,25 +131,34 @@ t.test('a leader counts its own copy only after it was written to its disk', asy
   for (const message of ready.messages) if (message.to === 'b') at(rafts, 'b').step(message);
   t.equal(a.log.commit, 1);
   for (const message of settle(at(rafts, 'b'))) a.step(message);
-  t.equal(a.log.commit, 1, 'one copy on a disk is no majority');
+  t.equal(a.log.commit, 1, 'one durable copy is not a majority');
   a.persisted(ready);
   t.equal(a.log.commit, 2);
 });
 
 t.test('conflicting entries are replaced by those of the leader (5.3)', async (t) => {
-  const stale = [entry(1, 1, 'lost'), entry(2, 1, 'lost too')];
-  const c = member('c', { hardState: { term: 1, votedFor: 'c', commit: 0 }, entries: stale });
-  const rafts = [...elected().slice(0, 2), c];
-  at(rafts, 'a').append([bytes('x')]);
-  for (let tick = 0; tick < 3; tick += 1) {
-    at(rafts, 'a').tick();
-    exchange(rafts);
-  }
-  t.equal(c.log.lastIndex, at(rafts, 'a').log.lastIndex);
-  t.equal(c.log.commit, at(rafts, 'a').log.commit);
+  const hardState = { term: 2, votedFor: undefined, commit: 0 };
+  const shared = entry(1, 1, 'shared');
+  const current = [shared, entry(2, 2, 'kept')];
+  const stale = [shared, entry(2, 1, 'lost'), entry(3, 1, 'lost'), entry(4, 1, 'lost')];
+  const a = member('a', { hardState, entries: current });
+  const b = member('b', { hardState, entries: current });
+  const c = member('c', { hardState, entries: stale });
+  live([a, b, c], 3);
+  t.same([a.role, a.term], ['leader', 3]);
+  const noOp = '';
+  t.same(
+    c.log.between(1, c.log.lastIndex).map(({ term, data }) => [term, Buffer.from(data).toString()]),
+    [
+      [1, 'shared'],
+      [2, 'kept'],
+      [3, noOp],
+    ],
+  );
+  t.equal(c.log.commit, 3);
 });
 
-t.test('the next heartbeat replaces a lost last AppendEntries', async (t) => {
+t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) => {
   const rafts = elected();
   at(rafts, 'a').append([bytes('x')]);
   exchange(rafts, (message) => message.type !== 'appendEntries');
@@ -226,7 +229,7 @@ t.test('a former leader that returns learns the new term', async (t) => {
   t.same(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
 });
 
-t.test('a leader hands over on request, at once and without losing entries (3.10)', async (t) => {
+t.test('leadership is transferred at once and without losing entries (3.10)', async (t) => {
   const rafts = elected();
   const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
   a.append([bytes('x')]);
@@ -237,18 +240,15 @@ t.test('a leader hands over on request, at once and without losing entries (3.10
   t.same(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
 });
 
-t.test(
-  'a transfer to one that does not answer ends after an election timeout, and the leader goes on',
-  async (t) => {
-    const rafts = elected();
-    const a = at(rafts, 'a');
-    t.equal(a.transferLeadership('nobody'), 'badTransferee');
-    a.transferLeadership('c');
-    live([a, at(rafts, 'b')], 11);
-    t.same([a.role, a.transferee], ['leader', undefined]);
-    t.match(a.append([bytes('y')]), { term: 1 });
-  },
-);
+t.test('a transfer to a silent member is abandoned after an election timeout', async (t) => {
+  const rafts = elected();
+  const a = at(rafts, 'a');
+  t.equal(a.transferLeadership('nobody'), 'badTransferee');
+  a.transferLeadership('c');
+  live([a, at(rafts, 'b')], 11);
+  t.same([a.role, a.transferee], ['leader', undefined]);
+  t.match(a.append([bytes('y')]), { term: 1 });
+});
 
 t.test('a leader with a stalled disk steps down, and does not campaign while it is stalled', async (t) => {
   const rafts = elected();
@@ -264,7 +264,7 @@ t.test('a leader with a stalled disk steps down, and does not campaign while it 
   t.equal(a.role, 'leader');
 });
 
-t.test('while the disk writes, other work continues, and promises wait', async (t) => {
+t.test('during a disk write, a follower answers heartbeats and delays acknowledgements', async (t) => {
   const rafts = elected();
   const b = at(rafts, 'b');
   const heartbeat = { type: 'heartbeat' as const, from: 'a', to: 'b', term: 1, commit: 1, round: 9 };
@@ -286,7 +286,7 @@ t.test('while the disk writes, other work continues, and promises wait', async (
   t.match(b.takeReady(true), { entries: [{ index: 2 }], messagesAfterPersist: [{ type: 'appendReply' }] });
 });
 
-t.test('a leader with a lease reads without asking, until the lease ends', async (t) => {
+t.test('a leader answers reads without heartbeats until its lease ends', async (t) => {
   let nowMs = 0;
   const rafts = elected({ leaseMs: 80, nowMs: () => nowMs });
   const a = at(rafts, 'a');

@@ -1,0 +1,85 @@
+import type { MembershipChange } from '../src/contract.js';
+import type { MembershipOutcome } from '../src/raft/leader.js';
+import { raftLimits } from '../src/raft/types.js';
+import { at, bytes, change, entry, member, votersOf } from './raft-group.js';
+import type { ScriptGroup } from './raft-script-group.js';
+import { describeState } from './raft-script-text.js';
+
+/** `options` holds the words of the form NAME=VALUE, and `args` the other words after the command's name. */
+type Command = (group: ScriptGroup, args: string[], options: Readonly<Record<string, string>>) => void;
+
+const hopsMax = 100;
+/** Twice the election timeout of `member`: no election timer runs longer. */
+const timeoutTicksMax = 20;
+
+/** raft-scripts/README.md describes each command. */
+const commands: Readonly<Record<string, Command>> = {
+  start(group, ids, { voters, term = '0', log, large }) {
+    const entries = (log?.split(',') ?? []).map((entryTerm, offset) => {
+      const size = offset + 1 === Number(large) ? raftLimits.appendBytesMax + 1 : 1;
+      return entry(offset + 1, Number(entryTerm), 'x'.repeat(size));
+    });
+    const hardState = { term: Number(term), votedFor: undefined, commit: 0 };
+    const configuration = votersOf(...(voters?.split(',') ?? ids));
+    for (const id of ids) group.rafts.push(member(id, { hardState, entries, configuration }));
+  },
+  tick(group, ids, { times = '1' }) {
+    for (const id of ids)
+      for (let tick = 0; tick < Number(times); tick += 1) group.act(id, (raft) => raft.tick());
+  },
+  timeout(group, ids) {
+    for (const id of ids)
+      group.act(id, (raft) => {
+        for (let tick = 0; tick < timeoutTicksMax && !raft.hasReady(true); tick += 1) raft.tick();
+      });
+  },
+  deliver(group, _args, { hops }) {
+    for (let hop = 0; hop < Number(hops ?? hopsMax) && !group.isQuiet; hop += 1) group.deliverHop();
+    if (hops === undefined && !group.isQuiet) throw new Error(`messages are in flight after ${hopsMax} hops`);
+  },
+  partition(group, ids) {
+    group.partitioned = ids;
+  },
+  heal(group) {
+    group.partitioned = [];
+  },
+  propose(group, [id = '', ...values]) {
+    group.act(id, (raft) => printRefusal(group, raft.append(values.map(bytes))));
+  },
+  'add-learner': changeOf('addLearner'),
+  promote: changeOf('promote'),
+  transfer(group, [id = '', to = '']) {
+    group.act(id, (raft) => printRefusal(group, raft.transferLeadership(to)));
+  },
+  read(group, [id = '', context]) {
+    group.act(id, (raft) => {
+      if (!raft.readIndex(Number(context))) group.print('refused');
+    });
+  },
+  compact(group, [id = '']) {
+    group.act(id, ({ log }) => log.compact(log.applied));
+  },
+  status(group, ids) {
+    for (const id of ids) group.print(`${id}: ${describeState(at(group.rafts, id)).join(' ')}`);
+  },
+};
+
+function changeOf(type: MembershipChange['type']): Command {
+  return (group, [leader = '', id = '']) =>
+    group.act(leader, (raft) => printRefusal(group, change(raft, { type, id })));
+}
+
+function printRefusal(group: ScriptGroup, outcome: MembershipOutcome | 'ok' | 'badTransferee'): void {
+  if (typeof outcome === 'string' && outcome !== 'ok') group.print(`refused: ${outcome}`);
+}
+
+/** Runs one command line of a script, and returns its output. */
+export function runCommand(group: ScriptGroup, line: string): string[] {
+  const [name = '', ...words] = line.split(' ');
+  const command = commands[name];
+  if (command === undefined) throw new Error(`unknown command: ${line}`);
+  const args = words.filter((word) => !word.includes('='));
+  const options = words.filter((word) => word.includes('=')).map((word) => word.split('='));
+  command(group, args, Object.fromEntries(options));
+  return group.takeOutput();
+}

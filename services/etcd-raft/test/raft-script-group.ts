@@ -1,0 +1,84 @@
+import type { Raft } from '../src/raft/raft.js';
+import type { RaftMessage, SnapshotMetadata } from '../src/raft/types.js';
+import { at, processReady } from './raft-group.js';
+import { describeMessage, describeState } from './raft-script-text.js';
+
+interface SnapshotMessage {
+  readonly type: 'snapshot';
+  readonly from: string;
+  readonly to: string;
+  readonly term: number;
+  readonly metadata: SnapshotMetadata;
+}
+
+/**
+ * Raft cores and the network between them, for scripts. Disks write at once. Messages stay in flight until
+ * the script delivers them, in the order in which they were sent.
+ */
+export class ScriptGroup {
+  readonly rafts: Raft[] = [];
+  /** Members that are cut off from the rest. They still reach each other. */
+  partitioned: readonly string[] = [];
+  #inFlight: (RaftMessage | SnapshotMessage)[] = [];
+  #output: string[] = [];
+
+  print(line: string): void {
+    this.#output.push(line);
+  }
+
+  takeOutput(): string[] {
+    return this.#output.splice(0);
+  }
+
+  /** Gives a member an input, processes its Ready, and prints how its state changed. */
+  act(id: string, input: (raft: Raft) => void): void {
+    const raft = at(this.rafts, id);
+    const before = describeState(raft);
+    input(raft);
+    const { messages, snapshotsWanted, readStates } = processReady(raft);
+    this.#inFlight.push(...messages, ...snapshotsWanted.map((to) => snapshotOf(raft, to)));
+    const changes = describeState(raft).filter((part) => !before.includes(part));
+    if (changes.length > 0) this.print(`  ${id}: ${changes.join(' ')}`);
+    for (const { context, index } of readStates)
+      this.print(`  ${id}: read ${context} may be answered at index ${index}`);
+  }
+
+  get isQuiet(): boolean {
+    return this.#inFlight.length === 0;
+  }
+
+  /** Delivers the messages that are in flight. The replies stay in flight. */
+  deliverHop(): void {
+    for (const message of this.#inFlight.splice(0)) {
+      const isLost = this.partitioned.includes(message.from) !== this.partitioned.includes(message.to);
+      const text = message.type === 'snapshot' ? describeSnapshot(message) : describeMessage(message);
+      this.print(isLost ? `${text} (lost)` : text);
+      if (message.type === 'snapshot') this.#deliverSnapshot(message, isLost);
+      else if (!isLost) this.act(message.to, (raft) => raft.step(message));
+    }
+  }
+
+  /** Makes the same calls as src/server/replication/snapshots.ts on both members. */
+  #deliverSnapshot({ from, to, term, metadata }: SnapshotMessage, isLost: boolean): void {
+    let receivedIndex: number | undefined;
+    this.act(to, (raft) => {
+      if (isLost || !raft.leaderHeard(from, term)) return;
+      if (metadata.index > raft.log.commit) {
+        raft.beginRestore();
+        raft.restored(metadata);
+      }
+      raft.acknowledge(raft.log.commit);
+      receivedIndex = metadata.index;
+    });
+    this.act(from, (raft) => raft.snapshotSent(to, receivedIndex));
+  }
+}
+
+/** Scripts compact a log up to its applied index, and do not change the configuration after that. */
+function snapshotOf({ id, term, log, configuration }: Raft, to: string): SnapshotMessage {
+  return { type: 'snapshot', from: id, to, term, metadata: { ...log.snapshot, configuration } };
+}
+
+function describeSnapshot({ from, to, term, metadata }: SnapshotMessage): string {
+  return `${from} -> ${to} snapshot term=${term} last=${metadata.index}@${metadata.term}`;
+}

@@ -1,0 +1,66 @@
+import type { Configuration } from '../src/contract.js';
+import type { Raft } from '../src/raft/raft.js';
+import type { Entry, RaftMessage } from '../src/raft/types.js';
+
+/* The output of the Raft scripts. raft-scripts/README.md explains the notation. */
+
+const position = (index: number, term: number) => `${index}@${term}`;
+const listOf = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));
+
+export function describeMessage(message: RaftMessage): string {
+  const { from, to, type, term } = message;
+  return `${from} -> ${to} ${type} term=${term} ${fieldsOf(message)}`.trimEnd();
+}
+
+function fieldsOf(message: RaftMessage): string {
+  switch (message.type) {
+    case 'preVote':
+      return `last=${position(message.lastIndex, message.lastTerm)}`;
+    case 'requestVote':
+      return `last=${position(message.lastIndex, message.lastTerm)}${message.transfer ? ' transfer' : ''}`;
+    case 'preVoteReply':
+    case 'requestVoteReply':
+      return message.granted ? 'granted' : 'refused';
+    case 'appendEntries': {
+      const { prevIndex, prevTerm, entries, commit } = message;
+      return `prev=${position(prevIndex, prevTerm)} [${listOf(entries).join(' ')}] commit=${commit}`;
+    }
+    case 'appendReply':
+      return message.ok
+        ? `match=${message.matchIndex}`
+        : `rejected=${message.rejectedIndex} hint=${position(message.hintIndex, message.hintTerm)}`;
+    case 'heartbeat':
+      return `commit=${message.commit} round=${message.round}`;
+    case 'heartbeatReply':
+      return `round=${message.round}`;
+    case 'commit':
+      return `commit=${message.commit}`;
+    case 'readIndex':
+      return `read=${message.context}`;
+    case 'readIndexReply':
+      return `read=${message.context} index=${message.index}`;
+    case 'timeoutNow':
+      return '';
+    default:
+      return message satisfies never;
+  }
+}
+
+/** A member's state in parts. After each step the scripts print the parts that changed. */
+export function describeState({ role, term, log, configuration }: Raft): string[] {
+  const snapshot = log.snapshot.index === 0 ? [] : [`..${position(log.snapshot.index, log.snapshot.term)}`];
+  const entries = listOf(log.between(log.firstIndex, log.lastIndex));
+  return [
+    `${role} term=${term}`,
+    `log=[${[...snapshot, ...entries].join(' ')}]`,
+    `commit=${log.commit}`,
+    describeConfiguration(configuration),
+  ];
+}
+
+function describeConfiguration(configuration: Configuration): string {
+  return (['voters', 'votersOutgoing', 'learners'] as const)
+    .filter((group) => configuration[group].length > 0)
+    .map((group) => `${group}=${configuration[group].join(',')}`)
+    .join(' ');
+}

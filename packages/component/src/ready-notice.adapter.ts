@@ -2,9 +2,12 @@ import { closeSync, fstatSync, writeSync } from 'node:fs';
 import type { RunningComponent } from './contract.js';
 import { FlagError } from './flags.js';
 
-/** Up to this one they stay open: their number would go to another file, which then gets the logs. */
+/**
+ * Descriptors 0 to 2 are never closed. The next file to be opened would reuse the number and receive the
+ * logs.
+ */
 const standardErrorFd = 2;
-/** `ready()` is only asked this often until it is true for the first time. */
+/** Interval at which `ready()` is polled until it first returns true. */
 const everyMs = 50;
 
 /**
@@ -18,7 +21,7 @@ export function announceReady(fd: number, running: Pick<RunningComponent, 'role'
     try {
       writeSync(fd, `${running.role()}\n`);
     } catch {
-      // EPIPE: nobody waits any more.
+      // EPIPE: the reader has closed its end.
     }
     if (fd > standardErrorFd) closeSync(fd);
   };

@@ -28,8 +28,8 @@ interface AuthorityFile {
 
 const clusterAuthority: AuthorityFile = { file: 'ca', commonName: 'kubelab-ca' };
 /**
- * Extension servers believe the headers X-Remote-User of whoever has a certificate of this authority. So it
- * is not the one that signs the certificates of users.
+ * Extension servers trust the X-Remote-User header of any client with a certificate of this authority. So a
+ * different authority signs the certificates of users.
  */
 const frontProxyAuthority: AuthorityFile = { file: 'front-proxy-ca', commonName: 'front-proxy-ca' };
 const frontProxyClient: CertificateRequest = {

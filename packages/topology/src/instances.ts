@@ -26,7 +26,7 @@ export function numbersOf(shape: Shape, description: Description): readonly numb
   return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);
 }
 
-/** Returns the instances of a cluster in the order of the kinds. Those of one node stand together. */
+/** Returns the instances of a cluster in the order of the kinds. Those of one node are adjacent. */
 export function instancesOf(shape: Shape): Instance[] {
   const all = descriptions.flatMap((description) =>
     numbersOf(shape, description).map((index) => ({ name: nameOf(description, index), index, description })),

@@ -55,7 +55,7 @@ export function dependentsOf(kind: string): ComponentKind[] {
   return descriptions.flatMap((other) => (kindsBefore(other).includes(kind) ? [other.kind] : []));
 }
 
-/** Returns 0 for a kind that nobody waits for, and otherwise more than for any kind that waits for it. */
+/** Returns 0 for a kind without dependents, and otherwise one more than the highest stage among them. */
 export function stopStageOf(kind: string): number {
   return Math.max(-1, ...dependentsOf(kind).map(stopStageOf)) + 1;
 }

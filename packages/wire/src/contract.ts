@@ -137,7 +137,7 @@ export interface DialOptions {
   /**
    * Tried in turn, starting at a random one. After each round of failures there is a delay with
    * exponential backoff and full jitter. If the connected server is taken off the list, its requests are
-   * completed, its streams fail with `unavailable`, and the client goes on with another one.
+   * completed, its streams fail with `unavailable`, and the client continues with another one.
    */
   readonly addresses: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;

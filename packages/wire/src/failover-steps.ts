@@ -8,7 +8,7 @@ const reasons: Readonly<Record<ConnectionLoss, string>> = {
   leaving: 'it announces that it stops',
 };
 
-/** Records how a client loses its server and goes on with another one, for the stories of incidents. */
+/** Records how a client loses its server and fails over to another one, for the stories of incidents. */
 export class FailoverSteps {
   readonly #telemetry: Telemetry;
   readonly #subject: string;

@@ -28,12 +28,12 @@ export class ObservedTime {
   }
 }
 
-/** Looks within one timeout: as many may be missed before it takes twice as long. */
+/** Number of looks within one timeout. If that many are missed, the timeout takes twice as long. */
 const looks = 10;
 
 /**
- * Calls back when `timeoutMs` have been observed. What came in while this process could not run is read
- * first: an answer that waits in a socket is never late.
+ * Calls back when `timeoutMs` have been observed. Input that arrived while this process could not run is
+ * read first, so a response that waits in a socket does not time out.
  */
 export function observedTimeout(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,

@@ -1,7 +1,7 @@
 import type { MemberId } from '@kubelab/store';
 
 /**
- * The interface between the replicated log (src/raft, src/wal, src/server/replication/raft-node.ts) and the state that it
+ * The interface between the replicated log (src/raft, src/wal, src/server/replication) and the state that it
  * replicates (src/state, src/mvcc). The log treats entries as bytes. The state machine knows
  * nothing of terms, peers or disks.
  */
@@ -15,7 +15,7 @@ export interface StateMachine {
    */
   apply(index: number, data: Uint8Array): unknown;
   /**
-   * A configuration entry takes effect, and changes who votes and who learns. `context` comes from
+   * A configuration entry takes effect, and changes the voters and learners. `context` comes from
    * changeMembership() and holds the state machine's data about members, such as names and addresses; it
    * is empty for the entry that leaves a joint configuration. The index counts as applied, as with
    * apply(). A new cluster starts with such a call at index 1, the same on each of its first members, with

@@ -31,7 +31,7 @@ export interface Caller {
 
 /**
  * One member's interface to its clients, with the semantics of etcd v3. Two protocols use it: packages/wire
- * (src/server/wire/store-service.ts) and gRPC (src/gateway). All errors are StoreErrors with etcd's texts. Like
+ * (src/server/wire) and gRPC (src/gateway). All errors are StoreErrors with etcd's texts. Like
  * etcd, a member forwards writes and leases to the leader, so any member can serve any client.
  */
 export interface EtcdServer {

@@ -239,7 +239,8 @@ export class Group {
   }
 
   /**
-   * Does what RaftNode does in its loop (services/etcd-raft/src/server/replication/raft-node.ts), one member at a time.
+   * Does what RaftNode does in its loop (services/etcd-raft/src/server/replication/raft-node.ts), one member
+   * at a time.
    */
   #settle(member: Member): void {
     const { raft } = member;

@@ -49,7 +49,7 @@ interface Watcher {
   readonly sink: WatchSink;
   readonly progressNotify: boolean;
   state: WatchState;
-  /** Where the watch continues. For a synced watch, `#published` determines it. */
+  /** The watch continues from here. For a synced watch, `#published` determines it. */
   position: Position;
   progressRequested: boolean;
   /** The watch has received nothing since the last tick(). */

@@ -14,8 +14,8 @@ export class ElectionTimer {
   #timeout = 0;
   /**
    * True if no leader can be alive: this member has heard from none since its start, or the leader's process
-   * ended. It then asks for pre-votes soon, and soon again. That disturbs nobody, because members that hear
-   * from a leader refuse. Always false with leader leases.
+   * ended. It then asks for pre-votes at short intervals. That is harmless, because members that hear from a
+   * leader refuse. Always false with leader leases.
    */
   #isLeaderless: boolean;
   /**

@@ -123,7 +123,7 @@ export class AuthStore {
     return [...this.#roles.keys()].sort();
   }
 
-  /* ------------------------------------------------------------ who may what */
+  /* ------------------------------------------------------------ authorization */
 
   /** Refuses a request without a user, with an unknown user, or admitted before the last change. */
   checkUser(principal: Principal): StoreError | undefined {

@@ -26,19 +26,19 @@ t.test(
   async (t) => {
     const correlator = new EventCorrelator();
     const name = names();
-    const told = Array.from({ length: 12 }, (_, index) =>
+    const correlated = Array.from({ length: 12 }, (_, index) =>
       correlator.correlate(event(`pod ${index}`), index * 1_000, name),
     );
     t.same(
-      told.slice(0, 9).map(({ message }) => message),
+      correlated.slice(0, 9).map(({ message }) => message),
       Array.from({ length: 9 }, (_, index) => `pod ${index}`),
     );
     t.same(
-      told.slice(9).map(({ message }) => message),
+      correlated.slice(9).map(({ message }) => message),
       ['pod 9', 'pod 10', 'pod 11'].map((text) => `(combined from similar events): ${text}`),
     );
-    t.same(new Set(told.slice(9).map(({ known }) => known.name)).size, 1);
-    t.equal(told[11]?.known.count, 3);
+    t.same(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
+    t.equal(correlated[11]?.known.count, 3);
     const apart = correlator.correlate(event('pod 0', 'db'), 12_000, name);
     t.equal(apart.message, 'pod 0', 'of another object they are not');
   },

@@ -35,18 +35,18 @@ t.test('changes during an interruption are reported as if there was none', async
     close: async () => undefined,
   };
   const informer = new Informer<ConfigMap>(new Client(transport), configMapKind, { world, log });
-  const told: string[] = [];
+  const changes: string[] = [];
   const describe = ({ metadata }: ConfigMap) => `${metadata.name}/${metadata.uid}`;
   informer.handle({
-    changed: (now, old) => told.push(old === undefined ? `+${describe(now)}` : `~${describe(now)}`),
-    deleted: (old) => told.push(`-${describe(old)}`),
+    changed: (now, old) => changes.push(old === undefined ? `+${describe(now)}` : `~${describe(now)}`),
+    deleted: (old) => changes.push(`-${describe(old)}`),
   });
   informer.start();
-  await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => told.length === 4 });
-  t.same(told.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
+  await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
+  t.same(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
   there = [map('same', 'a', 1), map('changed', 'b', 5), map('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
-  t.same(told, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'another uid is another object');
+  t.same(changes, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'another uid is another object');
   t.same(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
   informer.stop();
 });

@@ -24,7 +24,7 @@ t.test(
         metrics
           .text()
           .split('\n')
-          .find((one) => one.startsWith(`${line} `))
+          .find((sample) => sample.startsWith(`${line} `))
           ?.split(' ')[1],
       );
     world.timers.setTimeout(() => {

@@ -26,8 +26,8 @@ function decide(index: PolicyIndex, connection: Connection, direction: Direction
   for (const { key, rules } of policies) {
     const rule = rules.findIndex(
       ({ peers, ports }) =>
-        (ports === undefined || ports.some((one) => includesPort(one, target, connection))) &&
-        (peers === undefined || peers.some((one) => index.isPeer(one, namespace, other))),
+        (ports === undefined || ports.some((port) => includesPort(port, target, connection))) &&
+        (peers === undefined || peers.some((peer) => index.isPeer(peer, namespace, other))),
     );
     if (rule >= 0) return { allowed: true, reason: 'rule', policy: key, rule };
   }
@@ -36,8 +36,8 @@ function decide(index: PolicyIndex, connection: Connection, direction: Direction
 
 function isItself(from: Party, to: Party): boolean {
   if (!('pod' in from && 'pod' in to)) return false;
-  const [one, other] = [from.pod.metadata, to.pod.metadata];
-  return one.namespace === other.namespace && one.name === other.name;
+  const [sender, receiver] = [from.pod.metadata, to.pod.metadata];
+  return sender.namespace === receiver.namespace && sender.name === receiver.name;
 }
 
 /** Tells whether `party` is the node on which the pod `other` runs: the kubelet's probes come from there. */

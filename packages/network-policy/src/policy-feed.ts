@@ -57,8 +57,8 @@ export class PolicyFeed {
     this.#slices = slices;
     const changed = () => this.#changed();
     this.#policies.handle({ changed: () => this.#watchPods() });
-    for (const one of [this.#policies, this.#pods, this.#namespaces, slices])
-      one.handle({ changed, deleted: changed });
+    for (const informer of [this.#policies, this.#pods, this.#namespaces, slices])
+      informer.handle({ changed, deleted: changed });
     this.#nodes?.handle({
       changed: (node, old) => {
         if (JSON.stringify(node.status?.addresses) !== JSON.stringify(old?.status?.addresses)) changed();
@@ -72,13 +72,13 @@ export class PolicyFeed {
   }
 
   stop(): void {
-    for (const one of [this.#policies, ...this.#onDemand]) one.stop();
+    for (const informer of [this.#policies, ...this.#onDemand]) informer.stop();
   }
 
   /** Resolves when everything has been read that current() needs at first. */
   async whenSynced(): Promise<void> {
     await this.#policies.whenSynced();
-    if (this.#isNeeded) await Promise.all(this.#onDemand.map((one) => one.whenSynced()));
+    if (this.#isNeeded) await Promise.all(this.#onDemand.map((informer) => informer.whenSynced()));
   }
 
   /** False while current() does not know yet what the policies are about. */
@@ -127,9 +127,9 @@ export class PolicyFeed {
   #watchPods(): void {
     if (this.#watchesPods) return;
     this.#watchesPods = true;
-    for (const one of this.#onDemand) {
-      one.start();
-      void one.whenSynced().then(() => this.#changed());
+    for (const informer of this.#onDemand) {
+      informer.start();
+      void informer.whenSynced().then(() => this.#changed());
     }
   }
 }

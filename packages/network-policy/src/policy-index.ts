@@ -61,7 +61,7 @@ export class PolicyIndex {
       if (others === undefined) this.#policies.set(compiled.namespace, [compiled]);
       else others.push(compiled);
     }
-    this.#namespaces = new Map(namespaces.map((one) => [one.metadata.name, one]));
+    this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
     this.dnsServers = dnsServers(slices);
     this.ingressServers = ingressServers(slices);
     const running = pods.filter((pod) => hasOwnNetwork(pod) && !isOver(pod));
@@ -81,7 +81,10 @@ export class PolicyIndex {
   /** Returns the target of a connection to this address, with the port that policies know it by. */
   targetAt(address: string, port: number): { readonly to: Party; readonly port: number } {
     for (const { pod, ports } of [...this.dnsServers, ...this.ingressServers]) {
-      const found = pod.status?.podIP === address ? ports.find((one) => one.port === port) : undefined;
+      const found =
+        pod.status?.podIP === address
+          ? ports.find((containerPort) => containerPort.port === port)
+          : undefined;
       if (found !== undefined) return { to: { pod }, port: found.known };
     }
     return { to: this.partyAt(address), port };
@@ -171,7 +174,7 @@ export function isSelected(
 }
 
 function isInBlock({ cidr, except }: Extract<Peer, { kind: 'block' }>, address: IpAddress): boolean {
-  return containsIp(cidr, address) && !except.some((one) => containsIp(one, address));
+  return containsIp(cidr, address) && !except.some((excluded) => containsIp(excluded, address));
 }
 
 /**
@@ -187,6 +190,6 @@ export function includesPort(
   if (ports.protocol !== protocol) return false;
   if ('first' in ports) return port >= ports.first && port <= ports.last;
   return (target?.ports ?? []).some(
-    (one) => one.name === ports.name && one.protocol === protocol && one.number === port,
+    (declared) => declared.name === ports.name && declared.protocol === protocol && declared.number === port,
   );
 }

@@ -66,10 +66,10 @@ function podOf(
   address: string,
   ports: readonly { readonly name: string; readonly protocol: string; readonly known: number }[],
 ): Pod {
-  const declared = ports.map((one) => ({
-    name: one.name,
-    protocol: one.protocol,
-    containerPort: one.known,
+  const declared = ports.map((port) => ({
+    name: port.name,
+    protocol: port.protocol,
+    containerPort: port.known,
   }));
   return {
     apiVersion: 'v1',

@@ -235,17 +235,17 @@ t.test('current labels of pods and namespaces count', async (t) => {
     }),
   ];
   const relabelled = (key: string, pod: string): readonly Pod[] =>
-    pods.map((one) =>
-      `${one.metadata.namespace}/${one.metadata.name}` === key
-        ? { ...one, metadata: { ...one.metadata, labels: { pod } } }
-        : one,
+    pods.map((member) =>
+      `${member.metadata.namespace}/${member.metadata.name}` === key
+        ? { ...member, metadata: { ...member.metadata, labels: { pod } } }
+        : member,
     );
   const byAddress = (changed: Parameters<typeof ask>[2], question: string) =>
     ask(rules, question, changed).allowed;
   t.equal(byAddress({ pods, namespaces }, 'y/c -> x/b:80'), true);
-  const renamed = namespaces.map((one) => ({
-    ...one,
-    metadata: { ...one.metadata, labels: { ns: 'other' } },
+  const renamed = namespaces.map((namespace) => ({
+    ...namespace,
+    metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
   t.equal(byAddress({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
   const [source, target] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];

@@ -151,8 +151,8 @@ t.test('the suggested command allows all ports of the Service', async (t) => {
     ...{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'default' } },
     spec: { ports: [{ port: 443 }, { port: 80 }] },
   };
-  const told = await loadBalancers?.ensure(service, []).catch(String);
-  t.same(String(told).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
+  const refusal = await loadBalancers?.ensure(service, []).catch(String);
+  t.same(String(refusal).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
 });
 
 t.test('after a change of the range, Services get new addresses', async (t) => {

@@ -11,7 +11,7 @@ const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', '
 /** Returns a definition's kind in a served version, or undefined if there is none. */
 export function customKind({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
   const established = (status?.conditions ?? []).some(
-    (one) => one.type === 'Established' && one.status === 'True',
+    (condition) => condition.type === 'Established' && condition.status === 'True',
   );
   const versions = (spec?.versions ?? []).filter(({ served }) => served);
   const version = versions.find(({ storage }) => storage) ?? versions[0];
@@ -50,7 +50,7 @@ export function findCustomKind(
   group: string,
   kind: string,
 ): KindInfo | undefined {
-  return customKinds(context).find((one) => one.group === group && one.kind === kind);
+  return customKinds(context).find((info) => info.group === group && info.kind === kind);
 }
 
 /**

@@ -214,7 +214,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   const status = async () => (await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
   await lab.advance(20_000);
   t.match(
-    (await status())?.conditions?.find((one) => one.type === 'ScalingLimited'),
+    (await status())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
     { status: 'True', reason: 'TooManyReplicas' },
   );
   perPod = 5;
@@ -222,7 +222,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   t.equal(await replicas(), 5, 'stabilized');
   await lab.until('one', async () => (await replicas()) === 1, 400_000);
   t.match(
-    (await status())?.conditions?.find((one) => one.type === 'ScalingActive'),
+    (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
   );
   t.match((await status())?.currentMetrics, [
@@ -286,7 +286,7 @@ t.test('metrics of pods, of other objects, and from outside the cluster', async 
   installed = false;
   await lab.advance(40_000);
   t.match(
-    (await status())?.conditions?.find((one) => one.type === 'ScalingActive'),
+    (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     {
       status: 'False',
       reason: 'FailedGetPodsMetric',
@@ -308,7 +308,7 @@ t.test('without a metrics API the autoscaler reports that, and keeps the size', 
   t.equal((await cluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas, 2);
   const { status } = await cluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
   t.match(
-    status?.conditions?.find((one) => one.type === 'ScalingActive'),
+    status?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'False', reason: 'FailedGetResourceMetric' },
   );
 });

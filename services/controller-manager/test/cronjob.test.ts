@@ -140,9 +140,11 @@ t.test(
       t.same(await jobs(cluster), left(cluster), what);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
       t.same(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
-      const said = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'UnexpectedJob');
+      const events = (await cluster.list<Event>(eventKind)).filter(
+        ({ reason }) => reason === 'UnexpectedJob',
+      );
       t.notOk(
-        said.some(({ count = 1 }) => count > 1),
+        events.some(({ count = 1 }) => count > 1),
         'once',
       );
       t.same(cluster.errors, []);

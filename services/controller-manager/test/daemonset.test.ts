@@ -46,7 +46,9 @@ t.test(
       'unschedulable',
     ])
       t.ok(
-        tolerations.some((one) => one.key === `node.kubernetes.io/${key}` && one.operator === 'Exists'),
+        tolerations.some(
+          (toleration) => toleration.key === `node.kubernetes.io/${key}` && toleration.operator === 'Exists',
+        ),
         key,
       );
     await cluster.addNode('node-4');

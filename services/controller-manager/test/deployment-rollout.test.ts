@@ -25,7 +25,7 @@ const start = (
 const get = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
 const status = async (cluster: TestCluster) => (await get(cluster)).status;
 const progressing = async (cluster: TestCluster) =>
-  (await status(cluster))?.conditions?.find((one) => one.type === 'Progressing');
+  (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const sets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isDone = async (cluster: TestCluster) => {
   const { metadata, spec, status: now } = await get(cluster);
@@ -254,7 +254,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   await cluster.advance(20_000);
   const after = await sizes();
   // The total of 20 + 2 is distributed 8 : 4, then the rollout continues as far as availability allows.
-  t.equal(after.reduce((sum, one) => sum + one, 0) <= 22, true, String(after));
+  t.equal(after.reduce((sum, size) => sum + size, 0) <= 22, true, String(after));
   t.ok((after[0] ?? 0) >= 14 && (after[1] ?? 0) >= 4, String(after));
 });
 

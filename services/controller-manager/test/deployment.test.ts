@@ -122,7 +122,7 @@ t.test('surplus pods: less useful ones are deleted first, then younger ones', as
     pod('unscheduled', { status: { phase: 'Pending' } }),
   ];
   t.same(
-    deletionOrder(pods).map((one) => one.metadata.name),
+    deletionOrder(pods).map((remaining) => remaining.metadata.name),
     ['unscheduled', 'unready', 'young', 'old'],
   );
 });

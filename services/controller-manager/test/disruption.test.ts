@@ -77,8 +77,8 @@ t.test('an unready pod uses up the budget; pods without a controller have no sca
     return currentHealthy === 3 && disruptionsAllowed === 1;
   });
   t.match(await status(cluster), { expectedPods: 3, desiredHealthy: 2 });
-  const said = await cluster.events('UnmanagedPods');
-  t.equal(said.length, 1);
-  t.match(said[0], /\(selector: \{"matchLabels":\{"app":"web"\}\}\) were found to be unmanaged/);
+  const events = await cluster.events('UnmanagedPods');
+  t.equal(events.length, 1);
+  t.match(events[0], /\(selector: \{"matchLabels":\{"app":"web"\}\}\) were found to be unmanaged/);
   t.same(cluster.errors, []);
 });

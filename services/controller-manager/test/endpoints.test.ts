@@ -35,7 +35,8 @@ const slices = async (cluster: TestCluster) =>
   (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
     ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web',
   );
-const ends = async (cluster: TestCluster) => (await slices(cluster)).flatMap((one) => one.endpoints ?? []);
+const ends = async (cluster: TestCluster) =>
+  (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
 t.test('ready pods serve; a terminating one still serves, but is not ready', async (t) => {
   const cluster = await start(t);
@@ -44,7 +45,7 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
   await addPod(cluster, 'b');
   await cluster.until(
     '2 ready',
-    async () => (await ends(cluster)).filter((one) => one.conditions?.ready).length === 2,
+    async () => (await ends(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
   );
   const [slice] = await slices(cluster);
   t.match(slice, {
@@ -59,9 +60,9 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
   t.equal(written.subsets?.[0]?.addresses?.length, 2);
   await cluster.delete(podKind, 'a');
   await cluster.until('terminating', async () =>
-    (await ends(cluster)).some((one) => one.conditions?.terminating),
+    (await ends(cluster)).some(({ conditions }) => conditions?.terminating),
   );
-  t.match((await ends(cluster)).find((one) => one.conditions?.terminating)?.conditions, {
+  t.match((await ends(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
     ready: false,
     serving: true,
   });
@@ -211,7 +212,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     Object.fromEntries(
       (await slices(cluster)).map(({ addressType, endpoints = [] }) => [
         addressType,
-        endpoints.flatMap((one) => one.addresses),
+        endpoints.flatMap(({ addresses }) => addresses),
       ]),
     );
   await cluster.create(serviceKind, service({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
@@ -262,11 +263,11 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
 const range = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, at) => endpoint(String(from + at)));
 t.test('as few slices as possible are written', async (t) => {
-  const one = slice('a', range(0, 3));
-  const two = slice('b', range(3, 5));
+  const first = slice('a', range(0, 3));
+  const second = slice('b', range(3, 5));
   const plan = (wanted: Endpoint[]) => {
     const { create, update, remove } = planSlices(
-      [one, two],
+      [first, second],
       [{ addressType: 'IPv4', ports: [], endpoints: wanted }],
       3,
       () => true,

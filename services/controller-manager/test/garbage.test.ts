@@ -160,9 +160,9 @@ t.test('foreground: dependents with another owner stay, and do not block the del
 
 t.test('foreground: owners that own each other are deleted in the end', async (t) => {
   const cluster = await start(t);
-  const one = await cluster.create<ConfigMap>(configMapKind, mapOf('one', []));
-  const two = await cluster.create<ConfigMap>(configMapKind, mapOf('two', [one]));
-  const { ownerReferences } = mapOf('one', [two]).metadata;
+  const first = await cluster.create<ConfigMap>(configMapKind, mapOf('one', []));
+  const second = await cluster.create<ConfigMap>(configMapKind, mapOf('two', [first]));
+  const { ownerReferences } = mapOf('one', [second]).metadata;
   await cluster.patch(configMapKind, 'one', { metadata: { ownerReferences } });
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'one', { propagationPolicy: 'Foreground' });
@@ -182,7 +182,7 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
   });
   const { ownerReferences = [] } = child.metadata;
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'kept', ownerReferences } };
-  const lost = ownerReferences.map((one) => ({ ...one, name: 'lost', uid: 'lost-uid' }));
+  const lost = ownerReferences.map((reference) => ({ ...reference, name: 'lost', uid: 'lost-uid' }));
   await cluster.create(nodeKind, node);
   await cluster.create(nodeKind, { ...node, metadata: { name: 'kept-too', ownerReferences: lost } });
   await cluster.until(
@@ -237,7 +237,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   await cluster.delete(namespaceKind, 'team');
   const why = async (type: string) =>
     (await cluster.get<Namespace>(namespaceKind, 'team')).status?.conditions?.find(
-      (one) => one.type === type,
+      (condition) => condition.type === type,
     );
   await cluster.until('pods are first', async () => (await why('NamespaceContentRemaining')) !== undefined);
   t.match(await why('NamespaceContentRemaining'), {

@@ -75,7 +75,7 @@ export class TestCluster extends SimulatedCluster {
 
   #runControllers({ controllers: names, refuse, answer }: ClusterSetup): void {
     const chosen = every.filter(({ name }) => names.includes(name));
-    const missing = names.filter((name) => !chosen.some((one) => one.name === name));
+    const missing = names.filter((name) => !chosen.some((controller) => controller.name === name));
     if (missing.length > 0) throw new Error(`no such controllers: ${missing.join(', ')}`);
     const { world, options } = this;
     const log = this.failureLog('controller-manager');
@@ -191,7 +191,7 @@ class PretendedKubelet {
       pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
     const pinned = terms?.[0]?.matchFields?.[0]?.values?.[0];
     if (pinned !== undefined) return pinned;
-    const count = (name: string) => this.#pods.list().filter((one) => one.spec?.nodeName === name).length;
+    const count = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
     const names = this.#nodes.list().map(({ metadata }) => metadata.name);
     return names.sort((a, b) => count(a) - count(b) || (a < b ? -1 : 1))[0];
   }

@@ -27,7 +27,7 @@ const start = (t: Parameters<typeof TestCluster.start>[0], script: (pod: Pod) =>
   TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], script });
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const condition = async (cluster: TestCluster, type: string) =>
-  (await status(cluster))?.conditions?.find((one) => one.type === type && one.status === 'True');
+  (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
 const index = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
 const made = (cluster: TestCluster) => new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
@@ -49,7 +49,7 @@ t.test(
     t.equal(done?.active, undefined);
     t.ok(done?.completionTime);
     t.match(
-      done?.conditions?.map((one) => one.type),
+      done?.conditions?.map((entry) => entry.type),
       ['SuccessCriteriaMet', 'Complete'],
     );
     t.ok(
@@ -79,8 +79,8 @@ t.test('a status that was refused and is written again reports the end once', as
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   await cluster.advance(5_000);
   t.equal(refused, 2);
-  const told = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
-  t.match(told, [{ count: 1 }]);
+  const events = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
+  t.match(events, [{ count: 1 }]);
 });
 
 t.test('without completions, the first success completes the job', async (t) => {
@@ -191,7 +191,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
   t.same(
-    (await cluster.events()).filter((one) => /^(Suspended|Resumed)/.test(one)),
+    (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
   );
   t.not((await status(cluster))?.startTime, startTime);

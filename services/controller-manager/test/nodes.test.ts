@@ -31,12 +31,14 @@ const pod = (name: string, nodeName: string, tolerations: object[] = []): Pod =>
   metadata: { name, namespace: 'default' },
   spec: {
     nodeName,
-    tolerations: tolerations.map((one) => ({ ...one })),
+    tolerations: tolerations.map((toleration) => ({ ...toleration })),
     containers: [{ name: 'main', image: 'node:1' }],
   },
 });
 const taints = async (cluster: TestCluster, name: string) =>
-  ((await cluster.get<Node>(nodeKind, name)).spec?.taints ?? []).map((one) => `${one.key}:${one.effect}`);
+  ((await cluster.get<Node>(nodeKind, name)).spec?.taints ?? []).map(
+    (taint) => `${taint.key}:${taint.effect}`,
+  );
 
 t.test(
   'a silent node becomes Unknown and tainted, and its pods are deleted after their toleration',
@@ -79,12 +81,12 @@ t.test(
     ]);
     const { status } = await cluster.get<Node>(nodeKind, 'node-1');
     t.match(
-      status?.conditions?.find((one) => one.type === 'Ready'),
+      status?.conditions?.find((condition) => condition.type === 'Ready'),
       { status: 'Unknown', reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' },
     );
     const patient = await cluster.get<Pod>(podKind, 'patient');
     t.match(
-      patient.status?.conditions?.find((one) => one.type === 'Ready'),
+      patient.status?.conditions?.find((condition) => condition.type === 'Ready'),
       { status: 'False' },
     );
     t.equal(patient.metadata.deletionTimestamp, undefined);
@@ -161,8 +163,8 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   await taint('2');
   await cluster.until('one goes', async () => (await names()) === 'patient', 10_000);
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
-  const tolerations = spec?.tolerations?.map((one) =>
-    one.key === 'a' ? { ...one, tolerationSeconds: 1 } : one,
+  const tolerations = spec?.tolerations?.map((toleration) =>
+    toleration.key === 'a' ? { ...toleration, tolerationSeconds: 1 } : toleration,
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
   await cluster.until('patient goes', async () => (await names()) === '', 10_000);

@@ -210,7 +210,7 @@ t.test('volume claims: one for each pod, kept or deleted by policy', async (t) =
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const claims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind))
-      .map((one) => one.metadata.name)
+      .map((claim) => claim.metadata.name)
       .sort();
   t.same(await claims(), ['data-db-0', 'data-db-1']);
   t.match((await cluster.pods())[0]?.spec?.volumes, [
@@ -257,9 +257,13 @@ t.test(
     t.same(cluster.errors, []);
     full = true;
     await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
-    const told =
+    const message =
       'FailedCreate: create Claim data-db-2 for Pod db-2 in StatefulSet db failed error: exceeded quota';
-    await cluster.until('told', async () => (await cluster.events('FailedCreate')).includes(told), 10_000);
+    await cluster.until(
+      'the failure is reported',
+      async () => (await cluster.events('FailedCreate')).includes(message),
+      10_000,
+    );
   },
 );
 

@@ -39,7 +39,7 @@ const endpoints = (...zones: readonly string[]): Endpoint[] =>
     ...(zone === '' ? {} : { zone }),
   }));
 /** `a>b` is an endpoint in zone a with a hint for zone b; `a>` has no hint. */
-const told = (all: readonly Endpoint[]) =>
+const zoneHints = (all: readonly Endpoint[]) =>
   all.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
 
 t.test(
@@ -73,7 +73,8 @@ t.test(
         ['a>a', 'b>b'],
       ],
     ];
-    for (const [title, nodes, all, wanted] of cases) t.same(told(withHints(auto, all, nodes)), wanted, title);
+    for (const [title, nodes, all, wanted] of cases)
+      t.same(zoneHints(withHints(auto, all, nodes)), wanted, title);
   },
 );
 
@@ -86,8 +87,8 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
   });
   const [ready, other] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
-  const all = [ready, other, unready].flatMap((one) => one ?? []);
-  t.same(told(withHints(service('PreferClose'), all, [])), ['a>a', 'b>b', 'a>']);
+  const all = [ready, other, unready].flatMap((endpoint) => endpoint ?? []);
+  t.same(zoneHints(withHints(service('PreferClose'), all, [])), ['a>a', 'b>b', 'a>']);
   t.same(withHints(service('PreferSameNode'), all, [])[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
@@ -115,8 +116,8 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
   const ends = async () =>
     (await cluster.list<EndpointSlice>(endpointSliceKind))
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
-      .flatMap((one) => one.endpoints ?? []);
+      .flatMap((slice) => slice.endpoints ?? []);
   await cluster.until('it is ready', async () => (await ends()).some(({ conditions }) => conditions?.ready));
-  t.same(told(await ends()), ['>'], 'its node has no zone');
+  t.same(zoneHints(await ends()), ['>'], 'its node has no zone');
   t.same(cluster.errors, []);
 });

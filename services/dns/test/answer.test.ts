@@ -10,7 +10,7 @@ function ask(name: string, type: string): string {
   const answer = answerOf(objects, 'cluster.local', { labels, type });
   if (answer.kind === 'noData' || answer.kind === 'noName' || answer.kind === 'outside') return answer.kind;
   const more = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(format);
-  return [...answer.answers.map(format), ...more.map((one) => `+ ${one}`)].join('\n');
+  return [...answer.answers.map(format), ...more.map((line) => `+ ${line}`)].join('\n');
 }
 
 function format(record: ResourceRecord): string {

@@ -196,9 +196,9 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   await proxy.settled();
   t.same(proxy.bound(), [`${host}:${free}`], 'the others are served');
   await world.timers.sleep(600);
-  const told = logged.filter((line) => line.includes('in use'));
-  t.equal(told.length, 1);
-  t.match(told[0], `"address":"${host}:${port}"`);
+  const warnings = logged.filter((line) => line.includes('in use'));
+  t.equal(warnings.length, 1);
+  t.match(warnings[0], `"address":"${host}:${port}"`);
   t.equal(await who(port), 'other');
   await new Promise((resolve) => other.close(resolve));
   while (!proxy.bound().includes(`${host}:${port}`)) await world.timers.sleep(20);

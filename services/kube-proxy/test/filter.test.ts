@@ -84,10 +84,10 @@ t.test('connections to pods of other nodes are checked where their nodes cannot 
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
-  const both = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)].map((one): Pod => {
-    const podIP = one.status?.podIP ?? '';
+  const both = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)].map((member): Pod => {
+    const podIP = member.status?.podIP ?? '';
     return {
-      ...one,
+      ...member,
       status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
     };
   });

@@ -61,7 +61,7 @@ t.test('when a kube-proxy ends, another one on the machine takes over its addres
   const [last] = proxies;
   const waiting = await start();
   proxies.push(waiting);
-  last?.proxy.apply(listeners.map((one) => ({ ...one, backends: [] })));
+  last?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
   while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);
   t.pass('also when it has no more endpoints');
 });

@@ -52,7 +52,7 @@ const served = (
     services,
     slices: [slice(endpoints), slice([endpoint('fd00::1', 'node-1')], 'IPv6')],
     ...{ nodeName: 'node-1', nodePortHosts: ['0.0.0.0'], ...more },
-  }).map((one) => [one.key, ...backendsFor(one, client).map(({ host }) => host)].join(' '));
+  }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
 const both = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
 const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };

@@ -87,12 +87,12 @@ t.test('each UDP client keeps its backend, and gets its own answers', async (t) 
   const backends = await Promise.all(['a', 'b'].map((name) => backend(t, name)));
   const { port, serve, proxy } = await proxyFor(t);
   await serve(backends);
-  const [one, two] = [await client(t, port), await client(t, port)];
-  t.same(await Promise.all([one('1'), two('2')]), ['a:1', 'b:2']);
-  t.same(await Promise.all([one('3'), two('4')]), ['a:3', 'b:4']);
+  const [first, second] = [await client(t, port), await client(t, port)];
+  t.same(await Promise.all([first('1'), second('2')]), ['a:1', 'b:2']);
+  t.same(await Promise.all([first('3'), second('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flows(), 2);
   const large = 'x'.repeat(60_000);
-  t.equal(await one(large), `a:${large}`, 'a datagram may be as long as UDP allows');
+  t.equal(await first(large), `a:${large}`, 'a datagram may be as long as UDP allows');
 });
 
 t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {

@@ -45,7 +45,7 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
     () => undefined,
   );
   const given = Promise.all(waits.map(({ wait }) => wait)).then((all) =>
-    all.find((one) => one !== undefined),
+    all.find((refusal) => refusal !== undefined),
   );
   const status = await Promise.race([given, timeout]);
   over.abort();

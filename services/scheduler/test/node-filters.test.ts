@@ -435,9 +435,9 @@ const texts: readonly Case[] = [
   {
     title: 'reasons are sorted as text',
     wanted: pod('p', asks('5')),
-    nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((one, at) => ({
-      ...one,
-      metadata: { ...one.metadata, name: `n${at}` },
+    nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, at) => ({
+      ...candidate,
+      metadata: { ...candidate.metadata, name: `n${at}` },
     })),
     want: none(3, '1 Insufficient cpu, 1 node(s) had untolerated taint {k: v}, 1 node(s) were unschedulable'),
   },

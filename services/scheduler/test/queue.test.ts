@@ -25,7 +25,7 @@ function setUp(more: readonly Plugin[] = []) {
     gated: ({ key }) => gated.push(key),
   });
   queue.start();
-  const add = (one: Pod) => queue.add(createPodInfo(one));
+  const add = (pending: Pod) => queue.add(createPodInfo(pending));
   const refuse = (plugin?: string) => {
     const queued = queue.tryTake();
     if (queued === undefined) throw new Error('nothing to take');

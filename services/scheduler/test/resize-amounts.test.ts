@@ -5,7 +5,7 @@ import { podRequests } from '../src/framework/amounts.js';
 /** Tests the requests of a pod during a resize (KEP-1287). */
 function pod(asked: string, held: string | undefined, reason?: string): Pod {
   const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
-  const told: ContainerStatus =
+  const reported: ContainerStatus =
     held === undefined
       ? status
       : { ...status, allocatedResources: { cpu: held }, resources: { requests: { cpu: held } } };
@@ -15,19 +15,19 @@ function pod(asked: string, held: string | undefined, reason?: string): Pod {
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'default' },
     spec: { containers: [{ name: 'c', resources: { requests: { cpu: asked } } }] },
-    status: { containerStatuses: [told], conditions: reason === undefined ? [] : [pending] },
+    status: { containerStatuses: [reported], conditions: reason === undefined ? [] : [pending] },
   };
 }
 
 t.test('the maximum of requested and allocated resources, without infeasible ones', async (t) => {
   const cases: readonly [string, Pod, number][] = [
     ['no resize', pod('100m', '100m'), 100],
-    ['not told yet', pod('100m', undefined), 100],
+    ['not reported yet', pod('100m', undefined), 100],
     ['it is to have more', pod('300m', '100m'), 300],
     ['it is to have less', pod('100m', '300m'), 300],
     ['it waits', pod('300m', '100m', 'Deferred'), 300],
     ['it will never have it', pod('300', '100m', 'Infeasible'), 100],
   ];
-  for (const [name, one, milliCpu] of cases)
-    t.equal(podRequests(one, { withDefaults: false }).milliCpu, milliCpu, name);
+  for (const [name, resizing, milliCpu] of cases)
+    t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);
 });

@@ -44,7 +44,7 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi()) {
     (api.get('pods', `default/${name}`) as Pod | undefined)?.status?.conditions?.find(
       ({ type }) => type === 'PodScheduled',
     );
-  const put = (one: Pod) => api.put('pods', one);
+  const put = (added: Pod) => api.put('pods', added);
   return { api, scheduler, run, on, condition, put, metrics };
 }
 
@@ -248,13 +248,13 @@ t.test('the scheduling decision is stored with the pod, so another scheduler can
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name, { unschedulable: name === 'c' }));
   put(pod('p', asks('1')));
   await run(500);
-  const [told] = scheduler.decisions('default/p');
+  const [original] = scheduler.decisions('default/p');
   const kept = (api.get('pods', 'default/p') as Pod).metadata.annotations?.[decisionAnnotation] ?? '';
   t.ok(kept.length < 1_000, `${kept.length} bytes`);
   const next = await setUp(t, defaults, api);
-  const { tookMs, ...same } = told ?? {};
+  const { tookMs, ...same } = original ?? {};
   t.match(next.scheduler.decisions('default/p'), [same]);
-  t.equal(next.scheduler.findPod('default/p')?.spec?.nodeName, told?.node);
+  t.equal(next.scheduler.findPod('default/p')?.spec?.nodeName, original?.node);
   t.equal(next.scheduler.findPod('default/none'), undefined);
   t.same(next.scheduler.decisions('default/none'), []);
   for (const text of [
@@ -283,7 +283,7 @@ t.test(
         metrics
           .text()
           .split('\n')
-          .find((one) => one.startsWith(`${line} `))
+          .find((sample) => sample.startsWith(`${line} `))
           ?.split(' ')[1],
       );
     const of = (result: string) => `{result="${result}",profile="default-scheduler"}`;

@@ -87,7 +87,7 @@ export function listerOf<T extends KubeObject>(objects: readonly T[]): Lister<T>
   const key = ({ metadata }: T) =>
     metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
   return {
-    get: (wanted) => objects.find((one) => key(one) === wanted),
+    get: (wanted) => objects.find((object) => key(object) === wanted),
     list: () => objects,
     inNamespace: (namespace) => objects.filter(({ metadata }) => metadata.namespace === namespace),
   };
@@ -118,8 +118,8 @@ export interface TestCluster {
 export function cluster(shape: ClusterShape): TestCluster {
   const { nodes, pods = [], listers = {}, config, actions = {} } = shape;
   const cache = new SchedulerCache();
-  for (const one of nodes) cache.putNode(one);
-  for (const one of pods) cache.putPod(createPodInfo(one), one.spec?.nodeName ?? '');
+  for (const member of nodes) cache.putNode(member);
+  for (const placed of pods) cache.putPod(createPodInfo(placed), placed.spec?.nodeName ?? '');
   const snapshot = new Snapshot();
   const nominator = new Nominator();
   const preempted: string[] = [];

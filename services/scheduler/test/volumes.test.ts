@@ -339,13 +339,13 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
 
 t.test('a pod is bound after its claims', async (t) => {
   const data = claim('data', { storageClassName: 'made' });
-  const told: string[] = [];
+  const selections: string[] = [];
   const world = cluster({
     nodes,
     listers: { ...listers({ claims: [data] }), pods: listerOf([using('data')]) },
     actions: {
-      selectNode: async (one, name) => {
-        told.push(`${one.metadata.name} on ${name}`);
+      selectNode: async (selected, name) => {
+        selections.push(`${selected.metadata.name} on ${name}`);
         // Simulates the provisioner.
         data.spec = { ...data.spec, volumeName: 'made' };
         data.status = { phase: 'Bound' };
@@ -358,5 +358,5 @@ t.test('a pod is bound after its claims', async (t) => {
   const info = createPodInfo(using('data'));
   plugin?.reserve?.(info, where);
   t.equal(await plugin?.preBind?.(info, 'a'), undefined);
-  t.same(told, ['data on a']);
+  t.same(selections, ['data on a']);
 });

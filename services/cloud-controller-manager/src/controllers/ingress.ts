@@ -178,7 +178,7 @@ class IngressReconciler {
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
     const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultAnnotation] === 'true';
     const known = classes.find(({ metadata }) => metadata.name === className);
-    const hasOther = classes.some((one) => one !== known && isDefault(one));
+    const hasOther = classes.some((ingressClass) => ingressClass !== known && isDefault(ingressClass));
     if (known !== undefined && hasOther && isDefault(known)) {
       const patch = { metadata: { annotations: { [defaultAnnotation]: 'false' } } };
       await client.patch({ name: className }, 'merge', patch, call);

@@ -125,7 +125,7 @@ class BalancerOf {
    */
   #publish(ingress: readonly LoadBalancerIngress[]): Promise<Service> {
     const { finalizers = [] } = this.#service.metadata;
-    const others = finalizers.filter((one) => one !== finalizer);
+    const others = finalizers.filter((entry) => entry !== finalizer);
     return this.#patch([...others, finalizer], { loadBalancer: { ingress } });
   }
 
@@ -133,7 +133,7 @@ class BalancerOf {
     this.#say('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
-    const others = finalizers.filter((one) => one !== finalizer);
+    const others = finalizers.filter((entry) => entry !== finalizer);
     await this.#patch(others, isOther ? undefined : { loadBalancer: null });
     this.#say('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
@@ -164,6 +164,8 @@ function hasFinalizer({ metadata }: Service): boolean {
 
 /** Whether a load balancer may send connections to this node. */
 function isUsable({ metadata, status }: Node): boolean {
-  const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  const isReady =
+    status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
+    true;
   return isReady && metadata.labels?.[excludedLabel] === undefined;
 }

@@ -14,13 +14,15 @@ export function backendsOf(
   slices: readonly EndpointSlice[],
   wanted: ServiceBackendPort,
 ): Backend[] {
-  const port = service?.spec?.ports?.find((one) =>
-    wanted.name === undefined ? one.port === wanted.number : one.name === wanted.name,
+  const port = service?.spec?.ports?.find((servicePort) =>
+    wanted.name === undefined ? servicePort.port === wanted.number : servicePort.name === wanted.name,
   );
   if (port === undefined) return [];
   const endpoints = slices.flatMap((slice) => {
     const number = slice.ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port;
-    return number === undefined ? [] : (slice.endpoints ?? []).map((one) => ({ endpoint: one, number }));
+    return number === undefined
+      ? []
+      : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number }));
   });
   const ready = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
   const chosen = ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingToTheEnd(endpoint));

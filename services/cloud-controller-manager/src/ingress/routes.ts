@@ -40,7 +40,9 @@ export class RouteTable {
   find(host: string, path: string): Target | undefined {
     const everywhere = this.#hosts.get('');
     const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? everywhere;
-    const rule = found?.paths.find((one) => (one.isExact ? one.path === path : hasPrefix(path, one.path)));
+    const rule = found?.paths.find((candidate) =>
+      candidate.isExact ? candidate.path === path : hasPrefix(path, candidate.path),
+    );
     return rule?.target ?? found?.fallback ?? everywhere?.fallback;
   }
 

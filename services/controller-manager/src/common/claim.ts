@@ -83,7 +83,9 @@ async function release<T extends KubeObject>(
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = metadata;
-  const ownerReferences = (metadata.ownerReferences ?? []).filter((one) => one.uid !== owner.metadata.uid);
+  const ownerReferences = (metadata.ownerReferences ?? []).filter(
+    (reference) => reference.uid !== owner.metadata.uid,
+  );
   const patch = { metadata: { uid, resourceVersion, ownerReferences } };
   await unlessGone(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
 }

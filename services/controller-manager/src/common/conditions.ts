@@ -15,5 +15,5 @@ export function onlyCondition<T extends ConditionLike>(
 }
 
 export function isTrue(conditions: readonly ConditionLike[] | undefined, type: string): boolean {
-  return conditions?.some((one) => one.type === type && one.status === 'True') === true;
+  return conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
 }

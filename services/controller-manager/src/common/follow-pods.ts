@@ -43,7 +43,7 @@ export function followPods<T extends KubeObject>(
     if (owner !== undefined) return owner.kind === kind.kind ? [`${namespace}/${owner.name}`] : [];
     return informer
       .inNamespace(namespace)
-      .filter((one) => matchesSelector(selectorOf(one), labels))
+      .filter((candidate) => matchesSelector(selectorOf(candidate), labels))
       .map(keyOf);
   };
   const seen = (pod: Pod, how: 'created' | 'changed' | 'deleted', trace: CallContext['trace']) => {

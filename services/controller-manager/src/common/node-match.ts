@@ -21,6 +21,8 @@ export function untolerated(
   effects: readonly string[],
 ): Taint[] {
   return (taints ?? []).filter(
-    (taint) => effects.includes(taint.effect) && !(tolerations ?? []).some((one) => tolerates(one, taint)),
+    (taint) =>
+      effects.includes(taint.effect) &&
+      !(tolerations ?? []).some((toleration) => tolerates(toleration, taint)),
   );
 }

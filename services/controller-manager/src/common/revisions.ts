@@ -83,11 +83,11 @@ export async function syncRevisions(
   const data = dataOf(owner);
   const highest = known.at(-1)?.revision ?? 0;
   let collisionCount = owner.status?.collisionCount ?? 0;
-  const equal = known.filter((one) => deepEqual(one.data, data)).at(-1);
+  const equal = known.filter((revision) => deepEqual(revision.data, data)).at(-1);
   if (equal !== undefined) {
     if (equal.revision === highest) return { all: known, update: equal, collisionCount };
     const update = await client.update({ ...equal, revision: highest + 1 }, call);
-    const rest = known.filter((one) => one.metadata.uid !== update.metadata.uid);
+    const rest = known.filter((revision) => revision.metadata.uid !== update.metadata.uid);
     return { all: [...rest, update], update, collisionCount };
   }
   for (;;) {

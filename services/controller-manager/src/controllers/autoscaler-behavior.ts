@@ -52,7 +52,9 @@ export function decideReplicas(
     ({ atMs }) => nowMs - atMs < Math.max(upWindowMs, downWindowMs),
   );
   const within = (windowMs: number) =>
-    history.recommendations.filter(({ atMs }) => nowMs - atMs < windowMs).map((one) => one.replicas);
+    history.recommendations
+      .filter(({ atMs }) => nowMs - atMs < windowMs)
+      .map((recommendation) => recommendation.replicas);
   const lowest = Math.min(desired, ...within(upWindowMs));
   const highest = Math.max(desired, ...within(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desired });
@@ -103,7 +105,7 @@ export function decideReplicas(
 function changeIn(marks: readonly Mark[], periodSeconds: number, nowMs: number): number {
   return marks
     .filter(({ atMs }) => nowMs - atMs < periodSeconds * 1000)
-    .reduce((sum, one) => sum + one.replicas, 0);
+    .reduce((sum, change) => sum + change.replicas, 0);
 }
 
 function upLimit(

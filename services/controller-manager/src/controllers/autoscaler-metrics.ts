@@ -192,12 +192,14 @@ function isUnsettled(pod: Pod, usage: PodUsage | undefined, nowMs: number): bool
  */
 function lastingContainers({ spec }: Pod, name: string | undefined): Container[] {
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
-  return [...(spec?.containers ?? []), ...sidecars].filter((one) => name === undefined || one.name === name);
+  return [...(spec?.containers ?? []), ...sidecars].filter(
+    (container) => name === undefined || container.name === name,
+  );
 }
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
   const containers = lastingContainers(pod, container);
-  return containers.reduce((sum, one) => sum + quantityValue(one.resources?.requests?.[resource]), 0);
+  return containers.reduce((sum, { resources }) => sum + quantityValue(resources?.requests?.[resource]), 0);
 }
 
 /** Utilization is a percentage of the requests, so every container must have a request. */
@@ -208,7 +210,7 @@ function missingRequest(
 ): string | undefined {
   for (const pod of pods) {
     const containers = lastingContainers(pod, container);
-    const silent = containers.find((one) => one.resources?.requests?.[resource] === undefined);
+    const silent = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
     if (silent !== undefined)
       return `missing request for ${resource} in container ${silent.name} of Pod ${pod.metadata.name}`;
   }
@@ -227,7 +229,7 @@ function replicasFor(
 ): number {
   const { currentReplicas, tolerance } = question;
   const ratioOf = (pods: readonly (readonly [value: number, target: number])[]): number => {
-    const wanted = pods.reduce((sum, [, one]) => sum + one, 0);
+    const wanted = pods.reduce((sum, [, podTarget]) => sum + podTarget, 0);
     return wanted === 0 ? 1 : pods.reduce((sum, [value]) => sum + value, 0) / wanted;
   };
   const measured = groups.measured.map((pod) => [used(pod), target(pod)] as const);

@@ -38,9 +38,9 @@ export const autoscalerController: Controller = {
     context.informer<Autoscaler>(autoscalerKind).handle({
       // The controller writes the status every time, so only a new or changed spec triggers an immediate
       // reconciliation.
-      changed: (one, old, trace) =>
-        (old === undefined || !deepEqual(old.spec, one.spec)) && queue.add(keyOf(one), trace),
-      deleted: (one) => histories.delete(keyOf(one)),
+      changed: (autoscaler, old, trace) =>
+        (old === undefined || !deepEqual(old.spec, autoscaler.spec)) && queue.add(keyOf(autoscaler), trace),
+      deleted: (autoscaler) => histories.delete(keyOf(autoscaler)),
     });
     return async (key, call) => {
       const autoscaler = context.informer<Autoscaler>(autoscalerKind).get(key);

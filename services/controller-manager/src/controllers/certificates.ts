@@ -76,7 +76,9 @@ export const certificateApprover: Controller = {
   workers: 1,
   start: (context, queue) => {
     const requests = context.informer<Request>(certificateRequestKind);
-    requests.handle({ changed: (one, _old, trace) => !isDecided(one) && queue.add(keyOf(one), trace) });
+    requests.handle({
+      changed: (request, _old, trace) => !isDecided(request) && queue.add(keyOf(request), trace),
+    });
     return async (key, call) => {
       const request = requests.get(key);
       if (
@@ -158,7 +160,9 @@ export const certificateSigner: Controller = {
       !isTrue(status?.conditions, 'Denied') &&
       !isTrue(status?.conditions, 'Failed') &&
       (status?.certificate ?? '') === '';
-    requests.handle({ changed: (one, _old, trace) => waits(one) && queue.add(keyOf(one), trace) });
+    requests.handle({
+      changed: (request, _old, trace) => waits(request) && queue.add(keyOf(request), trace),
+    });
     return async (key, call) => {
       const request = requests.get(key);
       const { signer } = context.options;
@@ -195,7 +199,7 @@ export const certificateCleaner: Controller = {
   workers: 1,
   start: (context, queue) => {
     const requests = context.informer<Request>(certificateRequestKind);
-    requests.handle({ changed: (one) => queue.add(keyOf(one)) });
+    requests.handle({ changed: (request) => queue.add(keyOf(request)) });
     return async (key, call) => {
       const request = requests.get(key);
       if (request === undefined) return undefined;

@@ -32,8 +32,8 @@ export const cronJobController: Controller = {
   workers: 2,
   start: (context, queue) => {
     context.informer<CronJob>(cronJobKind).handle({
-      changed: (one, _old, trace) => queue.add(keyOf(one), trace),
-      deleted: (one) => queue.add(keyOf(one)),
+      changed: (cronJob, _old, trace) => queue.add(keyOf(cronJob), trace),
+      deleted: (cronJob) => queue.add(keyOf(cronJob)),
     });
     const owner = (job: Job, trace: CallContext['trace']) => {
       const reference = controllerOf(job);
@@ -153,7 +153,7 @@ function observe(
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
-    const wasActive = before.active?.some((one) => one.uid === uid) === true;
+    const wasActive = before.active?.some((reference) => reference.uid === uid) === true;
     // If a controller ended before it wrote the status, its run can be recognized by this annotation.
     const isRun = wasActive || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isRun) active.push(referenceTo(job));
@@ -162,9 +162,9 @@ function observe(
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
   }
-  for (const one of before.active ?? [])
-    if (!jobs.some((job) => job.metadata.uid === one.uid))
-      ended.push(['MissingJob', `Active job went missing: ${one.name}`]);
+  for (const reference of before.active ?? [])
+    if (!jobs.some((job) => job.metadata.uid === reference.uid))
+      ended.push(['MissingJob', `Active job went missing: ${reference.name}`]);
   const { active: _active, lastSuccessfulTime: _last, ...rest } = before;
   const status = {
     ...rest,

@@ -19,7 +19,10 @@ export function withDaemonTolerations(pod: Pod): Toleration[] {
   const own = pod.spec?.tolerations ?? [];
   const missing = [...tolerated, ...network].filter(
     ([key, effect]) =>
-      !own.some((one) => one.key === key && one.effect === effect && one.operator === 'Exists'),
+      !own.some(
+        (toleration) =>
+          toleration.key === key && toleration.effect === effect && toleration.operator === 'Exists',
+      ),
   );
   return [...own, ...missing.map(([key, effect]) => ({ key, operator: 'Exists', effect }))];
 }

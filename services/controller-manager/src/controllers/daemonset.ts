@@ -158,7 +158,7 @@ class Daemons {
         return failed;
       }),
     );
-    return failure ?? failures.find((one) => one !== undefined);
+    return failure ?? failures.find((result) => result !== undefined);
   }
 
   /** Records an Event for an ended pod. Returns whether its replacement must wait. */

@@ -86,7 +86,9 @@ export function deploymentStatus(
           },
         ];
   const findings = [available, ...(finding === undefined ? [] : [finding]), ...failed];
-  const conditions = findings.map((one) => condition(one, old, moved && one.type === 'Progressing', nowMs));
+  const conditions = findings.map((found) =>
+    condition(found, old, moved && found.type === 'Progressing', nowMs),
+  );
   // Like Kubernetes, leave out counts that are zero.
   const shown = Object.fromEntries(Object.entries(counts).filter(([, value]) => value !== 0));
   const collisions = before?.collisionCount === undefined ? {} : { collisionCount: before.collisionCount };
@@ -112,7 +114,7 @@ function progress(
   current: ReplicaSet | undefined,
   state: Progress,
 ): { finding: Finding | undefined; checkAfterMs: number | undefined } {
-  const known = deployment.status?.conditions?.find((one) => one.type === 'Progressing');
+  const known = deployment.status?.conditions?.find((existing) => existing.type === 'Progressing');
   const type = 'Progressing';
   const done = (finding: Finding | undefined) => ({ finding, checkAfterMs: undefined });
   if (deployment.spec?.paused === true)
@@ -178,7 +180,7 @@ function condition(
   moved: boolean,
   nowMs: number,
 ): DeploymentCondition {
-  const known = old.find((one) => one.type === finding.type);
+  const known = old.find((existing) => existing.type === finding.type);
   const now = timestamp(nowMs);
   const same =
     known?.status === finding.status && known.reason === finding.reason && known.message === finding.message;

@@ -37,8 +37,8 @@ export const deploymentController: Controller = {
       if (key !== undefined) queue.add(key, trace);
     };
     context.informer<Deployment>(deploymentKind).handle({
-      changed: (one, _old, trace) => queue.add(keyOf(one), trace),
-      deleted: (one) => queue.add(keyOf(one)),
+      changed: (deployment, _old, trace) => queue.add(keyOf(deployment), trace),
+      deleted: (deployment) => queue.add(keyOf(deployment)),
     });
     context.informer<ReplicaSet>(replicaSetKind).handle({
       changed: (set, _old, trace) => enqueueOwner(set, trace),
@@ -144,7 +144,7 @@ function hasRunningPods(
 function isComplete({ metadata, spec, status }: Deployment): boolean {
   const { updatedReplicas = 0, replicas = 0, availableReplicas = 0, observedGeneration = 0 } = status ?? {};
   const isWhole = [updatedReplicas, replicas, availableReplicas].every(
-    (one) => one === (spec?.replicas ?? 1),
+    (count) => count === (spec?.replicas ?? 1),
   );
   return isWhole && observedGeneration >= (metadata.generation ?? 0);
 }
@@ -296,7 +296,7 @@ async function syncRevision(
     // A reused old set keeps a list of its previous revisions.
     if (before !== 0n && before !== revision) {
       const history = [...(known[historyAnnotation] ?? '').split(','), String(before)];
-      changed[historyAnnotation] = history.filter((one) => one !== '').join(',');
+      changed[historyAnnotation] = history.filter((entry) => entry !== '').join(',');
     }
     await context.client
       .for<ReplicaSet>(replicaSetKind)

@@ -50,14 +50,14 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
 }
 
 function mattersTo(pod: Pod, old: Pod): boolean {
-  const view = (one: Pod) => [
-    one.metadata.labels,
-    one.metadata.deletionTimestamp,
-    one.status?.podIP,
-    one.status?.podIPs,
-    isReady(one),
-    one.status?.phase,
-    one.spec?.nodeName,
+  const view = (version: Pod) => [
+    version.metadata.labels,
+    version.metadata.deletionTimestamp,
+    version.status?.podIP,
+    version.status?.podIPs,
+    isReady(version),
+    version.status?.phase,
+    version.spec?.nodeName,
   ];
   return !deepEqual(view(pod), view(old));
 }
@@ -90,7 +90,9 @@ export function backends(context: ControllerContext, service: Service): Pod[] {
 export function serviceFamilies({ spec }: Service): readonly IpFamily[] {
   const { clusterIP = '', clusterIPs = [clusterIP], ipFamilies = [] } = spec ?? {};
   if (isIP(clusterIP) !== 0) return clusterIPs.map(ipFamilyOf);
-  return ipFamilies.length === 0 ? ['IPv4'] : ipFamilies.map((one) => (one === 'IPv6' ? one : 'IPv4'));
+  return ipFamilies.length === 0
+    ? ['IPv4']
+    : ipFamilies.map((family) => (family === 'IPv6' ? family : 'IPv4'));
 }
 
 /**
@@ -103,8 +105,10 @@ function targetPort(port: ServicePort, pod: Pod): number | undefined {
   const { containers = [], initContainers = [] } = pod.spec ?? {};
   const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
   const ports = [...containers, ...sidecars].flatMap((container) => container.ports ?? []);
-  return ports.find((one) => one.name === target && (one.protocol ?? 'TCP') === (port.protocol ?? 'TCP'))
-    ?.containerPort;
+  return ports.find(
+    (containerPort) =>
+      containerPort.name === target && (containerPort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
+  )?.containerPort;
 }
 
 export interface ResolvedPort {
@@ -155,19 +159,19 @@ export const endpointsController: Controller = {
     const services = context.informer<Service>(serviceKind);
     const all = context.informer<Endpoints>(endpointsKind);
     all.handle({
-      changed: (one, old) => {
-        const hasService = services.get(keyOf(one)) !== undefined;
+      changed: (endpoints, old) => {
+        const hasService = services.get(keyOf(endpoints)) !== undefined;
         // This includes the controller's own writes. If the watch was behind, the previous comparison used an
         // old state and must be repeated.
-        const isOther = hasService && old !== undefined && !deepEqual(old.subsets, one.subsets);
+        const isOther = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
         // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
         // write. Endpoints of other owners are kept, because they may be waiting for their Service.
-        const isLock = one.metadata.annotations?.[leaderAnnotation] !== undefined;
+        const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
         const isLeft =
-          (one.metadata.labels?.[managedBy] === ownName && !hasService) || (!all.synced && !isLock);
-        if (isOther || isLeft) queue.add(keyOf(one));
+          (endpoints.metadata.labels?.[managedBy] === ownName && !hasService) || (!all.synced && !isLock);
+        if (isOther || isLeft) queue.add(keyOf(endpoints));
       },
-      deleted: (one) => queue.add(keyOf(one)),
+      deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });
     return (key, call) => reconcileEndpoints(context, key, call);
   },

@@ -110,7 +110,7 @@ function watchSlices(context: ControllerContext, by: string, add: (key: string) 
     `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceLabel]}`;
   context.informer<EndpointSlice>(endpointSliceKind).handle({
     changed: (slice, old) => {
-      const view = (one: EndpointSlice) => [one.endpoints, one.metadata.labels];
+      const view = (version: EndpointSlice) => [version.endpoints, version.metadata.labels];
       if (mine(slice) && (old === undefined || !deepEqual(view(old), view(slice)))) add(owner(slice));
     },
     deleted: (slice) => mine(slice) && add(owner(slice)),

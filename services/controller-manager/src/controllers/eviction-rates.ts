@@ -15,7 +15,8 @@ const zoneLabels = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zon
 export type ZoneState = 'normal' | 'partial' | 'full';
 
 const isHealthy = (node: Node): boolean =>
-  node.status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  node.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
+  true;
 
 function zoneOf(node: Node): string {
   return zoneLabels.map((label) => node.metadata.labels?.[label] ?? '').join('/');
@@ -67,6 +68,6 @@ export function evictionsPerSecond(zone: string, nodes: readonly Node[]): number
   const states = zoneStates(nodes);
   if ([...states.values()].every((state) => state === 'full')) return 0;
   if (states.get(zone) !== 'partial') return normalPerSecond;
-  const size = nodes.filter((one) => zoneOf(one) === zone).length;
+  const size = nodes.filter((candidate) => zoneOf(candidate) === zone).length;
   return size > largeClusterNodes ? secondaryPerSecond : 0;
 }

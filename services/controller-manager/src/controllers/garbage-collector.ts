@@ -78,7 +78,9 @@ class Graph {
   }
 
   dependents(uid: string): Node[] {
-    return [...(this.#dependents.get(uid) ?? [])].flatMap((one) => this.#nodes.get(one) ?? []);
+    return [...(this.#dependents.get(uid) ?? [])].flatMap(
+      (dependentUid) => this.#nodes.get(dependentUid) ?? [],
+    );
   }
 
   follow(kind: KindInfo): void {
@@ -134,15 +136,17 @@ async function finishOwner(
 ): Promise<void> {
   const uid = object.metadata.uid ?? '';
   if (finalizersOf(object).includes(orphan)) {
-    for (const one of dependents) await dropOwners(context, one, [uid], call);
+    for (const dependent of dependents) await dropOwners(context, dependent, [uid], call);
     await removeFinalizer(context, { kind, object }, orphan, call);
   } else if (finalizersOf(object).includes(foreground)) {
-    const blocks = (one: Node) =>
-      ownersOf(one.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
+    const blocks = (dependent: Node) =>
+      ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blocking = dependents.filter(blocks);
     if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, call);
     // Check each dependent separately, because one with another owner stays.
-    else for (const one of blocking) if (!isGoing(one.object)) queue.add(one.object.metadata.uid ?? '');
+    else
+      for (const dependent of blocking)
+        if (!isGoing(dependent.object)) queue.add(dependent.object.metadata.uid ?? '');
   }
 }
 
@@ -252,7 +256,7 @@ async function removeFinalizer(
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
-  const finalizers = finalizersOf(object).filter((one) => one !== finalizer);
+  const finalizers = finalizersOf(object).filter((entry) => entry !== finalizer);
   const patch = { metadata: { uid, resourceVersion, finalizers } };
   await unlessGone(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
 }

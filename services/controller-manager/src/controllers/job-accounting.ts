@@ -124,7 +124,7 @@ export async function releasePods(
 
 async function releasePod(context: ControllerContext, { metadata }: Pod, call: CallContext): Promise<void> {
   const { namespace, name, uid, resourceVersion } = metadata;
-  const finalizers = (metadata.finalizers ?? []).filter((one) => one !== trackingFinalizer);
+  const finalizers = (metadata.finalizers ?? []).filter((entry) => entry !== trackingFinalizer);
   const patch = { metadata: { uid, resourceVersion, finalizers } };
   await unlessGone(context.client.for<Pod>(podKind).patch({ namespace, name }, 'merge', patch, call));
 }

@@ -164,7 +164,7 @@ export async function runPodPlan(
     (at, own) => createPod(context, job, podOf(job, create[at] ?? {}), own),
     () => expectations.created(key),
   );
-  const first = failure ?? results.find((one) => one !== undefined);
+  const first = failure ?? results.find((result) => result !== undefined);
   if (first !== undefined) throw first;
 }
 
@@ -203,7 +203,7 @@ function podOf(job: Job, { index, failures }: PodPlan['create'][number]): Pod {
 }
 
 function withIndex(container: Container): Container {
-  if (container.env?.some((one) => one.name === 'JOB_COMPLETION_INDEX') === true) return container;
+  if (container.env?.some(({ name }) => name === 'JOB_COMPLETION_INDEX') === true) return container;
   const fieldPath = `metadata.labels['${completionIndexKey}']`;
   const variable = { name: 'JOB_COMPLETION_INDEX', valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath } } };
   return { ...container, env: [...(container.env ?? []), variable] };

@@ -62,7 +62,9 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, at: number): string | u
   }
   for (const pattern of onPodConditions ?? []) {
     const { type, status = 'True' } = pattern;
-    const found = pod.status?.conditions?.find((one) => one.type === type && one.status === status);
+    const found = pod.status?.conditions?.find(
+      (condition) => condition.type === type && condition.status === status,
+    );
     if (found !== undefined) return `Pod ${namespace}/${name} has condition ${type} ${suffix}`;
   }
   return undefined;
@@ -95,7 +97,7 @@ export function finishedAtMs(pod: Pod): number | undefined {
   if (times.length > 0) return Math.max(...times);
   const at =
     pod.metadata.deletionTimestamp ??
-    pod.status?.conditions?.find((one) => one.type === 'Ready')?.lastTransitionTime;
+    pod.status?.conditions?.find((condition) => condition.type === 'Ready')?.lastTransitionTime;
   return at === undefined ? undefined : Date.parse(at);
 }
 

@@ -183,7 +183,7 @@ class Jobs {
 
   /** startTime is when the job started or was last resumed. */
   #suspension(job: Job, status: JobStatus, nowMs: number): JobStatus {
-    const known = status.conditions?.find((one) => one.type === 'Suspended');
+    const known = status.conditions?.find(({ type }) => type === 'Suspended');
     if (job.spec?.suspend === true) {
       if (known?.status === 'True') return status;
       const condition = {
@@ -276,7 +276,9 @@ class Jobs {
     const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
     if (left.active + left.terminating + succeeded.length + failed.length > 0) return status;
     const ending = status.conditions?.find(
-      (one) => one.status === 'True' && (one.type === 'FailureTarget' || one.type === 'SuccessCriteriaMet'),
+      (condition) =>
+        condition.status === 'True' &&
+        (condition.type === 'FailureTarget' || condition.type === 'SuccessCriteriaMet'),
     );
     if (ending === undefined) return status;
     const { reason = '', message = '' } = ending;

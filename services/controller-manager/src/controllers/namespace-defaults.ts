@@ -26,7 +26,10 @@ async function createQuietly(create: Promise<unknown>): Promise<undefined> {
 function eachNamespace(context: ControllerContext, add: (name: string) => void): void {
   context
     .informer<Namespace>(namespaceKind)
-    .handle({ changed: (one) => one.metadata.deletionTimestamp === undefined && add(one.metadata.name) });
+    .handle({
+      changed: (namespace) =>
+        namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
+    });
 }
 
 /** Creates the ServiceAccount `default` in every namespace. */

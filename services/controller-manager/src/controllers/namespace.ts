@@ -33,9 +33,10 @@ export const namespaceController: Controller = {
     context.informer<Namespace>(namespaceKind).handle({
       // React only to the beginning of the deletion, because the controller's own status writes must not
       // trigger an immediate reconciliation.
-      changed: (one, old, trace) => {
+      changed: (namespace, old, trace) => {
         const isNew = old?.metadata.deletionTimestamp === undefined;
-        if (one.metadata.deletionTimestamp !== undefined && isNew) queue.add(one.metadata.name, trace);
+        if (namespace.metadata.deletionTimestamp !== undefined && isNew)
+          queue.add(namespace.metadata.name, trace);
       },
     });
     return (name, call) => reconcile(context, name, call);
@@ -62,7 +63,7 @@ async function reconcile(
     const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
     return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
   }
-  const finalizers = (namespace.spec?.finalizers ?? []).filter((one) => one !== finalizer);
+  const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...current, spec: { ...namespace.spec, finalizers } };
   await unlessGone(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
   return undefined;

@@ -166,7 +166,7 @@ function wantedTaints(node: Node, mayEvict: boolean): { key: string; effect: str
   const status = statusOf(node, 'Ready') ?? 'False';
   const key = status === 'True' ? undefined : status === 'Unknown' ? unreachable : notReady;
   const has = (effect: string) =>
-    node.spec?.taints?.some((one) => one.key === key && one.effect === effect) === true;
+    node.spec?.taints?.some((taint) => taint.key === key && taint.effect === effect) === true;
   const ready =
     key === undefined
       ? []
@@ -191,7 +191,7 @@ async function syncTaints(
   const before = node.spec?.taints ?? [];
   const isBad = statusOf(node, 'Ready') !== 'True';
   const isOut = before.some(
-    (one) => (one.key === notReady || one.key === unreachable) && one.effect === 'NoExecute',
+    (taint) => (taint.key === notReady || taint.key === unreachable) && taint.effect === 'NoExecute',
   );
   const mayEvict = isBad && (isOut || rates.take(node, context.informer<Node>(nodeKind).list()));
   if (isBad && !mayEvict) context.steps.spared(node.metadata.name);
@@ -213,7 +213,7 @@ async function syncTaints(
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !before.some(evicts)) context.steps.tainted(name, timeMs, call);
   if (!isBad && before.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
-  if (!isBad && before.some((one) => one.key === notReady || one.key === unreachable))
+  if (!isBad && before.some((taint) => taint.key === notReady || taint.key === unreachable))
     context.events.record(node, {
       type: 'Normal',
       reason: 'NodeReady',

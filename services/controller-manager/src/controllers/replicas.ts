@@ -178,8 +178,11 @@ class ReplicaManager<T extends Replicated> {
     const siblings = this.#context
       .informer<T>(this.#replicated.kind)
       .inNamespace(namespace)
-      .filter((one) => one.metadata.uid === uid || (owner !== undefined && controllerOf(one)?.uid === owner));
-    const uids = new Set(siblings.map((one) => one.metadata.uid));
+      .filter(
+        (candidate) =>
+          candidate.metadata.uid === uid || (owner !== undefined && controllerOf(candidate)?.uid === owner),
+      );
+    const uids = new Set(siblings.map((sibling) => sibling.metadata.uid));
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
     return pods.filter((pod) => isActive(pod) && uids.has(controllerOf(pod)?.uid));
   }

@@ -45,7 +45,7 @@ export function kindOfReference(
   if (apiVersion === '') return findResourceByName(kind);
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
   return (
-    kinds.find((one) => one.kind === kind && one.group === group) ?? findCustomKind(context, group, kind)
+    kinds.find((info) => info.kind === kind && info.group === group) ?? findCustomKind(context, group, kind)
   );
 }
 

@@ -17,7 +17,9 @@ const groupKey = ({ addressType, ports }: Pick<EndpointSlice | EndpointGroup, 'a
   [
     addressType,
     ...(ports ?? [])
-      .map((one) => `${one.name ?? ''}/${one.protocol ?? 'TCP'}/${one.port ?? ''}/${one.appProtocol ?? ''}`)
+      .map(
+        (port) => `${port.name ?? ''}/${port.protocol ?? 'TCP'}/${port.port ?? ''}/${port.appProtocol ?? ''}`,
+      )
       .sort(),
   ].join(',');
 const endpointKey = (endpoint: Endpoint): string => endpoint.targetRef?.uid ?? endpoint.addresses.join(',');

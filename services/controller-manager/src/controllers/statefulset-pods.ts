@@ -149,9 +149,10 @@ export async function syncClaimOwners(
     if (claim === undefined) continue;
     const known = claim.metadata.ownerReferences ?? [];
     const mine = known.filter(
-      (one) => one.uid === setUid || (one.kind === 'Pod' && one.name === pod.metadata.name),
+      (reference) =>
+        reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
     );
-    const others = known.filter((one) => !mine.includes(one));
+    const others = known.filter((reference) => !mine.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
     const wanted = others.some(({ controller }) => controller === true)
       ? []

@@ -99,7 +99,8 @@ async function reconcile(parts: Parts, key: string, call: CallContext): Promise<
   const layout = layOut(set, pods);
   const nowMs = context.world.clock.nowMs();
   const current =
-    revisions.all.find((one) => one.metadata.name === set.status?.currentRevision) ?? revisions.update;
+    revisions.all.find((revision) => revision.metadata.name === set.status?.currentRevision) ??
+    revisions.update;
   const update = revisions.update.metadata.name;
   let failure: unknown;
   try {

@@ -46,7 +46,7 @@ async function release(
   call: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const { namespace, name, resourceVersion } = object.metadata;
-  const finalizers = (object.metadata.finalizers ?? []).filter((one) => one !== finalizer);
+  const finalizers = (object.metadata.finalizers ?? []).filter((entry) => entry !== finalizer);
   try {
     await context.client
       .for(kind)

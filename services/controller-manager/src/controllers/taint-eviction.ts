@@ -28,10 +28,10 @@ export function evictAtMs(
 ): number | undefined {
   let atMs: number | undefined;
   for (const taint of taints) {
-    const matching = (pod.spec?.tolerations ?? []).filter((one) => tolerates(one, taint));
+    const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
     if (matching.length === 0) return 0;
-    const seconds = matching.flatMap((one) =>
-      one.tolerationSeconds === undefined ? [] : [Math.max(0, one.tolerationSeconds)],
+    const seconds = matching.flatMap((toleration) =>
+      toleration.tolerationSeconds === undefined ? [] : [Math.max(0, toleration.tolerationSeconds)],
     );
     if (seconds.length === 0) continue;
     const untilMs = seenMs(taint) + Math.min(...seconds) * 1000;

@@ -45,11 +45,11 @@ export function withHints(
   if (isTopologyAware(service)) return sharedOut(endpoints, nodes);
   const { trafficDistribution } = service.spec ?? {};
   if (trafficDistribution === undefined) return endpoints;
-  return endpoints.map((one) => {
-    if (one.conditions?.ready === false || one.zone === undefined) return one;
-    const toNode = trafficDistribution === 'PreferSameNode' && one.nodeName !== undefined;
-    const forNodes = toNode ? { forNodes: [{ name: one.nodeName ?? '' }] } : {};
-    return { ...one, hints: { ...forNodes, forZones: [{ name: one.zone }] } };
+  return endpoints.map((endpoint) => {
+    if (endpoint.conditions?.ready === false || endpoint.zone === undefined) return endpoint;
+    const toNode = trafficDistribution === 'PreferSameNode' && endpoint.nodeName !== undefined;
+    const forNodes = toNode ? { forNodes: [{ name: endpoint.nodeName ?? '' }] } : {};
+    return { ...endpoint, hints: { ...forNodes, forZones: [{ name: endpoint.zone }] } };
   });
 }
 
@@ -59,15 +59,15 @@ function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): read
   if (shares === undefined || ready.some(({ zone }) => zone === undefined)) return endpoints;
   const zones = new Map<string, Endpoint[]>([...shares.keys()].map((zone) => [zone, []]));
   const surplus: Endpoint[] = [];
-  for (const one of ready) {
-    const zone = one.zone ?? '';
+  for (const endpoint of ready) {
+    const zone = endpoint.zone ?? '';
     const kept = zones.get(zone);
-    if (kept !== undefined && kept.length < (shares.get(zone)?.maximum ?? 0)) kept.push(one);
-    else surplus.push(one);
+    if (kept !== undefined && kept.length < (shares.get(zone)?.maximum ?? 0)) kept.push(endpoint);
+    else surplus.push(endpoint);
   }
   const missing = (zone: string) => (shares.get(zone)?.minimum ?? 0) - (zones.get(zone)?.length ?? 0);
   const poorest = () => [...zones.keys()].sort((a, b) => missing(b) - missing(a))[0] ?? '';
-  for (const one of surplus) zones.get(poorest())?.push(one);
+  for (const endpoint of surplus) zones.get(poorest())?.push(endpoint);
   // Zones with more than their minimum give endpoints to others, until every zone has its minimum.
   for (let zone = poorest(); missing(zone) > 0; zone = poorest()) {
     const richest = [...zones.keys()].sort((a, b) => missing(a) - missing(b))[0] ?? '';
@@ -75,10 +75,12 @@ function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): read
     if (given === undefined) return endpoints;
     zones.get(zone)?.push(given);
   }
-  const zoneOf = new Map([...zones].flatMap(([zone, members]) => members.map((one) => [one, zone] as const)));
-  return endpoints.map((one) => {
-    const name = zoneOf.get(one);
-    return name === undefined ? one : { ...one, hints: { forZones: [{ name }] } };
+  const zoneOf = new Map(
+    [...zones].flatMap(([zone, members]) => members.map((endpoint) => [endpoint, zone] as const)),
+  );
+  return endpoints.map((endpoint) => {
+    const name = zoneOf.get(endpoint);
+    return name === undefined ? endpoint : { ...endpoint, hints: { forZones: [{ name }] } };
   });
 }
 

@@ -10,7 +10,8 @@ import { jobKind } from '../kinds.js';
 function expiresAtMs(job: Job | undefined): number | undefined {
   const ttl = job?.spec?.ttlSecondsAfterFinished;
   const done = job?.status?.conditions?.find(
-    (one) => one.status === 'True' && (one.type === 'Complete' || one.type === 'Failed'),
+    (condition) =>
+      condition.status === 'True' && (condition.type === 'Complete' || condition.type === 'Failed'),
   );
   if (ttl === undefined || done?.lastTransitionTime === undefined) return undefined;
   return Date.parse(done.lastTransitionTime) + ttl * 1000;

@@ -11,7 +11,7 @@ export interface Disturbance {
 /** Combines the faults that concern a name: delays add up, and the first wrong answer counts. Pure. */
 export function disturbanceOf(faults: readonly DnsFault[], name: string): Disturbance | undefined {
   const concerned = faults.filter(
-    ({ names }) => names?.some((one) => name === one || name.startsWith(`${one}.`)) ?? true,
+    ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,
   );
   if (concerned.length === 0) return undefined;
   return {

@@ -23,7 +23,11 @@ export function reverseNames(objects: ClusterObjects, address: string): readonly
     const service = metadata.labels?.[serviceNameLabel];
     if (service === undefined) return [];
     return endpoints
-      .filter((endpoint) => isReady(endpoint) && endpoint.addresses.some((one) => canonical(one) === address))
+      .filter(
+        (endpoint) =>
+          isReady(endpoint) &&
+          endpoint.addresses.some((endpointAddress) => canonical(endpointAddress) === address),
+      )
       .map((endpoint) => [hostOf(endpoint, address), service, metadata.namespace ?? '']);
   });
   return [...new Map(names.map((name) => [name.join('.'), name])).values()];

@@ -51,7 +51,7 @@ export class NodeServices {
   /** Returns the listeners that a process has to serve all the same. */
   remaining(listeners: readonly DesiredListener[]): DesiredListener[] {
     const versions = [...this.#kernels.keys()].map(isIP);
-    return listeners.filter((one) => !isInKernel(one) || !versions.includes(isIP(one.host)));
+    return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
   }
 
   /** Resolves after the first try to change the rules. */
@@ -89,7 +89,8 @@ export class NodeServices {
   /** The rules for NetworkPolicies only exist where the kubelet reports that nftables can filter its pods. */
   #checkPolicies({ status }: Node): void {
     const conditions = status?.conditions ?? [];
-    const isTrue = (type: string) => conditions.some((one) => one.type === type && one.status === 'True');
+    const isTrue = (type: string) =>
+      conditions.some((condition) => condition.type === type && condition.status === 'True');
     if (this.#warned || !isTrue('Ready') || isTrue(packetFilterCondition)) return;
     this.#warned = true;
     this.#options.telemetry.log.warn(

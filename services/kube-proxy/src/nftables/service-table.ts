@@ -169,13 +169,13 @@ interface Parts {
 /** Returns the chain that chooses an endpoint. Undefined: no client has one. */
 function serviceChain(parts: Parts, listener: DesiredListener): string | undefined {
   const { backends, bySource = [] } = listener;
-  const inside = bySource.flatMap((one) => {
-    if (one.backends.length === 0) return [];
-    const chain = choiceChain(parts, listener, one.backends);
+  const inside = bySource.flatMap((group) => {
+    if (group.backends.length === 0) return [];
+    const chain = choiceChain(parts, listener, group.backends);
     // The node's own processes may connect from the address that they connect to.
     return [
       'fib saddr type local',
-      ...one.sources.flatMap((source) => sourceMatch(source, parts.family)),
+      ...group.sources.flatMap((source) => sourceMatch(source, parts.family)),
     ].map((from) => `${from} goto ${chain}`);
   });
   if (inside.length === 0) return backends.length === 0 ? undefined : choiceChain(parts, listener, backends);

@@ -159,7 +159,7 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
 
 function numbersOf(pod: PodFacts, { name, protocol }: Extract<Ports, { name: string }>): number[] {
   return pod.ports
-    .filter((one) => one.name === name && one.protocol === protocol)
+    .filter((declared) => declared.name === name && declared.protocol === protocol)
     .map(({ number }) => number);
 }
 
@@ -190,7 +190,7 @@ function blockMatch(
 ): string[] {
   if (cidr.address.version !== version) return [];
   const exceptions = except.filter(({ address }) => address.version === version).map(cidrText);
-  return [`${side} ${cidrText(cidr)} ${exceptions.map((one) => `${side} != ${one} `).join('')}`];
+  return [`${side} ${cidrText(cidr)} ${exceptions.map((excluded) => `${side} != ${excluded} `).join('')}`];
 }
 
 /**
@@ -220,7 +220,10 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   for (const server of servers)
     for (const { protocol, port, known } of isPeer(server.pod) ? server.ports : []) {
       const asked = { protocol, port: known };
-      if (ports === undefined || ports.some((one) => includesPort(one, index.factsOf(server.pod), asked)))
+      if (
+        ports === undefined ||
+        ports.some((allowed) => includesPort(allowed, index.factsOf(server.pod), asked))
+      )
         add(server.pod, protocol, port);
     }
   if (named.length === 0 && elements.size === 0) return [];

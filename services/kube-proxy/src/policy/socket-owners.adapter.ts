@@ -47,9 +47,9 @@ export class SocketOwners {
     const inode = inodeOf(ends);
     const pid = inode === undefined ? undefined : this.#holderOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;
-    this.#recent = [pid, ...this.#recent.filter((one) => one !== pid)].slice(0, recentMax);
+    this.#recent = [pid, ...this.#recent.filter((recentPid) => recentPid !== pid)].slice(0, recentMax);
     const variables = read(`/proc/${pid}/environ`)?.split('\0') ?? [];
-    return variables.find((one) => one.startsWith('POD_IP='))?.slice('POD_IP='.length);
+    return variables.find((variable) => variable.startsWith('POD_IP='))?.slice('POD_IP='.length);
   }
 
   #holderOf(socket: string): string | undefined {

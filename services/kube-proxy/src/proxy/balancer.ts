@@ -18,12 +18,12 @@ export class Balancer {
 
   /** Returns undefined if the client may use no other backend than those in `refused`. */
   choose(listener: DesiredListener, { client, nowMs, refused }: Choice): Backend | undefined {
-    const isRefused = (backend: Backend) => refused.some((one) => keyOf(one) === keyOf(backend));
+    const isRefused = (backend: Backend) => refused.some((other) => keyOf(other) === keyOf(backend));
     const preferred = preferredFor(listener, client);
     const backends = preferred.every(isRefused) ? backendsFor(listener, client) : preferred;
     const known = listener.affinityMs === undefined ? undefined : this.#affinity.get(client);
     if (known !== undefined && known.untilMs > nowMs) {
-      const backend = backends.find((one) => keyOf(one) === known.backend);
+      const backend = backends.find((candidate) => keyOf(candidate) === known.backend);
       if (backend !== undefined && !isRefused(backend)) return backend;
     }
     let last: Backend | undefined;

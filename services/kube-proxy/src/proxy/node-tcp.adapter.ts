@@ -90,9 +90,11 @@ function binding(name: string): Record<string, unknown> {
 function isNodeTcp(found: { readonly [name in keyof NodeTcp]: unknown }): found is NodeTcp {
   const { Tcp, ConnectRequest, WriteRequest, ShutdownRequest, state, ...indexes } = found;
   return (
-    [Tcp, ConnectRequest, WriteRequest, ShutdownRequest].every((one) => typeof one === 'function') &&
+    [Tcp, ConnectRequest, WriteRequest, ShutdownRequest].every(
+      (exported) => typeof exported === 'function',
+    ) &&
     state instanceof Int32Array &&
-    Object.values(indexes).every((one) => typeof one === 'number') &&
+    Object.values(indexes).every((index) => typeof index === 'number') &&
     handleMethods.every((name) => typeof Reflect.get(Object(Tcp).prototype, name) === 'function')
   );
 }

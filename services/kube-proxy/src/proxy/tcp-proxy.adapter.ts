@@ -65,11 +65,13 @@ export class TcpProxy {
 
   /** Returns the addresses that this proxy currently serves. */
   bound(): string[] {
-    return [...this.#listeners.values()].filter((one) => one.listening).map((one) => one.key);
+    return [...this.#listeners.values()]
+      .filter((listener) => listener.listening)
+      .map((listener) => listener.key);
   }
 
   apply(desired: readonly DesiredListener[]): void {
-    const wanted = new Map(desired.map((one) => [one.key, one]));
+    const wanted = new Map(desired.map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
       this.#listeners.delete(key);
@@ -84,7 +86,7 @@ export class TcpProxy {
 
   /** Resolves when binding has been tried once for every address. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map((one) => one.firstTry()));
+    await Promise.all([...this.#listeners.values()].map((listener) => listener.firstTry()));
   }
 
   stop(): void {

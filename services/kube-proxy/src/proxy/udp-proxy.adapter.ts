@@ -48,7 +48,7 @@ export class UdpProxy {
 
   /** Returns the addresses that this proxy currently serves. */
   bound(): string[] {
-    return [...this.#listeners.values()].filter((one) => one.binding.bound).map(({ key }) => key);
+    return [...this.#listeners.values()].filter((listener) => listener.binding.bound).map(({ key }) => key);
   }
 
   /** Returns the number of open flows. */
@@ -58,7 +58,7 @@ export class UdpProxy {
 
   apply(desired: readonly DesiredListener[]): void {
     const known = new Set(desired.map(({ key }) => key));
-    const wanted = new Map(desired.filter(isServed).map((one) => [one.key, one]));
+    const wanted = new Map(desired.filter(isServed).map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
       this.#listeners.delete(key);

@@ -18,7 +18,9 @@ export function preferredFor({ preferred }: DesiredListener, client: string): re
 
 /** Whether any client has a backend. If not, nothing has to listen. */
 export function isServed({ backends, bySource = [] }: DesiredListener): boolean {
-  return backends.length > 0 || bySource.some((one) => one.sources.length > 0 && one.backends.length > 0);
+  return (
+    backends.length > 0 || bySource.some((group) => group.sources.length > 0 && group.backends.length > 0)
+  );
 }
 
 function isWithin(ranges: readonly Cidr[], client: string): boolean {

@@ -46,8 +46,9 @@ export function portEndpoints(
     .filter((slice) => slice.addressType === addressType)
     .flatMap((slice): Candidate[] => {
       const target = slice.ports?.find(
-        (one) =>
-          (one.name ?? '') === (port.name ?? '') && (one.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
+        (slicePort) =>
+          (slicePort.name ?? '') === (port.name ?? '') &&
+          (slicePort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
       )?.port;
       return target === undefined
         ? []
@@ -60,7 +61,7 @@ export function portEndpoints(
   return {
     cluster: readyOrLast(candidates, (ready) => hinted(ready, node)),
     local: readyOrLast(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
-    serving: backendsOf(candidates.filter((one) => isReady(one) || isServingToTheEnd(one))),
+    serving: backendsOf(candidates.filter((candidate) => isReady(candidate) || isServingToTheEnd(candidate))),
   };
 }
 
@@ -87,7 +88,7 @@ function hinted(ready: readonly Candidate[], { nodeName, zone }: NodePlace): rea
   const meant = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
     if (name === undefined || ready.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
       return [];
-    return ready.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((one) => one.name === name));
+    return ready.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
   };
   const onNode = meant('forNodes', nodeName);
   const inZone = onNode.length > 0 ? onNode : meant('forZones', zone);

@@ -117,7 +117,7 @@ export class SchedulerCache {
     const expired = [...this.#pods.values()].filter(
       ({ assumed, deadlineMs }) => assumed && deadlineMs !== undefined && deadlineMs <= nowMs,
     );
-    for (const one of expired) this.#take(one);
+    for (const assumed of expired) this.#take(assumed);
     return expired.map(({ info }) => info);
   }
 

@@ -60,7 +60,7 @@ export function parseConfiguration(text: string): Configuration {
   const own = ['percentageOfNodesToScore', 'podInitialBackoffSeconds', 'podMaxBackoffSeconds', 'profiles'];
   root.allow('apiVersion', 'kind', ...own, ...withoutMeaning);
   const seconds = (name: string, fallback: number) =>
-    (root.field(name).optional((one) => one.int(1, 3_600)) ?? fallback) * 1_000;
+    (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
   const backoffInitialMs = seconds('podInitialBackoffSeconds', 1);
   const backoffMaxMs = seconds('podMaxBackoffSeconds', 10);
   if (backoffMaxMs < backoffInitialMs)
@@ -70,8 +70,8 @@ export function parseConfiguration(text: string): Configuration {
   const profiles = given.map((reader) => profileOf(reader, percentage));
   const names = profiles.map(({ schedulerName }) => schedulerName);
   if (new Set(names).size !== names.length) root.field('profiles').fail('schedulerName must be unique');
-  const defaults = defaultConfiguration.profiles.map((one) => ({
-    ...one,
+  const defaults = defaultConfiguration.profiles.map((profile) => ({
+    ...profile,
     percentageOfNodesToScore: percentage,
   }));
   return { backoffInitialMs, backoffMaxMs, profiles: profiles.length === 0 ? defaults : profiles };
@@ -79,7 +79,7 @@ export function parseConfiguration(text: string): Configuration {
 
 /** 0 selects Kubernetes' formula. */
 function percentageOf(reader: Reader): number | undefined {
-  const value = reader.field('percentageOfNodesToScore').optional((one) => one.int(0, 100));
+  const value = reader.field('percentageOfNodesToScore').optional((field) => field.int(0, 100));
   return value === 0 ? undefined : value;
 }
 
@@ -93,13 +93,13 @@ function profileOf(reader: Reader, percentage: number | undefined): ProfileConfi
     if (!set.isAbsent) plugins.set(point, pluginSet(set));
   }
   const args = new Map<string, Reader>();
-  for (const one of reader.field('pluginConfig').list()) {
-    const name = knownPlugin(one.allow('name', 'args').field('name'));
-    if (args.has(name)) one.field('name').fail(`repeated config for plugin ${name}`);
-    args.set(name, one.field('args'));
+  for (const entry of reader.field('pluginConfig').list()) {
+    const name = knownPlugin(entry.allow('name', 'args').field('name'));
+    if (args.has(name)) entry.field('name').fail(`repeated config for plugin ${name}`);
+    args.set(name, entry.field('args'));
   }
   return {
-    schedulerName: reader.field('schedulerName').optional((one) => one.string()) ?? 'default-scheduler',
+    schedulerName: reader.field('schedulerName').optional((field) => field.string()) ?? 'default-scheduler',
     percentageOfNodesToScore: percentageOf(reader) ?? percentage,
     plugins,
     args,
@@ -112,14 +112,14 @@ function pluginSet(reader: Reader): PluginSet {
     enabled: reader
       .field('enabled')
       .list()
-      .map((one) => ({
-        name: knownPlugin(one.allow('name', 'weight').field('name')),
-        weight: one.field('weight').optional((weight) => weight.int(0, 1_000_000)),
+      .map((entry) => ({
+        name: knownPlugin(entry.allow('name', 'weight').field('name')),
+        weight: entry.field('weight').optional((weight) => weight.int(0, 1_000_000)),
       })),
     disabled: reader
       .field('disabled')
       .list()
-      .map((one) => one.allow('name', 'weight').field('name').string()),
+      .map((entry) => entry.allow('name', 'weight').field('name').string()),
   };
 }
 

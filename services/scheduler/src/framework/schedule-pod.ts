@@ -237,7 +237,9 @@ class Search {
     if (nominations.size === 0) return this.#plain(node);
     const nominated = nominations.on(node.name);
     if (nominated.length === 0) return this.#plain(node);
-    const others = nominated.filter((one) => one.key !== this.#pod.key && one.priority >= this.#pod.priority);
+    const others = nominated.filter(
+      (other) => other.key !== this.#pod.key && other.priority >= this.#pod.priority,
+    );
     if (others.length === 0) return this.#plain(node);
     const full = node.clone();
     for (const other of others) this.addPod(other, full);

@@ -30,16 +30,16 @@ function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plu
     times.set(key, (times.get(key) ?? 0) + now() - startMs);
     return result;
   };
-  const timedFilter = (one: NodeFilter): NodeFilter => ({
-    filter: (node) => time('filter', () => one.filter(node)),
-    ...(one.addPod === undefined ? {} : { addPod: (pod, node) => one.addPod?.(pod, node) }),
-    ...(one.removePod === undefined ? {} : { removePod: (pod, node) => one.removePod?.(pod, node) }),
+  const timedFilter = (filter: NodeFilter): NodeFilter => ({
+    filter: (node) => time('filter', () => filter.filter(node)),
+    ...(filter.addPod === undefined ? {} : { addPod: (pod, node) => filter.addPod?.(pod, node) }),
+    ...(filter.removePod === undefined ? {} : { removePod: (pod, node) => filter.removePod?.(pod, node) }),
   });
-  const timedScorer = (one: NodeScorer): NodeScorer => ({
-    score: (node) => time('score', () => one.score(node)),
-    ...(one.normalize === undefined
+  const timedScorer = (scorer: NodeScorer): NodeScorer => ({
+    score: (node) => time('score', () => scorer.score(node)),
+    ...(scorer.normalize === undefined
       ? {}
-      : { normalize: (scores) => time('score', () => one.normalize?.(scores)) }),
+      : { normalize: (scores) => time('score', () => scorer.normalize?.(scores)) }),
   });
   return {
     name,

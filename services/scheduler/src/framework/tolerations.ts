@@ -8,7 +8,7 @@ export function untoleratedTaint(
   if (taints === undefined) return undefined;
   for (const taint of taints) {
     if (taint.effect !== 'NoSchedule' && taint.effect !== 'NoExecute') continue;
-    if (!tolerations.some((one) => tolerates(one, taint))) return taint;
+    if (!tolerations.some((toleration) => tolerates(toleration, taint))) return taint;
   }
   return undefined;
 }

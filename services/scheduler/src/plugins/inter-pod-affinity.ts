@@ -78,7 +78,7 @@ function countMatching(
     const chosen =
       namespaceSelector === undefined
         ? []
-        : counter.namespaces().filter((one) => namespaceSelector.matches(counter.labelsOf(one)));
+        : counter.namespaces().filter((namespace) => namespaceSelector.matches(counter.labelsOf(namespace)));
     return { term, namespaces: new Set([...term.namespaces, ...chosen]) };
   });
   const texts = selectors.map(

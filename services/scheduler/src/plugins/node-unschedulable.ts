@@ -7,7 +7,7 @@ const cordoned = unresolvable(name, 'node(s) were unschedulable');
 const cordonTaint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
 const toleratesCordon = (tolerations: readonly Toleration[] | undefined) =>
-  (tolerations ?? []).some((one) => tolerates(one, cordonTaint));
+  (tolerations ?? []).some((toleration) => tolerates(toleration, cordonTaint));
 
 /** Rejects cordoned nodes, except for pods that tolerate the corresponding taint. */
 export function nodeUnschedulable(): Plugin {

@@ -63,8 +63,8 @@ export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAff
   const preferred = added.field('preferredDuringSchedulingIgnoredDuringExecution');
   return {
     addedAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: required.optional((one) => ({
-        nodeSelectorTerms: one.field('nodeSelectorTerms').list().map(nodeSelectorTerm),
+      requiredDuringSchedulingIgnoredDuringExecution: required.optional((selector) => ({
+        nodeSelectorTerms: selector.field('nodeSelectorTerms').list().map(nodeSelectorTerm),
       })),
       preferredDuringSchedulingIgnoredDuringExecution: preferred.list().map((term) => ({
         weight: term.field('weight').int(1, 100),
@@ -77,10 +77,10 @@ export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAff
 function nodeSelectorTerm(reader: Reader): NodeSelectorTerm {
   const requirements = (list: Reader) =>
     list.list().map(
-      (one): NodeSelectorRequirement => ({
-        key: one.field('key').string(),
-        operator: one.field('operator').oneOf(operators),
-        values: one.field('values').strings(),
+      (entry): NodeSelectorRequirement => ({
+        key: entry.field('key').string(),
+        operator: entry.field('operator').oneOf(operators),
+        values: entry.field('values').strings(),
       }),
     );
   return {
@@ -93,10 +93,10 @@ export function interPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
   args.allow(...typeFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {
-    hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((one) => one.int(0, 100)),
+    hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.int(0, 100)),
     ignorePreferredTermsOfExistingPods: args
       .field('ignorePreferredTermsOfExistingPods')
-      .optional((one) => one.boolean()),
+      .optional((field) => field.boolean()),
   };
 }
 
@@ -104,13 +104,13 @@ export function topologySpreadArgs(args: Args): TopologySpreadArgs {
   if (args === undefined) return {};
   args.allow(...typeFields, 'defaultConstraints', 'defaultingType');
   const list = args.field('defaultConstraints');
-  const constraints = list.list().map((one) => ({
-    maxSkew: one.field('maxSkew').int(1, 2 ** 31 - 1),
-    topologyKey: one.field('topologyKey').string(),
-    whenUnsatisfiable: one.field('whenUnsatisfiable').oneOf(['DoNotSchedule', 'ScheduleAnyway']),
+  const constraints = list.list().map((entry) => ({
+    maxSkew: entry.field('maxSkew').int(1, 2 ** 31 - 1),
+    topologyKey: entry.field('topologyKey').string(),
+    whenUnsatisfiable: entry.field('whenUnsatisfiable').oneOf(['DoNotSchedule', 'ScheduleAnyway']),
   }));
   const type =
-    args.field('defaultingType').optional((one) => one.oneOf(['System', 'List'] as const)) ??
+    args.field('defaultingType').optional((field) => field.oneOf(['System', 'List'] as const)) ??
     ('System' as const);
   if (type === 'System' && constraints.length > 0)
     list.fail('defaultingType List is needed with constraints');
@@ -121,10 +121,12 @@ export function preemptionArgs(args: Args): PreemptionArgs {
   if (args === undefined) return {};
   args.allow(...typeFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
   return {
-    minCandidateNodesPercentage: args.field('minCandidateNodesPercentage').optional((one) => one.int(0, 100)),
+    minCandidateNodesPercentage: args
+      .field('minCandidateNodesPercentage')
+      .optional((field) => field.int(0, 100)),
     minCandidateNodesAbsolute: args
       .field('minCandidateNodesAbsolute')
-      .optional((one) => one.int(0, 2 ** 31 - 1)),
+      .optional((field) => field.int(0, 2 ** 31 - 1)),
   };
 }
 
@@ -132,6 +134,6 @@ export function volumeBindingArgs(args: Args): VolumeBindingArgs {
   const seconds = args
     ?.allow(...typeFields, 'bindTimeoutSeconds', 'shape')
     .field('bindTimeoutSeconds')
-    .optional((one) => one.int(0, 86_400));
+    .optional((field) => field.int(0, 86_400));
   return seconds === undefined ? {} : { bindTimeoutSeconds: seconds };
 }

@@ -26,7 +26,11 @@ function disliked(tolerations: readonly Toleration[], taints: readonly Taint[] |
   if (taints === undefined) return 0;
   let count = 0;
   for (const taint of taints) {
-    if (taint.effect === 'PreferNoSchedule' && !tolerations.some((one) => tolerates(one, taint))) count += 1;
+    if (
+      taint.effect === 'PreferNoSchedule' &&
+      !tolerations.some((toleration) => tolerates(toleration, taint))
+    )
+      count += 1;
   }
   return count;
 }

@@ -55,7 +55,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
         on: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
         helps: ({ pod, namespace }, event) => {
           if (!('pod' in event)) return false;
-          const touched = [event.pod.before, event.pod.after].filter((one) => one !== undefined);
+          const touched = [event.pod.before, event.pod.after].filter((version) => version !== undefined);
           const constraints = constraintsOf(pod, 'DoNotSchedule');
           return touched.some(
             ({ metadata }) =>

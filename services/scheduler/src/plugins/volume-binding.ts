@@ -180,7 +180,7 @@ class Binder {
   async #untilBound(info: PodInfo): Promise<Status | undefined> {
     const { listers, now, sleep } = this.#handle;
     const deadlineMs = now() + this.#timeoutMs;
-    const told = new Set<string>();
+    const claimsWithSelectedNode = new Set<string>();
     for (;;) {
       const pod = listers.pods.get(info.key)?.metadata;
       if (pod?.uid !== info.uid || pod.deletionTimestamp !== undefined)
@@ -192,8 +192,9 @@ class Binder {
       for (const claim of waiting) {
         // The provisioner removes the annotation if it cannot provision the volume on that node.
         // Another node must then be chosen.
-        if (claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined) told.add(claimKey(claim));
-        else if (told.has(claimKey(claim)))
+        if (claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined)
+          claimsWithSelectedNode.add(claimKey(claim));
+        else if (claimsWithSelectedNode.has(claimKey(claim)))
           return failure(name, `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`);
       }
       if (now() >= deadlineMs) return failure(name, 'binding volumes: context deadline exceeded');

@@ -52,9 +52,9 @@ export function keptDecision(pod: string, text: string | undefined): DecisionRec
     return {
       ...{ ...numbers, pod, outcome: 'scheduled', message: '', nominatedNode: undefined },
       ...{ profile: String(kept.profile), node: String(kept.node) },
-      refused: kept.refused.map((one) => ({
-        ...{ plugin: String(one.plugin), reasons: one.reasons.map(String) },
-        ...{ nodes: one.nodes.map(String), more: Number(one.more) },
+      refused: kept.refused.map((group) => ({
+        ...{ plugin: String(group.plugin), reasons: group.reasons.map(String) },
+        ...{ nodes: group.nodes.map(String), more: Number(group.more) },
       })),
       scores: kept.scores.map(([node, total, ...points]) => ({
         ...{ node: String(node), total: Number(total) },

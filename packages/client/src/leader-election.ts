@@ -261,7 +261,9 @@ export class LeaderElector {
       const mayBeOld = this.#leading === undefined && this.#heldByAnother();
       const resourceVersion = mayBeOld ? '0' : undefined;
       return await this.#leases.get(namespace, this.#options.name, {
-        ...{ ...this.#call(), signal, resourceVersion },
+        ...this.#call(),
+        signal,
+        resourceVersion,
       });
     } catch (error) {
       if (isNotFound(error)) return undefined;

@@ -57,7 +57,9 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
   let endedAtMs: number | undefined;
   let hasAnswered = false;
   const client = dialWire(context, {
-    ...{ addresses: [address], tls, to },
+    addresses: [address],
+    tls,
+    to,
     refused: () => {
       if (endedAtMs !== undefined) return;
       endedAtMs = clock.monotonicMs();
@@ -82,7 +84,10 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
       if (endedAtMs === undefined) return false;
       try {
         const connection = await network.connect({
-          ...{ address, tls, messageBytesMax: 1_024, timeoutMs: confirmTimeoutMs },
+          address,
+          tls,
+          messageBytesMax: 1_024,
+          timeoutMs: confirmTimeoutMs,
         });
         connection.close(1000, 'only a look');
         return false;

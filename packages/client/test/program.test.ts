@@ -22,7 +22,9 @@ t.test("only Kubernetes' program gets flags, and none that the user gives", asyn
   t.same(of('/bin/kube-scheduler', ['--secure-port', '7', '--v=3']), [
     '--kubeconfig=/d/kubeconfig',
     '--bind-address=127.0.0.1',
-    ...['--secure-port', '7', '--v=3'],
+    '--secure-port',
+    '7',
+    '--v=3',
   ]);
   t.same(of('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
 });

@@ -302,7 +302,8 @@ t.test('policies select the ingress controller as a client and as a target', asy
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: {
-        ...{ name: 'kubelab-ingress', namespace: 'kube-system' },
+        name: 'kubelab-ingress',
+        namespace: 'kube-system',
         labels: { 'kubernetes.io/service-name': 'kubelab-ingress' },
       },
       addressType: 'IPv4',

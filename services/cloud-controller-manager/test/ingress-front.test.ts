@@ -26,7 +26,11 @@ function frontAt(host: string, answers: boolean) {
   const client = new Client(transport);
   const stopping = new AbortController();
   const context = {
-    ...{ world, log, client, stopping: stopping.signal, release: () => {} },
+    world,
+    log,
+    client,
+    stopping: stopping.signal,
+    release: () => {},
     events: new EventRecorder({ world, log, client, component: 'test' }),
     informer: <T extends KubeObject>(kind: KindInfo) => {
       const informer = new Informer<T>(client, kind, { world, log });

@@ -18,8 +18,11 @@ async function start(t: { teardown(after: () => void): void }, serve = describe)
   await new Promise<void>((resolve) => backend.listen(0, host, resolve));
   const { port } = backend.address() as AddressInfo;
   const server = new IngressServer({
-    ...{ host, defaultCertificate: undefined, certificate: () => undefined },
-    ...{ routed: () => {}, badCertificate: () => {} },
+    host,
+    defaultCertificate: undefined,
+    certificate: () => undefined,
+    routed: () => {},
+    badCertificate: () => {},
     route: () => ({ service: 'default/web', backends: [{ host, port }] }),
   });
   t.teardown(() => {

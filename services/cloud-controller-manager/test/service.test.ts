@@ -148,7 +148,9 @@ t.test(
 t.test('the suggested command allows all ports of the Service', async (t) => {
   const { loadBalancers } = machineProvider({ loadBalancers: { range, tryPort: async () => 'notAllowed' } });
   const service: Service = {
-    ...{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'default' } },
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web', namespace: 'default' },
     spec: { ports: [{ port: 443 }, { port: 80 }] },
   };
   const refusal = await loadBalancers?.ensure(service, []).catch(String);

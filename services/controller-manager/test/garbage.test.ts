@@ -128,8 +128,11 @@ const mapOf = (name: string, owners: readonly ConfigMap[], blocks = true): Confi
     name,
     namespace: 'default',
     ownerReferences: owners.map(({ metadata }) => ({
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', blockOwnerDeletion: blocks },
-      ...{ name: metadata.name, uid: metadata.uid ?? '' },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      blockOwnerDeletion: blocks,
+      name: metadata.name,
+      uid: metadata.uid ?? '',
     })),
   },
 });

@@ -57,7 +57,9 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const objects = informedObjects(informers);
   const isSynced = () => all.every((informer) => informer.synced);
   const responder = new Responder({
-    ...{ name, zone: config.clusterDomain.toLowerCase().replace(/\.$/, ''), random: world.random },
+    name,
+    zone: config.clusterDomain.toLowerCase().replace(/\.$/, ''),
+    random: world.random,
     objects: () => (isSynced() ? objects : undefined),
     forwarder: new Forwarder({
       clock: world.clock,
@@ -78,7 +80,14 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const { watch } = watchableProcess(context, { name, address: server.address, tls });
   const { clusterIp, peers, advertiseHost: host = dnsListen.host } = config;
   const publisher = new Publisher({
-    ...{ world, log, client, ...informers, name, clusterIp, peers, watch },
+    world,
+    log,
+    client,
+    ...informers,
+    name,
+    clusterIp,
+    peers,
+    watch,
     address: { host, port: questions.address.port },
   });
   for (const informer of all) informer.start();

@@ -15,11 +15,19 @@ fc.configureGlobal({ seed: 1 });
 
 function question(name: string, udpPayloadSize?: number): Buffer {
   const option: ResourceRecord = {
-    ...{ type: 'OPT', name: '.', udpPayloadSize: udpPayloadSize ?? 0, extendedRcode: 0, ednsVersion: 0 },
-    ...{ flags: 0, flag_do: false, options: [] },
+    type: 'OPT',
+    name: '.',
+    udpPayloadSize: udpPayloadSize ?? 0,
+    extendedRcode: 0,
+    ednsVersion: 0,
+    flags: 0,
+    flag_do: false,
+    options: [],
   };
   return encode({
-    ...{ type: 'query', id: 7, flags: RECURSION_DESIRED | CHECKING_DISABLED },
+    type: 'query',
+    id: 7,
+    flags: RECURSION_DESIRED | CHECKING_DISABLED,
     questions: [{ type: 'A', name }],
     additionals: udpPayloadSize === undefined ? [] : [option],
   });
@@ -102,7 +110,12 @@ t.test('names are written only once', async (t) => {
     additionals: addresses(target, 2),
   });
   t.same(packet.answers?.[0], {
-    ...{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, class: 'IN', flush: false, data },
+    type: 'SRV',
+    name: '_http._tcp.db.shop.svc.cluster.local',
+    ttl: 5,
+    class: 'IN',
+    flush: false,
+    data,
   });
   t.same(
     packet.additionals?.map(({ name }) => name),

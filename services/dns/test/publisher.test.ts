@@ -90,8 +90,15 @@ async function startBoth(api = new Api()) {
     const world = simulation.world(name);
     const { client, services, slices } = api;
     const publisher = new Publisher({
-      ...{ world, client, services, slices, name, watch, clusterIp: '10.96.0.10' },
-      ...{ log: silentTelemetry(world, 'dns', name).log, address: { host: '10.0.0.1', port: 10_053 } },
+      world,
+      client,
+      services,
+      slices,
+      name,
+      watch,
+      clusterIp: '10.96.0.10',
+      log: silentTelemetry(world, 'dns', name).log,
+      address: { host: '10.0.0.1', port: 10_053 },
       peers,
     });
     publisher.start();

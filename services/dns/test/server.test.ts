@@ -39,8 +39,14 @@ async function start(
   const exchange = new NetworkExchange(world, {});
   const forwarder = new Forwarder({ clock: world.clock, exchange, servers: async () => servers });
   const responder = new Responder({
-    ...{ name: 'dns-0', zone: 'cluster.local', random: world.random, objects, forwarder },
-    ...{ messages: telemetry.messages, metrics: telemetry.metrics, timers: world.timers },
+    name: 'dns-0',
+    zone: 'cluster.local',
+    random: world.random,
+    objects,
+    forwarder,
+    messages: telemetry.messages,
+    metrics: telemetry.metrics,
+    timers: world.timers,
     faults: () => faults,
   });
   const listener = await listenForQuestions(world, { host: '127.0.0.1', port: 0 }, (message, by) =>
@@ -102,7 +108,10 @@ t.test('cluster names by UDP and TCP', async (t) => {
   const both = await byTcp(address, pipelined, 5);
   t.same(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'in pieces, and two at once');
   t.match(telemetry.messages.recent()[0], {
-    ...{ from: 'client', to: 'dns-0', kind: 'dns A', key: 'web.shop.svc.cluster.local NOERROR' },
+    from: 'client',
+    to: 'dns-0',
+    kind: 'dns A',
+    key: 'web.shop.svc.cluster.local NOERROR',
   });
   t.match(telemetry.metrics.text(), /coredns_dns_responses_total\{rcode="NXDOMAIN"\} 1/);
 });
@@ -205,12 +214,11 @@ t.test('two servers on the same address get different ports', async (t) => {
 t.test('a DNS question with any changed bytes gets a response or none, but causes no error', async (t) => {
   const { responder } = await start(t);
   const questions = [
-    ...[question('db.shop.svc.ZONE'), question('_http._tcp.db.shop.svc.ZONE', 'SRV')],
-    ...[
-      question('in.shop.svc.ZONE', 'AAAA'),
-      question('3.1.244.10.in-addr.arpa', 'PTR'),
-      question('ZONE', 'NS'),
-    ],
+    question('db.shop.svc.ZONE'),
+    question('_http._tcp.db.shop.svc.ZONE', 'SRV'),
+    question('in.shop.svc.ZONE', 'AAAA'),
+    question('3.1.244.10.in-addr.arpa', 'PTR'),
+    question('ZONE', 'NS'),
   ];
   const changes = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 4 });
   fc.assert(

@@ -34,7 +34,9 @@ export async function startUpstream(
     const name = questions[0]?.name ?? '';
     const data = change.address ?? names[name.toLowerCase()];
     const bytes = encode({
-      ...{ type: 'response', id: (id + (change.id ?? 0)) % 65_536, questions },
+      type: 'response',
+      id: (id + (change.id ?? 0)) % 65_536,
+      questions,
       flags: rcode ?? (data === undefined ? 3 : 0),
       answers: data === undefined ? [] : [{ type: 'A', name, ttl: 60, data }],
     });

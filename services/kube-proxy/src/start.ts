@@ -79,7 +79,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const faults = new PodFaults({ ...config, world, nodes, followPods, watch });
   const plane = openDataPlane(world, config, { spans, policies, faults, services, events });
   const addresses = new LocalAddresses({
-    ...{ world, log },
+    world,
+    log,
     device: network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' },
   });
   let pending: Timer | undefined;
@@ -94,8 +95,11 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     const node = nodes.get(config.nodeName);
     const others = othersNeeded(known, config, () => allNodes.list());
     const desired = desiredListeners({
-      ...{ ...known, ...ownPlace(node, config), ...others },
-      ...{ nodePortHosts: hosts.tcp, udpNodePortHosts: hosts.udp },
+      ...known,
+      ...ownPlace(node, config),
+      ...others,
+      nodePortHosts: hosts.tcp,
+      udpNodePortHosts: hosts.udp,
     });
     const missing = await addresses.sync(wantedAddresses(desired, known, config));
     if (stopped) return;

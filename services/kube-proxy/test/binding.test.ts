@@ -51,7 +51,9 @@ t.test(
     const world = simulation.world('kube-proxy');
     const logged: string[] = [];
     const { log } = createTelemetry({
-      ...{ component: 'kube-proxy', instance: 'test', world },
+      component: 'kube-proxy',
+      instance: 'test',
+      world,
       destination: { write: (line) => logged.push(line) },
     });
     const events: string[] = [];

@@ -73,8 +73,11 @@ t.test('connections to pods of other nodes are checked where their nodes cannot 
   const pods = [pod('web-0', 3), pod('db-0', 104)];
   const table = (checksOtherNodes: boolean) =>
     filterTable({
-      ...{ index: new PolicyIndex({ policies: [fromWeb], pods, namespaces: [] }), checksOtherNodes },
-      ...{ podCidr: '10.244.1.0/24', nodes: [], isLocal: ({ spec }) => spec?.nodeName === 'node-1' },
+      index: new PolicyIndex({ policies: [fromWeb], pods, namespaces: [] }),
+      checksOtherNodes,
+      podCidr: '10.244.1.0/24',
+      nodes: [],
+      isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
   const isolated = (checksOtherNodes: boolean) => [
     ...(table(checksOtherNodes).sets.get('ingress')?.elements.keys() ?? []),

@@ -56,7 +56,10 @@ function filterWith(policies: NetworkPolicy[], ownNode: Node, exitCodes: number[
     },
   };
   const filter = new PacketFilter({
-    ...{ world, log, nodeName: 'node-1', nodes: { get: () => ownNode, handle: () => undefined } },
+    world,
+    log,
+    nodeName: 'node-1',
+    nodes: { get: () => ownNode, handle: () => undefined },
     policies: {
       known: true,
       nodes: () => [ownNode],

@@ -51,7 +51,9 @@ const served = (
   desiredListeners({
     services,
     slices: [slice(endpoints), slice([endpoint('fd00::1', 'node-1')], 'IPv6')],
-    ...{ nodeName: 'node-1', nodePortHosts: ['0.0.0.0'], ...more },
+    nodeName: 'node-1',
+    nodePortHosts: ['0.0.0.0'],
+    ...more,
   }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
 const both = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
@@ -136,8 +138,10 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
     '0.0.0.0:30080 1.1',
   ]);
   const [first] = desiredListeners({
-    ...{ services: [service({})], slices: [slice([ending, unready, endpoint('1.2', 'node-2')])] },
-    ...{ nodeName: 'node-1', nodePortHosts: [] },
+    services: [service({})],
+    slices: [slice([ending, unready, endpoint('1.2', 'node-2')])],
+    nodeName: 'node-1',
+    nodePortHosts: [],
   });
   t.same(
     first?.serving?.map(({ host }) => host),

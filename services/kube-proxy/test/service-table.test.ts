@@ -28,14 +28,20 @@ const slice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = '
 
 function listenersOf(services: readonly Service[], slices: readonly EndpointSlice[]) {
   return desiredListeners({
-    ...{ services, slices, nodeName: 'node-1', nodePortHosts: ['0.0.0.0'] },
+    services,
+    slices,
+    nodeName: 'node-1',
+    nodePortHosts: ['0.0.0.0'],
     insideSources: ['10.244.1.0/24', '192.0.2.1/32'].flatMap((text) => parseCidr(text) ?? []),
   });
 }
 
 function tableOf(services: readonly Service[], slices: readonly EndpointSlice[]): NftTable {
   return serviceTable({
-    ...{ nodeName: 'node-1', nodeIp: '192.0.2.1', ownPods: ['10.244.1.0/24'], neighbours: new Map() },
+    nodeName: 'node-1',
+    nodeIp: '192.0.2.1',
+    ownPods: ['10.244.1.0/24'],
+    neighbours: new Map(),
     listeners: listenersOf(services, slices).filter(isInKernel),
   });
 }
@@ -161,8 +167,12 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
   ];
   const web = service(
     {
-      ...{ clusterIPs, ports, type: 'LoadBalancer', externalTrafficPolicy: 'Local' },
-      ...{ sessionAffinity: 'ClientIP', loadBalancerSourceRanges: ['192.0.2.0/24', '2001:db8::/64'] },
+      clusterIPs,
+      ports,
+      type: 'LoadBalancer',
+      externalTrafficPolicy: 'Local',
+      sessionAffinity: 'ClientIP',
+      loadBalancerSourceRanges: ['192.0.2.0/24', '2001:db8::/64'],
     },
     { status: { loadBalancer: { ingress: balancers.map((ip) => ({ ip })) } } },
   );
@@ -171,7 +181,9 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
   const of = (nodeIp: string, ownPods: string, nodePortHost: string) => {
     const insideSources = [`${nodeIp}/${nodeIp.includes(':') ? 128 : 32}`, ownPods];
     const listeners = desiredListeners({
-      ...{ services: [web], slices: [...slices, { ...other, addressType: 'IPv6' }], nodeName: 'node-1' },
+      services: [web],
+      slices: [...slices, { ...other, addressType: 'IPv6' }],
+      nodeName: 'node-1',
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
@@ -213,11 +225,9 @@ t.test('the kernel does not translate loopback addresses', async (t) => {
   const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
   const hosts = (endpoint: string) =>
     desiredListeners({
-      ...{
-        nodeName: 'node-1',
-        nodePortHosts: ['10.64.1.1', '127.0.0.1'],
-        slices: [slice({ [endpoint]: '' })],
-      },
+      nodeName: 'node-1',
+      nodePortHosts: ['10.64.1.1', '127.0.0.1'],
+      slices: [slice({ [endpoint]: '' })],
       services: [service({ ports, type: 'NodePort' })],
     })
       .filter(isInKernel)

@@ -64,7 +64,8 @@ export class IngressFront {
     this.#self = ingressControllerAt(options.host);
     this.#policies = new PolicyFeed({
       copy: (kind) => new Informer(client, kind, { world, log }),
-      ...{ slices: this.#slices, followsNodes: false },
+      slices: this.#slices,
+      followsNodes: false,
     });
     const { checkedNodes } = options;
     const checks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);

@@ -182,7 +182,8 @@ function mirroredGroups(source: Endpoints): EndpointGroup[] {
     }));
     const families = new Set(endpoints.map(({ addresses }) => ipFamilyOf(addresses[0] ?? '')));
     return [...families].map((addressType) => ({
-      ...{ addressType, ports },
+      addressType,
+      ports,
       endpoints: endpoints.filter(({ addresses }) => ipFamilyOf(addresses[0] ?? '') === addressType),
     }));
   });

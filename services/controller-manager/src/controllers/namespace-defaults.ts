@@ -24,12 +24,10 @@ async function createQuietly(create: Promise<unknown>): Promise<undefined> {
 }
 
 function eachNamespace(context: ControllerContext, add: (name: string) => void): void {
-  context
-    .informer<Namespace>(namespaceKind)
-    .handle({
-      changed: (namespace) =>
-        namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
-    });
+  context.informer<Namespace>(namespaceKind).handle({
+    changed: (namespace) =>
+      namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
+  });
 }
 
 /** Creates the ServiceAccount `default` in every namespace. */

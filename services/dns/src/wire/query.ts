@@ -74,7 +74,9 @@ export function readQuery(message: Buffer): Received | undefined {
   return {
     kind: 'query',
     query: {
-      ...{ id, flags, edns },
+      id,
+      flags,
+      edns,
       question: { labels: labels.map((label) => label.toLowerCase()), type },
       questionBytes: message.subarray(headerBytes, end),
     },

@@ -122,11 +122,10 @@ export class KernelServices {
     try {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
       const entries = await this.#conntrack(['-L', '-f', family, '-p', 'udp']);
-      for (const { host, port, endpoint } of staleFlows(entries, udp))
-        await this.#conntrack([
-          ...['-D', '-f', family, '-p', 'udp', '--orig-dst', host, '--orig-port-dst', String(port)],
-          ...['--reply-src', endpoint],
-        ]);
+      for (const { host, port, endpoint } of staleFlows(entries, udp)) {
+        const destination = ['--orig-dst', host, '--orig-port-dst', String(port)];
+        await this.#conntrack(['-D', '-f', family, '-p', 'udp', ...destination, '--reply-src', endpoint]);
+      }
     } catch (error) {
       this.#options.log.info(
         { error },

@@ -65,7 +65,8 @@ export class NodeServices {
     if (all === undefined) return;
     const listeners = desiredListeners({
       ...known,
-      ...{ nodeName, zone: node === undefined ? undefined : placeOf(node).zone },
+      nodeName,
+      zone: node === undefined ? undefined : placeOf(node).zone,
       nodePortHosts: network === 'loopback' ? own : own.map((ip) => (isIP(ip) === 6 ? '::' : '0.0.0.0')),
       insideSources: [
         ...hostCidrs(own),
@@ -78,7 +79,8 @@ export class NodeServices {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
       const podsOf = (of: Node) => cidrsOf(of).filter(isOfFamily);
       await kernel.apply({
-        ...{ nodeName, nodeIp },
+        nodeName,
+        nodeIp,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
         ownPods: node === undefined ? [] : podsOf(node),
         neighbours: new Map(others.map((other) => [other.metadata.name, podsOf(other)])),
@@ -105,10 +107,14 @@ export class NodeServices {
     const names = backends.slice(0, namesMax).map(({ name }) => name);
     const more = backends.length - names.length;
     telemetry.messages.record({
-      ...{ timeMs: world.clock.nowMs(), direction: 'send', kind: 'nftables rules', key: service },
+      timeMs: world.clock.nowMs(),
+      direction: 'send',
+      kind: 'nftables rules',
+      key: service,
       from: `${host}:${port}`,
       to: names.length === 0 ? 'no endpoint' : `${names.join(', ')}${more === 0 ? '' : ` and ${more} more`}`,
-      ...{ bytes: 0, trace: undefined },
+      bytes: 0,
+      trace: undefined,
     });
   }
 

@@ -37,10 +37,13 @@ export class NodePolicies {
     const hasOwnMachine = place.network === 'interface';
     this.#feed = new PolicyFeed({
       copy: (kind) => new Informer(client, kind, { world, log }),
-      ...{ slices, followsNodes: true },
+      slices,
+      followsNodes: true,
     });
     this.#filter = new PacketFilter({
-      ...{ ...options, nodeName, policies: this.#feed },
+      ...options,
+      nodeName,
+      policies: this.#feed,
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
     const ownIps = hasOwnMachine ? nodeHosts(place).own : undefined;

@@ -52,7 +52,10 @@ export class HealthCheckServer {
     const listener: HealthListener = { check };
     const address = host.includes(':') ? `[${host}]:${check.port}` : `${host}:${check.port}`;
     listener.binding = new Binding({
-      ...{ world, log, address, service: `${check.namespace}/${check.name}` },
+      world,
+      log,
+      address,
+      service: `${check.namespace}/${check.name}`,
       listen: () =>
         new Promise((resolve, reject) => {
           const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs });

@@ -54,8 +54,18 @@ export interface ShutdownRequest {
 }
 
 const handleMethods = [
-  ...['useUserBuffer', 'readStart', 'readStop', 'writeBuffer', 'shutdown', 'connect', 'connect6'],
-  ...['setNoDelay', 'getpeername', 'getsockname', 'close', 'reset'],
+  'useUserBuffer',
+  'readStart',
+  'readStop',
+  'writeBuffer',
+  'shutdown',
+  'connect',
+  'connect6',
+  'setNoDelay',
+  'getpeername',
+  'getsockname',
+  'close',
+  'reset',
 ];
 
 /** Undefined if this version of Node.js is different inside, or does not permit the access. */

@@ -158,7 +158,8 @@ class ProxyListener {
       denied,
       log: telemetry.log,
       tracer: telemetry.tracer,
-      ...{ address: this.key, service: this.#spec.service },
+      address: this.key,
+      service: this.#spec.service,
       listen: () => this.#listen(() => this.#binding === binding),
     });
     this.#binding = binding;

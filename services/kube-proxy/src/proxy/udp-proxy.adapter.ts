@@ -104,7 +104,8 @@ class UdpListener {
       denied,
       log: telemetry.log,
       tracer: telemetry.tracer,
-      ...{ address: spec.key, service: spec.service },
+      address: spec.key,
+      service: spec.service,
       listen: () => this.#listen(),
     });
   }
@@ -148,7 +149,8 @@ class UdpListener {
     const { world, spans, flowsMax, openLink } = this.#options;
     const service = { address: this.#spec.host, port: this.#spec.port };
     return new UdpServer(socket, {
-      ...{ world, flowsMax },
+      world,
+      flowsMax,
       choose: (client, refused) => this.#choose(client, refused),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {

@@ -72,7 +72,9 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
     if (host === undefined) continue;
     const { targetRef, nodeName } = endpoint;
     backends.set(`${host}:${port}`, {
-      ...{ host, port, name: targetRef?.name ?? host },
+      host,
+      port,
+      name: targetRef?.name ?? host,
       ...(nodeName === undefined ? {} : { nodeName }),
     });
   }

@@ -158,7 +158,9 @@ function ofService(service: Service, slices: readonly EndpointSlice[], input: Ru
         port: address.port,
         service: name,
         ...backendsAt(address, {
-          ...{ spec, input, places },
+          spec,
+          input,
+          places,
           endpointsOf: (node) => endpointsOf(node, addressType),
         }),
         serving: endpointsOf(input, addressType).serving,

@@ -50,16 +50,26 @@ export function keptDecision(pod: string, text: string | undefined): DecisionRec
     if (!Object.values(numbers).every((value) => Number.isFinite(value) && value < timeMsMax))
       return undefined;
     return {
-      ...{ ...numbers, pod, outcome: 'scheduled', message: '', nominatedNode: undefined },
-      ...{ profile: String(kept.profile), node: String(kept.node) },
+      ...numbers,
+      pod,
+      outcome: 'scheduled',
+      message: '',
+      nominatedNode: undefined,
+      profile: String(kept.profile),
+      node: String(kept.node),
       refused: kept.refused.map((group) => ({
-        ...{ plugin: String(group.plugin), reasons: group.reasons.map(String) },
-        ...{ nodes: group.nodes.map(String), more: Number(group.more) },
+        plugin: String(group.plugin),
+        reasons: group.reasons.map(String),
+        nodes: group.nodes.map(String),
+        more: Number(group.more),
       })),
       scores: kept.scores.map(([node, total, ...points]) => ({
-        ...{ node: String(node), total: Number(total) },
+        node: String(node),
+        total: Number(total),
         plugins: kept.plugins.map(([name, weight], at) => ({
-          ...{ name: String(name), weight: Number(weight), score: Number(points[at]) },
+          name: String(name),
+          weight: Number(weight),
+          score: Number(points[at]),
         })),
       })),
     };

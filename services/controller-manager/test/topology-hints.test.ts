@@ -3,6 +3,7 @@ import {
   type EndpointSlice,
   endpointSliceKind,
   type Node,
+  nodeKind,
   podKind,
   type Service,
   serviceKind,
@@ -98,26 +99,32 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
 t.test('slices have hints, and lose them when a zone disappears', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['endpointslice'],
+    nodes: [],
     script: () => ({ readyAfterMs: 100 }),
   });
   const labels = { app: 'web' };
-  await cluster.create(serviceKind, {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: { name: 'web', namespace: 'default' },
-    spec: { selector: labels, trafficDistribution: 'PreferClose', ports: [{ port: 80 }] },
-  });
-  await cluster.create(podKind, {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'a', namespace: 'default', labels },
-    spec: { containers: [{ name: 'main', image: 'node:1' }] },
-  });
-  const ends = async () =>
+  await cluster.create(serviceKind, { ...auto, spec: { selector: labels, ports: [{ port: 80 }] } });
+  await cluster.addNode('node-a', node('node-a', 'a', '8'));
+  await cluster.addNode('node-b', node('node-b', 'b', '8'));
+  // Both pods run in zone a, so deleting node-b changes no pod: only the node's event can remove the hints.
+  for (const name of ['web-0', 'web-1'])
+    await cluster.create(podKind, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace: 'default', labels },
+      spec: { nodeName: 'node-a', containers: [{ name: 'main', image: 'node:1' }] },
+    });
+  const readyEndpoints = async () =>
     (await cluster.list<EndpointSlice>(endpointSliceKind))
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
-      .flatMap((slice) => slice.endpoints ?? []);
-  await cluster.until('it is ready', async () => (await ends()).some(({ conditions }) => conditions?.ready));
-  t.same(zoneHints(await ends()), ['>'], 'its node has no zone');
+      .flatMap((slice) => slice.endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready);
+  await cluster.until('both pods are ready', async () => (await readyEndpoints()).length === 2);
+  await cluster.advance(1_000);
+  t.same(zoneHints(await readyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
+
+  await cluster.delete(nodeKind, 'node-b');
+  await cluster.advance(1_000);
+  t.same(zoneHints(await readyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
   t.same(cluster.errors, []);
 });

@@ -1,0 +1,234 @@
+import { ApiError, type Status } from '@kubelab/api';
+import { type Logger, parseTraceparent, silentTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { type Reconcile, runWorkers, WorkQueue } from '../src/work-queue.js';
+
+/** A queue in simulated time. */
+function setUp() {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('controller-manager');
+  const queue = new WorkQueue(world);
+  const { tracer } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
+  const sleep = (ms: number) => new Promise<void>((resolve) => world.timers.setTimeout(resolve, ms));
+  const advance = async (ms: number) => {
+    // Simulated time advances only from one event to the next, so an event is needed at the end.
+    void sleep(ms);
+    await simulation.run({ untilMs: simulation.nowMs + ms });
+  };
+  /** Each reconcile that has started, as `KEY@MS`. */
+  const starts: string[] = [];
+  /** The level of each line that the workers have logged. */
+  const logLevels: string[] = [];
+  const log: Logger = {
+    debug: () => logLevels.push('debug'),
+    info: () => logLevels.push('info'),
+    warn: () => logLevels.push('warn'),
+    error: () => logLevels.push('error'),
+    child: () => log,
+  };
+  const startWorkers = (reconcile: Reconcile = async () => undefined, workers = 1) => {
+    const recording: Reconcile = (key, context) => {
+      starts.push(`${key}@${simulation.nowMs}`);
+      return reconcile(key, context);
+    };
+    return runWorkers(queue, recording, { workers, log, tracer, name: 'test' });
+  };
+  return { simulation, queue, tracer, sleep, advance, starts, logLevels, startWorkers };
+}
+
+const failure = (code: number, more: Partial<Status> = {}) =>
+  new ApiError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', code, ...more });
+const traceOf = (id: number, flags: string) =>
+  `00-${String(id).padStart(32, '0')}-${String(id).padStart(16, '0')}-${flags}`;
+const sampled = (id: number) => traceOf(id, '01');
+const unsampled = (id: number) => traceOf(id, '00');
+
+t.test('keys are processed in order, and a key that is added twice is processed once', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  for (const key of ['a', 'b', 'a', 'c']) queue.add(key);
+  t.equal(queue.length, 3);
+  void startWorkers();
+  await advance(100);
+  t.same(starts, ['a@0', 'b@0', 'c@0']);
+  t.equal(queue.length, 0);
+});
+
+t.test('an idle worker starts at once, also with a key that was processed before', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  void startWorkers();
+  for (const key of ['a', 'a']) {
+    await advance(10);
+    queue.add(key);
+  }
+  await advance(10);
+  t.same(starts, ['a@10', 'a@20']);
+});
+
+t.test('a key that is added during its reconcile is processed once more, afterwards', async (t) => {
+  const { queue, sleep, advance, starts, startWorkers } = setUp();
+  void startWorkers(async () => void (await sleep(100)), 2);
+  queue.add('a');
+  await advance(10);
+  queue.add('a');
+  queue.add('a');
+  await advance(1_000);
+  t.same(starts, ['a@0', 'a@100'], 'although the second worker is idle');
+});
+
+t.test('as many keys are processed at a time as there are workers', async (t) => {
+  const { queue, sleep, advance, starts, startWorkers } = setUp();
+  void startWorkers(async () => void (await sleep(100)), 2);
+  for (const key of ['a', 'b', 'c']) queue.add(key);
+  await advance(1_000);
+  t.same(starts, ['a@0', 'b@0', 'c@100']);
+});
+
+t.test('a key with two delays is processed once, after the shorter one', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  void startWorkers();
+  queue.addAfter('a', 100);
+  queue.addAfter('a', 500);
+  queue.addAfter('b', 500);
+  queue.addAfter('b', 200);
+  await advance(1_000);
+  t.same(starts, ['a@100', 'b@200']);
+});
+
+t.test('delays are compared by the time at which they end', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  void startWorkers();
+  queue.addAfter('a', 100);
+  await advance(80);
+  queue.addAfter('a', 50);
+  await advance(1_000);
+  t.same(starts, ['a@100']);
+});
+
+t.test('a reconcile can ask to be repeated after a delay', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  void startWorkers(async () => (starts.length < 3 ? { requeueAfterMs: 100 } : undefined));
+  queue.add('a');
+  await advance(1_000);
+  t.same(starts, ['a@0', 'a@100', 'a@200']);
+});
+
+t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
+  const { simulation, queue, advance, startWorkers } = setUp();
+  const delaysMs: number[] = [];
+  let lastMs = 0;
+  void startWorkers(async () => {
+    delaysMs.push(simulation.nowMs - lastMs);
+    lastMs = simulation.nowMs;
+    throw failure(500);
+  });
+  queue.add('a');
+  await advance(110_000);
+  t.same(delaysMs, [0, 5, 10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240, 20_480, 30_000, 30_000]);
+});
+
+t.test('a success resets the delay, and each key has its own', async (t) => {
+  const { queue, advance, starts, startWorkers } = setUp();
+  let failuresLeft = 0;
+  void startWorkers(async () => {
+    if (failuresLeft === 0) return undefined;
+    failuresLeft -= 1;
+    throw failure(409);
+  });
+  for (const keys of [['a'], ['a'], ['a', 'b']]) {
+    failuresLeft = 2;
+    for (const key of keys) queue.add(key);
+    await advance(100);
+  }
+  t.same(starts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
+  t.same(starts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
+});
+
+t.test('every failure is retried, but only an unexpected one is logged as an error', async (t) => {
+  const cases: readonly (readonly [title: string, error: Error, level: string])[] = [
+    ['not found', failure(404), 'debug'],
+    ['conflict', failure(409), 'debug'],
+    ['server error', failure(500), 'debug'],
+    ['forbidden', failure(403), 'error'],
+    ['a bug', new TypeError('not a function'), 'error'],
+  ];
+  for (const [title, error, level] of cases) {
+    const { queue, advance, starts, logLevels, startWorkers } = setUp();
+    void startWorkers(() => (starts.length === 1 ? Promise.reject(error) : Promise.resolve(undefined)));
+    queue.add('a');
+    await advance(100);
+    t.same({ starts, logLevels }, { starts: ['a@0', 'a@5'], logLevels: [level] }, title);
+  }
+});
+
+t.test('a failure in a terminating namespace is not retried', async (t) => {
+  const { queue, advance, starts, logLevels, startWorkers } = setUp();
+  const error = failure(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
+  void startWorkers(() => Promise.reject(error));
+  queue.add('a');
+  await advance(100);
+  queue.add('a');
+  await advance(100);
+  t.same(starts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
+  t.same(logLevels, ['debug', 'debug']);
+});
+
+t.test('after stop, running reconciles finish and no other starts', async (t) => {
+  const { simulation, queue, sleep, advance, starts, startWorkers } = setUp();
+  let endedAtMs: number | undefined;
+  void startWorkers(async () => void (await sleep(100)), 2).then(() => {
+    endedAtMs = simulation.nowMs;
+  });
+  queue.add('a');
+  await advance(10);
+  queue.add('a');
+  queue.stop();
+  await advance(1_000);
+  t.same(starts, ['a@0']);
+  t.equal(endedAtMs, 100, 'both the busy and the idle worker have ended');
+});
+
+t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
+  const { simulation, queue } = setUp();
+  queue.addAfter('a', 100);
+  queue.stop();
+  queue.add('b');
+  queue.addAfter('c', 100);
+  await simulation.run({ untilMs: 1_000 });
+  t.equal(queue.length, 0);
+  t.equal(simulation.events, 0);
+});
+
+t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
+  const { queue } = setUp();
+  for (const trace of [unsampled(1), sampled(2), sampled(3), sampled(3), unsampled(4)]) queue.add('a', trace);
+  t.same(queue.causeOf('a'), { trace: sampled(3), earlier: [sampled(2)] });
+  t.equal(queue.causeOf('a'), undefined, 'a cause is returned once');
+
+  const traces = Array.from({ length: 20 }, (_, index) => sampled(index + 1));
+  for (const trace of traces) queue.add('b', trace);
+  t.same(queue.causeOf('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
+});
+
+t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {
+  const { queue, tracer, advance, starts, startWorkers } = setUp();
+  const spanIds: (string | undefined)[] = [];
+  queue.add('a', sampled(1));
+  queue.add('a', sampled(2));
+  void startWorkers(async (_key, { trace }) => {
+    spanIds.push(parseTraceparent(trace)?.spanId);
+    if (starts.length === 1) throw failure(409, { message: 'stale' });
+    return undefined;
+  });
+  await advance(100);
+  const [failed, retried] = tracer.spans();
+  t.same(spanIds, [failed?.spanId, retried?.spanId]);
+  t.has(failed, {
+    name: 'reconcile test',
+    attributes: { 'k8s.object': 'a' },
+    parentSpanId: parseTraceparent(sampled(2))?.spanId,
+    links: [sampled(1)],
+    error: 'stale',
+  });
+  t.has(retried, { parentSpanId: failed?.spanId, error: '' });
+});

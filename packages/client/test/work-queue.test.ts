@@ -124,7 +124,10 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
   });
   queue.add('a');
   await advance(110_000);
-  t.same(delaysMs, [0, 5, 10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240, 20_480, 30_000, 30_000]);
+  t.same(
+    delaysMs,
+    [0, 5, 10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240, 20_480, 30_000, 30_000],
+  );
 });
 
 t.test('a success resets the delay, and each key has its own', async (t) => {

@@ -1,2 +1,2 @@
-export { nodeMonitorGraceMsDefault } from './controllers/node-silence.js';
+export { nodeMonitorGraceMsDefault } from './controllers/nodes/node-silence.js';
 export { type ControllerManagerConfig, controllers, startControllerManager } from './start.js';

@@ -1,8 +1,8 @@
 import { clientFlags, programOf, runComponent } from '@kubelab/component';
-import { readSigner } from './controllers/certificates.js';
-import { nodeMonitorGraceMsDefault } from './controllers/node-silence.js';
-import { readTokenKey } from './controllers/service-account-tokens.js';
-import { terminatedPodsMaxDefault } from './controllers/terminated-pods.js';
+import { readSigner } from './controllers/auth/certificates.js';
+import { readTokenKey } from './controllers/auth/service-account-tokens.js';
+import { nodeMonitorGraceMsDefault } from './controllers/nodes/node-silence.js';
+import { terminatedPodsMaxDefault } from './controllers/nodes/terminated-pods.js';
 import { startControllerManager } from './start.js';
 
 /** kube-controller-manager has these flags too. */

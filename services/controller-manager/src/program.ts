@@ -4,8 +4,8 @@ import type { RunningComponent } from '@kubelab/component';
 import { serveWire } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { runControllers } from './controller.js';
-import { externalLocalProvisioner } from './controllers/external-provisioner.js';
-import { nodeIpamController } from './controllers/node-ipam.js';
+import { nodeIpamController } from './controllers/nodes/node-ipam.js';
+import { externalLocalProvisioner } from './controllers/volumes/external-provisioner.js';
 import { type ControllerManagerConfig, leaseName } from './start.js';
 
 /** Their work is particular to kubelab, so they run while the program leads. */

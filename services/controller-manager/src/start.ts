@@ -12,33 +12,37 @@ import type { SigningKey } from '@kubelab/pki/tokens';
 import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { type Controller, runControllers } from './controller.js';
-import { attachDetachController } from './controllers/attach-detach.js';
-import { autoscalerController } from './controllers/autoscaler.js';
-import { bootstrapSigner, tokenCleaner } from './controllers/bootstrap-tokens.js';
-import { certificateApprover, certificateCleaner, certificateSigner } from './controllers/certificates.js';
-import { clusterRoleAggregationController } from './controllers/clusterrole-aggregation.js';
-import { cronJobController } from './controllers/cronjob.js';
-import { daemonSetController } from './controllers/daemonset.js';
+import { bootstrapSigner, tokenCleaner } from './controllers/auth/bootstrap-tokens.js';
+import {
+  certificateApprover,
+  certificateCleaner,
+  certificateSigner,
+} from './controllers/auth/certificates.js';
+import { clusterRoleAggregationController } from './controllers/auth/clusterrole-aggregation.js';
+import { serviceAccountTokenController } from './controllers/auth/service-account-tokens.js';
 import { deploymentController } from './controllers/deployment.js';
-import { disruptionController } from './controllers/disruption.js';
-import { endpointsController } from './controllers/endpoints.js';
 import { endpointSliceController, endpointSliceMirroringController } from './controllers/endpointslice.js';
 import { ephemeralVolumeController } from './controllers/ephemeral-volume.js';
 import { garbageCollector } from './controllers/garbage-collector.js';
-import { jobController } from './controllers/job.js';
-import { namespaceController } from './controllers/namespace.js';
-import { rootCaPublisher, serviceAccountController } from './controllers/namespace-defaults.js';
-import { nodeIpamController } from './controllers/node-ipam.js';
-import { nodeLifecycleController } from './controllers/node-lifecycle.js';
-import { podGarbageCollector } from './controllers/pod-garbage-collector.js';
-import { replicaSetController, replicationController } from './controllers/replicaset.js';
+import { cronJobController } from './controllers/jobs/cronjob.js';
+import { jobController } from './controllers/jobs/job.js';
+import { ttlAfterFinishedController } from './controllers/jobs/ttl-after-finished.js';
+import { namespaceController } from './controllers/namespaces/namespace.js';
+import { rootCaPublisher, serviceAccountController } from './controllers/namespaces/namespace-defaults.js';
+import { nodeIpamController } from './controllers/nodes/node-ipam.js';
+import { nodeLifecycleController } from './controllers/nodes/node-lifecycle.js';
+import { podGarbageCollector } from './controllers/nodes/pod-garbage-collector.js';
+import { taintEvictionController } from './controllers/nodes/taint-eviction.js';
 import { resourceQuotaController } from './controllers/resource-quota.js';
-import { serviceAccountTokenController } from './controllers/service-account-tokens.js';
+import { autoscalerController } from './controllers/scaling/autoscaler.js';
+import { disruptionController } from './controllers/scaling/disruption.js';
+import { endpointsController } from './controllers/services/endpoints.js';
 import { statefulSetController } from './controllers/statefulset.js';
-import { claimProtection, volumeProtection } from './controllers/storage-protection.js';
-import { taintEvictionController } from './controllers/taint-eviction.js';
-import { ttlAfterFinishedController } from './controllers/ttl-after-finished.js';
-import { volumeBinderController } from './controllers/volume-binder.js';
+import { attachDetachController } from './controllers/volumes/attach-detach.js';
+import { claimProtection, volumeProtection } from './controllers/volumes/storage-protection.js';
+import { volumeBinderController } from './controllers/volumes/volume-binder.js';
+import { daemonSetController } from './controllers/workloads/daemonset.js';
+import { replicaSetController, replicationController } from './controllers/workloads/replicaset.js';
 
 export const leaseName = 'kube-controller-manager';
 

@@ -12,7 +12,7 @@ import {
   volumeAttachmentKind,
 } from '@kubelab/api/csi-volumes';
 import t from 'tap';
-import { mayDetach } from '../src/controllers/attach-detach-state.js';
+import { mayDetach } from '../src/controllers/volumes/attach-detach-state.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 

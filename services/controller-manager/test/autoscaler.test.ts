@@ -9,8 +9,8 @@ import {
 } from '@kubelab/api';
 import type { ApiRequest } from '@kubelab/client';
 import t from 'tap';
-import { decideReplicas, newHistory, noteScaling } from '../src/controllers/autoscaler-behavior.js';
-import { proposeReplicas } from '../src/controllers/autoscaler-metrics.js';
+import { decideReplicas, newHistory, noteScaling } from '../src/controllers/scaling/autoscaler-behavior.js';
+import { proposeReplicas } from '../src/controllers/scaling/autoscaler-metrics.js';
 import { autoscalerKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
 

@@ -3,7 +3,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { expiresAtMs, refusal } from '../src/controllers/certificates.js';
+import { expiresAtMs, refusal } from '../src/controllers/auth/certificates.js';
 import { certificateRequestKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 

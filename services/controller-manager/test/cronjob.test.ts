@@ -1,7 +1,7 @@
 import { type CronJob, type Event, eventKind, type Job, type Pod } from '@kubelab/api';
 import t from 'tap';
-import { parseSchedule } from '../src/controllers/cron-schedule.js';
-import { lastDue } from '../src/controllers/cronjob.js';
+import { parseSchedule } from '../src/controllers/jobs/cron-schedule.js';
+import { lastDue } from '../src/controllers/jobs/cronjob.js';
 import { cronJobKind, jobKind } from '../src/kinds.js';
 import { controllerReference } from '../src/owners.js';
 import { type PodScript, TestCluster } from './harness.js';

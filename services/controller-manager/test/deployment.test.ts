@@ -4,9 +4,9 @@ import { WireError } from '@kubelab/wire';
 import t from 'tap';
 import { Expectations } from '../src/common/expectations.js';
 import { slowStart } from '../src/common/pod-control.js';
-import { planRollout, scaleProportionally } from '../src/controllers/deployment-rollout.js';
-import { deploymentStatus } from '../src/controllers/deployment-status.js';
-import { deletionOrder } from '../src/controllers/replicas.js';
+import { planRollout, scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
+import { deploymentStatus } from '../src/controllers/workloads/deployment-status.js';
+import { deletionOrder } from '../src/controllers/workloads/replicas.js';
 
 const template = { metadata: { name: '', labels: { app: 'a' } }, spec: { containers: [] } };
 

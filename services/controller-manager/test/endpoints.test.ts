@@ -9,7 +9,7 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import t from 'tap';
-import { planSlices } from '../src/controllers/slices-plan.js';
+import { planSlices } from '../src/controllers/services/slices-plan.js';
 import { TestCluster } from './harness.js';
 
 const labels = { app: 'web' };

@@ -1,8 +1,8 @@
 import { type Event, eventKind, type Job, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { countPods, trackingFinalizer } from '../src/controllers/job-accounting.js';
-import { formatIndexes, parseIndexes } from '../src/controllers/job-indexes.js';
-import { judgeFailure, meetsSuccessPolicy } from '../src/controllers/job-policy.js';
+import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
+import { formatIndexes, parseIndexes } from '../src/controllers/jobs/job-indexes.js';
+import { judgeFailure, meetsSuccessPolicy } from '../src/controllers/jobs/job-policy.js';
 import { jobKind } from '../src/kinds.js';
 import { type PodScript, TestCluster } from './harness.js';
 

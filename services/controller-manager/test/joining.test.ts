@@ -1,7 +1,7 @@
 import { type ConfigMap, configMapKind, joinConfig, type Node, nodeKind, secretKind } from '@kubelab/api';
 import t from 'tap';
-import { freePodCidr } from '../src/controllers/node-ipam.js';
-import { NodeSilence } from '../src/controllers/node-silence.js';
+import { freePodCidr } from '../src/controllers/nodes/node-ipam.js';
+import { NodeSilence } from '../src/controllers/nodes/node-silence.js';
 import { TestCluster } from './harness.js';
 
 t.test('the first free /24 overlaps no other range', async (t) => {

@@ -1,7 +1,7 @@
 import { type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { evictionsPerSecond, zoneStates } from '../src/controllers/eviction-rates.js';
-import { evictAtMs } from '../src/controllers/taint-eviction.js';
+import { evictionsPerSecond, zoneStates } from '../src/controllers/nodes/eviction-rates.js';
+import { evictAtMs } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
 const heartbeatMs = 5_000;

@@ -6,7 +6,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import t from 'tap';
-import { layOut, planStatefulSet } from '../src/controllers/statefulset-plan.js';
+import { layOut, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../src/kinds.js';
 import { type PodScript, TestCluster, template } from './harness.js';
 

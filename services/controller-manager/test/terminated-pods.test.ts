@@ -1,6 +1,6 @@
 import { type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { surplusPods } from '../src/controllers/terminated-pods.js';
+import { surplusPods } from '../src/controllers/nodes/terminated-pods.js';
 import { TestCluster } from './harness.js';
 
 const pod = (name: string, second: number, phase: string, reason?: string): Pod => ({

@@ -9,7 +9,7 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import t from 'tap';
-import { withHints } from '../src/controllers/topology-hints.js';
+import { withHints } from '../src/controllers/services/topology-hints.js';
 import { TestCluster } from './harness.js';
 
 const auto: Service = {

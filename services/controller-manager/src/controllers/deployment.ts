@@ -15,9 +15,9 @@ import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../owners.js';
-import { desiredAnnotation, maxAnnotation, surgeOf } from './deployment-limits.js';
-import { planRollout, scaleProportionally } from './deployment-rollout.js';
-import { deploymentStatus } from './deployment-status.js';
+import { desiredAnnotation, maxAnnotation, surgeOf } from './workloads/deployment-limits.js';
+import { planRollout, scaleProportionally } from './workloads/deployment-rollout.js';
+import { deploymentStatus } from './workloads/deployment-status.js';
 
 export const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const historyAnnotation = 'deployment.kubernetes.io/revision-history';

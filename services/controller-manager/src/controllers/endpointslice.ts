@@ -29,9 +29,9 @@ import {
   serviceFamilies,
   targetRef,
   watchServices,
-} from './endpoints.js';
-import { type EndpointGroup, planSlices } from './slices-plan.js';
-import { isTopologyAware, topologyOf, withHints } from './topology-hints.js';
+} from './services/endpoints.js';
+import { type EndpointGroup, planSlices } from './services/slices-plan.js';
+import { isTopologyAware, topologyOf, withHints } from './services/topology-hints.js';
 
 const sliceEndpointsMax = 100;
 /** Limit of mirrored endpoints per subset (Kubernetes' --mirroring-max-endpoints-per-subset). */

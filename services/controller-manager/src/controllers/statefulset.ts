@@ -29,14 +29,14 @@ import {
   ordinalOf,
   planStatefulSet,
   type Step,
-} from './statefulset-plan.js';
+} from './workloads/statefulset-plan.js';
 import {
   createStatefulPod,
   deleteStatefulPod,
   ensureClaims,
   podOfOrdinal,
   syncClaimOwners,
-} from './statefulset-pods.js';
+} from './workloads/statefulset-pods.js';
 
 /** The delay until a claim that is being deleted is checked again. */
 const claimAgainMs = 1_000;

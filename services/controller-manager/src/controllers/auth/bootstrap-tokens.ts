@@ -1,0 +1,101 @@
+import { createHmac } from 'node:crypto';
+import { type ConfigMap, configMapKind, deepEqual, type Secret, secretKind } from '@kubelab/api';
+import { isNotFound, keyOf } from '@kubelab/client';
+import type { Controller } from '../../controller.js';
+
+const tokenType = 'bootstrap.kubernetes.io/token';
+/** The longest delay that is used for a timer. Tokens with a longer lifetime are checked again. */
+const waitMaxMs = 86_400_000;
+const clusterInfoKey = 'kube-public/cluster-info';
+const signaturePrefix = 'jws-kubeconfig-';
+
+const isToken = ({ type, metadata }: Secret) => type === tokenType && metadata.namespace === 'kube-system';
+const fieldOf = (secret: Secret | undefined, key: string) =>
+  Buffer.from(secret?.data?.[key] ?? '', 'base64').toString();
+
+/**
+ * Removes expired bootstrap tokens
+ * (https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/).
+ */
+export const tokenCleaner: Controller = {
+  name: 'token-cleaner',
+  workers: 1,
+  start: (context, queue) => {
+    const secrets = context.informer<Secret>(secretKind);
+    secrets.handle({ changed: (secret) => isToken(secret) && queue.add(keyOf(secret)) });
+    return async (key, call) => {
+      const secret = secrets.get(key);
+      const expires = fieldOf(secret, 'expiration');
+      if (secret === undefined || secret.type !== tokenType || expires === '') return undefined;
+      const leftMs = Date.parse(expires) - context.world.clock.nowMs();
+      if (leftMs > 0) {
+        queue.addAfter(key, Math.min(leftMs, waitMaxMs));
+        return undefined;
+      }
+      const { namespace, name, uid } = secret.metadata;
+      try {
+        await context.client
+          .for<Secret>(secretKind)
+          .delete({ namespace, name }, { preconditions: { uid } }, call);
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+      }
+      return undefined;
+    };
+  },
+};
+
+/**
+ * Signs the kubeconfig in the ConfigMap `cluster-info` with each bootstrap token. By this signature, a new
+ * node that knows only its token can trust the CA in that kubeconfig.
+ */
+export const bootstrapSigner: Controller = {
+  name: 'bootstrap-signer',
+  workers: 1,
+  start: (context, queue) => {
+    const secrets = context.informer<Secret>(secretKind);
+    const maps = context.informer<ConfigMap>(configMapKind);
+    const tokenChanged = (secret: Secret) => isToken(secret) && queue.add(clusterInfoKey);
+    secrets.handle({ changed: tokenChanged, deleted: tokenChanged });
+    maps.handle({ changed: (map) => keyOf(map) === clusterInfoKey && queue.add(clusterInfoKey) });
+    return async (key, call) => {
+      const map = maps.get(key);
+      const kubeconfig = map?.data?.kubeconfig;
+      if (map === undefined || kubeconfig === undefined) return undefined;
+      const nowMs = context.world.clock.nowMs();
+      const data = Object.fromEntries([
+        ...Object.entries(map.data ?? {}).filter(([name]) => !name.startsWith(signaturePrefix)),
+        ...secrets
+          .list()
+          .filter((secret) => isToken(secret) && signs(secret, nowMs))
+          .map((secret) => [
+            `${signaturePrefix}${fieldOf(secret, 'token-id')}`,
+            signature(kubeconfig, secret),
+          ]),
+      ]);
+      if (deepEqual(data, map.data)) return undefined;
+      await context.client.for<ConfigMap>(configMapKind).update({ ...map, data }, call);
+      return undefined;
+    };
+  },
+};
+
+function signs(token: Secret, nowMs: number): boolean {
+  const id = fieldOf(token, 'token-id');
+  const expires = fieldOf(token, 'expiration');
+  return (
+    /^[a-z0-9]{6}$/.test(id) &&
+    token.metadata.name === `bootstrap-token-${id}` &&
+    fieldOf(token, 'token-secret') !== '' &&
+    fieldOf(token, 'usage-bootstrap-signing') === 'true' &&
+    (expires === '' || Date.parse(expires) > nowMs)
+  );
+}
+
+/** Returns a JWS without its content (RFC 7515, appendix F). kubeadm compares it with its own. */
+function signature(content: string, token: Secret): string {
+  const encoded = (text: string) => Buffer.from(text).toString('base64url');
+  const header = encoded(JSON.stringify({ alg: 'HS256', kid: fieldOf(token, 'token-id') }));
+  const hmac = createHmac('sha256', fieldOf(token, 'token-secret')).update(`${header}.${encoded(content)}`);
+  return `${header}..${hmac.digest('base64url')}`;
+}

@@ -1,0 +1,63 @@
+import type { NamespaceStatus } from '@kubelab/api';
+import { withCondition } from '../../common/conditions.js';
+
+type Conditions = NonNullable<NamespaceStatus['conditions']>;
+
+/** The remaining content of a namespace: the number of objects by kind, and by finalizer. */
+export interface NamespaceContent {
+  readonly kinds: Map<string, number>;
+  readonly finalizers: Map<string, number>;
+  /** Errors of kinds that could not be listed or deleted. */
+  readonly failures: Error[];
+}
+
+/** The conditions without problems, with Kubernetes' texts. */
+const whenWell: readonly (readonly [type: string, reason: string, message: string])[] = [
+  ['NamespaceDeletionDiscoveryFailure', 'ResourcesDiscovered', 'All resources successfully discovered'],
+  [
+    'NamespaceDeletionGroupVersionParsingFailure',
+    'ParsedGroupVersions',
+    'All legacy kube types successfully parsed',
+  ],
+  [
+    'NamespaceDeletionContentFailure',
+    'ContentDeleted',
+    'All content successfully deleted, may be waiting on finalization',
+  ],
+  ['NamespaceContentRemaining', 'ContentRemoved', 'All content successfully removed'],
+  ['NamespaceFinalizersRemaining', 'ContentHasNoFinalizers', 'All content-preserving finalizers finished'],
+];
+
+/** Explains why a namespace still exists, as shown by `kubectl describe namespace`. Pure. */
+export function namespaceConditions(
+  known: Conditions | undefined,
+  { kinds, finalizers, failures }: NamespaceContent,
+  nowMs: number,
+): Conditions {
+  const troubles = new Map<string, readonly [reason: string, message: string]>();
+  if (failures.length > 0) {
+    const all = failures.map(({ message }) => message).join(', ');
+    const message = `Failed to delete all resource types, ${failures.length} remaining: ${all}`;
+    troubles.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
+  }
+  if (kinds.size > 0) {
+    const message = `Some resources are remaining: ${list(kinds, 'has')}`;
+    troubles.set('NamespaceContentRemaining', ['SomeResourcesRemain', message]);
+  }
+  if (finalizers.size > 0) {
+    const message = `Some content in the namespace has finalizers remaining: ${list(finalizers, 'in')}`;
+    troubles.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
+  }
+  let conditions = known ?? [];
+  for (const [type, ...well] of whenWell) {
+    const [reason, message] = troubles.get(type) ?? well;
+    const status = troubles.has(type) ? 'True' : 'False';
+    conditions = withCondition(conditions, { type, status, reason, message }, nowMs);
+  }
+  return conditions;
+}
+
+function list(counts: ReadonlyMap<string, number>, verb: string): string {
+  const texts = [...counts].map(([what, count]) => `${what} ${verb} ${count} resource instances`);
+  return texts.sort().join(', ');
+}

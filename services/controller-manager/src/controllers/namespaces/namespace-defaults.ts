@@ -1,0 +1,86 @@
+import {
+  ApiError,
+  type ConfigMap,
+  configMapKind,
+  type Namespace,
+  namespaceKind,
+  type ServiceAccount,
+  serviceAccountKind,
+} from '@kubelab/api';
+import type { Controller, ControllerContext } from '../../controller.js';
+
+const rootCaName = 'kube-root-ca.crt';
+
+async function createQuietly(create: Promise<unknown>): Promise<undefined> {
+  try {
+    await create;
+  } catch (error) {
+    const expected =
+      error instanceof ApiError &&
+      (error.reason === 'AlreadyExists' || error.reason === 'Forbidden' || error.reason === 'NotFound');
+    if (!expected) throw error; // The object already exists, or its namespace is being deleted.
+  }
+  return undefined;
+}
+
+function eachNamespace(context: ControllerContext, add: (name: string) => void): void {
+  context.informer<Namespace>(namespaceKind).handle({
+    changed: (namespace) =>
+      namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
+  });
+}
+
+/** Creates the ServiceAccount `default` in every namespace. */
+export const serviceAccountController: Controller = {
+  name: 'serviceaccount',
+  workers: 1,
+  start: (context, queue) => {
+    const accounts = context.informer<ServiceAccount>(serviceAccountKind);
+    eachNamespace(context, (name) => queue.add(name));
+    accounts.handle({
+      deleted: (account) =>
+        account.metadata.name === 'default' && queue.add(account.metadata.namespace ?? ''),
+    });
+    return async (namespace, call) => {
+      if (
+        accounts.get(`${namespace}/default`) !== undefined ||
+        context.informer<Namespace>(namespaceKind).get(namespace) === undefined
+      )
+        return undefined;
+      const account: ServiceAccount = {
+        apiVersion: 'v1',
+        kind: 'ServiceAccount',
+        metadata: { name: 'default', namespace },
+      };
+      return createQuietly(context.client.for<ServiceAccount>(serviceAccountKind).create(account, call));
+    };
+  },
+};
+
+/** Publishes the cluster's CA as a ConfigMap in every namespace. */
+export const rootCaPublisher: Controller = {
+  name: 'root-ca-publisher',
+  workers: 1,
+  start: (context, queue) => {
+    const maps = context.informer<ConfigMap>(configMapKind);
+    eachNamespace(context, (name) => queue.add(name));
+    const mine = (map: ConfigMap) =>
+      map.metadata.name === rootCaName && queue.add(map.metadata.namespace ?? '');
+    maps.handle({ changed: mine, deleted: mine });
+    return async (namespace, call) => {
+      if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
+      const data = { 'ca.crt': context.options.caPem };
+      const known = maps.get(`${namespace}/${rootCaName}`);
+      const client = context.client.for<ConfigMap>(configMapKind);
+      if (known === undefined)
+        return createQuietly(
+          client.create(
+            { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: rootCaName, namespace }, data },
+            call,
+          ),
+        );
+      if (known.data?.['ca.crt'] !== data['ca.crt']) await client.update({ ...known, data }, call);
+      return undefined;
+    };
+  },
+};

@@ -1,0 +1,121 @@
+import {
+  ApiError,
+  deepEqual,
+  definitionKind,
+  type KindInfo,
+  kinds,
+  type Namespace,
+  namespaceKind,
+  podKind,
+} from '@kubelab/api';
+import { type CallContext, isNotFound } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { customKinds } from '../../custom-kinds.js';
+import { type NamespaceContent, namespaceConditions } from './namespace-conditions.js';
+
+const againMinMs = 500;
+/** The time after which Kubernetes looks again if finalizers remain. */
+const againMaxMs = 8_000;
+const finalizer = 'kubernetes';
+
+const isEmpty = ({ kinds: left, failures }: NamespaceContent) => left.size + failures.length === 0;
+
+/**
+ * Deletes the content of a terminating namespace, kind by kind, and removes its
+ * finalizer when nothing is left.
+ */
+export const namespaceController: Controller = {
+  name: 'namespace',
+  workers: 10,
+  start: (context, queue) => {
+    context.informer(definitionKind);
+    context.informer<Namespace>(namespaceKind).handle({
+      // React only to the beginning of the deletion, because the controller's own status writes must not
+      // trigger an immediate reconciliation.
+      changed: (namespace, old, trace) => {
+        const isNew = old?.metadata.deletionTimestamp === undefined;
+        if (namespace.metadata.deletionTimestamp !== undefined && isNew)
+          queue.add(namespace.metadata.name, trace);
+      },
+    });
+    return (name, call) => reconcile(context, name, call);
+  },
+};
+
+async function reconcile(
+  context: ControllerContext,
+  name: string,
+  call: CallContext,
+): Promise<{ requeueAfterMs: number } | undefined> {
+  const namespace = context.informer<Namespace>(namespaceKind).get(name);
+  if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
+  const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
+  // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
+  await empty(context, name, podKind, left, call);
+  const others = [...kinds, ...customKinds(context)].filter((kind) => kind.namespaced && kind !== podKind);
+  if (isEmpty(left)) for (const kind of others) await empty(context, name, kind, left, call);
+  const current = await tell(context, namespace, left, call);
+  const [failure] = left.failures;
+  if (failure !== undefined) throw failure;
+  if (!isEmpty(left)) {
+    // Namespaces that have waited for long must not keep the workers from the others.
+    const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
+    return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
+  }
+  const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
+  const body = { ...current, spec: { ...namespace.spec, finalizers } };
+  await unlessGone(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
+  return undefined;
+}
+
+/** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
+async function empty(
+  context: ControllerContext,
+  namespace: string,
+  kind: KindInfo,
+  left: NamespaceContent,
+  call: CallContext,
+): Promise<void> {
+  const client = context.client.for(kind);
+  const count = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
+  try {
+    const { items } = await client.list({ namespace }, call);
+    for (const { metadata } of items) {
+      count(left.kinds, `${kind.resource}.${kind.group}`);
+      for (const held of metadata.finalizers ?? []) count(left.finalizers, held);
+      if (metadata.deletionTimestamp !== undefined) continue;
+      const target = { namespace, name: metadata.name };
+      await unlessGone(client.delete(target, { propagationPolicy: 'Background' }, call));
+    }
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (!isNotFound(error) || !(await isRemoved(context, kind, call))) left.failures.push(error);
+  }
+}
+
+/** Whether a custom kind no longer exists. Its lists may also fail with 404 while its definition changes. */
+async function isRemoved(
+  { client }: ControllerContext,
+  { resource, group }: KindInfo,
+  call: CallContext,
+): Promise<boolean> {
+  const definition = client.for(definitionKind).get(undefined, `${resource}.${group}`, call);
+  return (await unlessGone(definition)) === undefined;
+}
+
+/** Writes the conditions and returns the updated namespace. */
+async function tell(
+  context: ControllerContext,
+  namespace: Namespace,
+  content: NamespaceContent,
+  call: CallContext,
+): Promise<Namespace> {
+  const known = namespace.status?.conditions;
+  // If everything was deleted immediately, no explanation is needed.
+  if (known === undefined && isEmpty(content)) return namespace;
+  const conditions = namespaceConditions(known, content, context.world.clock.nowMs());
+  if (deepEqual(conditions, known)) return namespace;
+  const next = { ...namespace, status: { ...namespace.status, conditions } };
+  return (await unlessGone(context.client.for<Namespace>(namespaceKind).updateStatus(next, call))) ?? next;
+}

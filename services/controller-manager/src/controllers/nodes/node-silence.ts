@@ -1,0 +1,164 @@
+import { hasForeignKubelet, type Node } from '@kubelab/api';
+import type { ProcessWatch } from '@kubelab/client';
+import { ObservedTime } from '@kubelab/world';
+import type { ControllerContext, ControllerOptions } from '../../controller.js';
+
+export const nodeMonitorGraceMsDefault = 40_000;
+const nodeRestartGraceMsDefault = 5_000;
+/**
+ * Kubelets renew their lease every 10 s (KEP-589), so with a shorter limit healthy nodes could appear lost.
+ */
+const twoRenewalsMs = 20_000;
+/**
+ * Limit of kubelets whose process is watched. For others, only missing heartbeats count.
+ * Hollow nodes share one kubelet.
+ */
+const watchesMax = 256;
+
+export interface NodeLimits {
+  /** The longest time without a heartbeat. */
+  readonly silenceMs: number;
+  /** The time for a kubelet that has ended to start again. */
+  readonly restartMs: number;
+}
+
+/** If only the limit for heartbeats is set, it applies to both, so no node is considered lost earlier. */
+export function nodeLimits({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeLimits {
+  const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
+  const restartMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
+  return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartMs };
+}
+
+interface Heard {
+  /** Time of this controller's monotonic clock. */
+  readonly atMs: number;
+  /** The amount of time during which this controller was able to observe nodes. */
+  readonly observedMs: number;
+}
+
+interface WatchedKubelet {
+  readonly watch: ProcessWatch;
+  readonly nodes: Set<string>;
+}
+
+/**
+ * Determines which nodes are lost, based only on what this controller could observe (docs/architecture.md,
+ * "Failure detection"). A node's silence is the time between its last heartbeat and the last event of any
+ * lease, including the controller's own leader lease. So no node appears silent while the watch is
+ * interrupted or this process does not run.
+ */
+export class NodeSilence {
+  readonly #context: Pick<ControllerContext, 'world' | 'watchProcess'>;
+  readonly #limits: NodeLimits;
+  readonly #ended: ((node: string) => void) | undefined;
+  readonly #time: ObservedTime;
+  readonly #heard = new Map<string, Heard>();
+  /** By address, because hollow nodes share a kubelet. */
+  readonly #kubelets = new Map<string, WatchedKubelet>();
+  readonly #addresses = new Map<string, string>();
+  #newsMs = 0;
+  #stopped = false;
+
+  /** `lookEveryMs` is the interval at which lossOf() is called for each node. */
+  constructor(
+    context: Pick<ControllerContext, 'world' | 'watchProcess'>,
+    options: {
+      readonly limits: NodeLimits;
+      readonly lookEveryMs: number;
+      /** Called at once for each node whose kubelet ends. */
+      readonly ended?: (node: string) => void;
+    },
+  ) {
+    this.#context = context;
+    this.#limits = options.limits;
+    this.#ended = options.ended;
+    this.#time = new ObservedTime(context.world.clock, options.lookEveryMs);
+  }
+
+  /** Called for every event of the watch on leases. */
+  news(): void {
+    this.#newsMs = this.#time.look();
+  }
+
+  /** Called for every sign of life of the node. */
+  hear(name: string): void {
+    this.#heard.set(name, { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#time.look() });
+  }
+
+  /** Returns why the node is lost, or undefined if it is not. */
+  lossOf(node: Node): 'ended' | 'silent' | undefined {
+    const { name } = node.metadata;
+    this.#time.look();
+    const heard = this.#heard.get(name);
+    const watch = this.#watch(node);
+    if (heard === undefined) {
+      this.hear(name);
+      return undefined;
+    }
+    const silentMs = this.#newsMs - heard.observedMs;
+    if (this.#hasEnded(heard, watch)) return 'ended';
+    return silentMs > this.#limits.silenceMs ? 'silent' : undefined;
+  }
+
+  /**
+   * Some agents register nodes but do not listen on any port. If an agent never answered, it counts as ended
+   * only if its lease is not renewed either.
+   */
+  #hasEnded(heard: Heard, watch: ProcessWatch | undefined): boolean {
+    const endedAtMs = watch?.endedAtMs;
+    if (endedAtMs === undefined || heard.atMs > endedAtMs) return false;
+    const { restartMs } = this.#limits;
+    const limitMs = watch?.hasAnswered === true ? restartMs : Math.max(twoRenewalsMs, restartMs);
+    return this.#context.world.clock.monotonicMs() - endedAtMs > limitMs;
+  }
+
+  forget(name: string): void {
+    this.#heard.delete(name);
+    this.#unwatch(name);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    for (const { watch } of this.#kubelets.values()) watch.close();
+    this.#kubelets.clear();
+    this.#addresses.clear();
+  }
+
+  #watch(node: Node): ProcessWatch | undefined {
+    if (this.#stopped) return undefined;
+    const { name } = node.metadata;
+    // Kubernetes' kubelet has no wire port, so only its Lease counts.
+    if (hasForeignKubelet(node)) {
+      this.#unwatch(name);
+      return undefined;
+    }
+    const host = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
+    const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
+    const key = `${host}:${port}`;
+    if (this.#addresses.get(name) !== key) this.#unwatch(name);
+    const known = this.#kubelets.get(key);
+    const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
+    if (known === undefined && !canWatch) return undefined;
+    const ended = () => {
+      const kubelet = this.#kubelets.get(key);
+      for (const lost of kubelet?.watch.hasAnswered === true ? kubelet.nodes : []) this.#ended?.(lost);
+    };
+    const watch = known?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, ended });
+    if (watch === undefined) return undefined;
+    const kubelet = known ?? { watch, nodes: new Set() };
+    kubelet.nodes.add(name);
+    this.#kubelets.set(key, kubelet);
+    this.#addresses.set(name, key);
+    return watch;
+  }
+
+  #unwatch(name: string): void {
+    const key = this.#addresses.get(name) ?? '';
+    const kubelet = this.#kubelets.get(key);
+    this.#addresses.delete(name);
+    kubelet?.nodes.delete(name);
+    if (kubelet === undefined || kubelet.nodes.size > 0) return;
+    kubelet.watch.close();
+    this.#kubelets.delete(key);
+  }
+}

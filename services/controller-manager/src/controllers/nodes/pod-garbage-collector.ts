@@ -1,0 +1,84 @@
+import { type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
+import { type CallContext, keyOf } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import { isTrue, onlyCondition } from '../../common/conditions.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { sweepTerminated } from './terminated-pods.js';
+
+/**
+ * A deleted node whose kubelet does not register again within this time is gone for
+ * good, so its pods must be removed.
+ */
+const orphanGraceMs = 5_000;
+/**
+ * By setting this taint, an administrator confirms that nothing runs on the node anymore and nothing
+ * will start by itself (KEP-2268).
+ */
+export const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
+/** The queue key for the removal of surplus terminated pods. It names no pod. */
+const sweepKey = '';
+
+/**
+ * Removes pods that no kubelet will end: pods of deleted nodes, and terminating pods on nodes that are out of
+ * service. Also removes surplus terminated pods.
+ */
+export const podGarbageCollector: Controller = {
+  name: 'pod-garbage-collector',
+  workers: 1,
+  start: (context, queue) => {
+    const pods = context.informer<Pod>(podKind);
+    const nodes = context.informer<Node>(nodeKind);
+    const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
+    const isAbandoned = (pod: Pod) => pod.metadata.deletionTimestamp !== undefined && isOut(nodeOf(pod));
+    nodes.handle({
+      changed: (node) => {
+        if (isOut(node)) for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod));
+      },
+      deleted: (node) => {
+        for (const pod of byNode.get(node.metadata.name)) queue.addAfter(keyOf(pod), orphanGraceMs);
+      },
+    });
+    pods.handle({
+      changed: (pod) => {
+        if ((pod.spec?.nodeName ?? '') === '') return;
+        // The node may only be missing in the informer. After the delay it is known.
+        if (nodeOf(pod) === undefined) queue.addAfter(keyOf(pod), orphanGraceMs);
+        else if (isAbandoned(pod)) queue.add(keyOf(pod));
+      },
+    });
+    queue.add(sweepKey);
+    return async (key, call) => {
+      if (key === sweepKey) return sweepTerminated(context, call);
+      const pod = pods.get(key);
+      const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
+      if (pod !== undefined && (isOrphan || isAbandoned(pod))) await end(context, pod, isOrphan, call);
+      return undefined;
+    };
+  },
+};
+
+function isOut(node: Node | undefined): boolean {
+  const isTainted = node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true;
+  return isTainted && !isTrue(node.status?.conditions, 'Ready');
+}
+
+/** Marks the pod as failed before deleting it, so that jobs know that it did not complete. */
+async function end(
+  context: ControllerContext,
+  { metadata: { namespace, name, uid }, status }: Pod,
+  isOrphan: boolean,
+  call: CallContext,
+): Promise<void> {
+  const client = context.client.for<Pod>(podKind);
+  if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed') {
+    const message = 'PodGC: node no longer exists';
+    const condition = { type: 'DisruptionTarget', status: 'True', reason: 'DeletionByPodGC', message };
+    const conditions = onlyCondition(status?.conditions, condition, context.world.clock.nowMs());
+    const patch = { metadata: { uid }, status: { phase: 'Failed', ...(isOrphan ? { conditions } : {}) } };
+    const target = { namespace, name, subresource: 'status' };
+    if ((await unlessGone(client.patch(target, 'strategic', patch, call))) === undefined) return;
+  }
+  const options = { gracePeriodSeconds: 0, preconditions: { uid } };
+  await unlessGone(client.delete({ namespace, name }, options, call));
+}

@@ -1,0 +1,144 @@
+import {
+  deepEqual,
+  getField,
+  type Node,
+  nodeKind,
+  type Pod,
+  podKind,
+  type Taint,
+  tolerates,
+} from '@kubelab/api';
+import { type CallContext, keyOf, podSubject } from '@kubelab/client';
+import { type Step, secondsText } from '@kubelab/telemetry';
+import { unlessGone } from '../../common/claim.js';
+import { onlyCondition } from '../../common/conditions.js';
+import { lostPodsOf } from '../../common/lost-pods.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { controllerOf } from '../../owners.js';
+
+/**
+ * Returns when a pod must leave its node: 0 (immediately) if it does not tolerate a NoExecute
+ * taint, a later time if it tolerates one for a limited time, otherwise undefined (never).
+ * Milliseconds since the epoch. Pure.
+ */
+export function evictAtMs(
+  pod: Pod,
+  taints: readonly Taint[],
+  seenMs: (taint: Taint) => number,
+): number | undefined {
+  let atMs: number | undefined;
+  for (const taint of taints) {
+    const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
+    if (matching.length === 0) return 0;
+    const seconds = matching.flatMap((toleration) =>
+      toleration.tolerationSeconds === undefined ? [] : [Math.max(0, toleration.tolerationSeconds)],
+    );
+    if (seconds.length === 0) continue;
+    const untilMs = seenMs(taint) + Math.min(...seconds) * 1000;
+    atMs = Math.min(atMs ?? untilMs, untilMs);
+  }
+  return atMs;
+}
+
+/** Deletes pods from nodes with NoExecute taints when their toleration ends. */
+export const taintEvictionController: Controller = {
+  name: 'taint-eviction',
+  workers: 4,
+  start: (context, queue) => {
+    const pods = context.informer<Pod>(podKind);
+    const nodes = context.informer<Node>(nodeKind);
+    lostPodsOf(context);
+    const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const noExecute = (node: Node | undefined) =>
+      (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
+    /** For taints without a time, the time when they were first seen, by node. */
+    const firstSeen = new Map<string, Map<string, number>>();
+    nodes.handle({
+      changed: (node, old, trace) => {
+        const known = firstSeen.get(node.metadata.name);
+        const nowMs = context.world.clock.nowMs();
+        const times = noExecute(node).map(({ key }) => [key, known?.get(key) ?? nowMs] as const);
+        if (times.length === 0) firstSeen.delete(node.metadata.name);
+        else firstSeen.set(node.metadata.name, new Map(times));
+        if (noExecute(node).length === 0 || deepEqual(noExecute(node), noExecute(old))) return;
+        for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
+      },
+      deleted: (node) => firstSeen.delete(node.metadata.name),
+    });
+    pods.handle({
+      changed: (pod, old, trace) => {
+        const isMoved = old?.spec?.nodeName !== pod.spec?.nodeName;
+        const isNew =
+          old === undefined || isMoved || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
+        if (isNew && noExecute(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
+      },
+    });
+    return async (key, call) => {
+      const pod = pods.get(key);
+      const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
+      if (pod === undefined || taints.length === 0 || pod.metadata.deletionTimestamp !== undefined)
+        return undefined;
+      const nowMs = context.world.clock.nowMs();
+      const seen = firstSeen.get(pod.spec?.nodeName ?? '');
+      const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
+        timeAdded === undefined ? (seen?.get(taintKey) ?? nowMs) : Date.parse(timeAdded);
+      const atMs = evictAtMs(pod, taints, seenMs);
+      if (atMs === undefined) return undefined;
+      // The eviction continues the trace of the taint.
+      if (atMs > nowMs) queue.addAfter(key, atMs - nowMs, call.trace);
+      else await evict(context, pod, taints, call);
+      return undefined;
+    };
+  },
+};
+
+async function evict(
+  context: ControllerContext,
+  pod: Pod,
+  taints: readonly Taint[],
+  call: CallContext,
+): Promise<void> {
+  const timeMs = context.tracer?.nowMs();
+  const { namespace, name, uid } = pod.metadata;
+  const client = context.client.for<Pod>(podKind);
+  const message = `Marking for deletion Pod ${keyOf(pod)}`;
+  context.events.record(pod, { type: 'Normal', reason: 'TaintManagerEviction', message, trace: call.trace });
+  const condition = {
+    type: 'DisruptionTarget',
+    status: 'True',
+    reason: 'DeletionByTaintManager',
+    message: 'Taint manager: deleting due to NoExecute taint',
+  };
+  const conditions = onlyCondition(pod.status?.conditions, condition, context.world.clock.nowMs());
+  const patch = { metadata: { uid }, status: { conditions } };
+  const marked = await unlessGone(
+    client.patch({ namespace, name, subresource: 'status' }, 'strategic', patch, call),
+  );
+  if (marked === undefined) return;
+  await unlessGone(client.delete({ namespace, name }, { preconditions: { uid } }, call));
+  context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: call.trace });
+}
+
+/** By the kind of the pod's controller. */
+const outlooks: Readonly<Record<string, string>> = {
+  none: '. It has no controller, so nothing replaces it',
+  StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
+};
+
+function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
+  // For taints that were added at 0, the time of the eviction is the length of the toleration.
+  const toleratedMs = evictAtMs(pod, taints, () => 0) ?? 0;
+  const node = pod.spec?.nodeName;
+  const owner = controllerOf(pod)?.kind;
+  const isLost = taints.some(({ key }) => key === 'node.kubernetes.io/unreachable');
+  const reason = toleratedMs === 0 ? 'it does not tolerate the taint' : 'its toleration has run out';
+  const setting = 'tolerationSeconds (--default-toleration-seconds)';
+  return {
+    kind: 'pod.evicted',
+    subject: podSubject(pod),
+    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(outlooks, owner ?? 'none') ?? ''}`,
+    causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
+    wait: toleratedMs === 0 ? undefined : { setting, value: secondsText(toleratedMs), kubernetes: '300 s' },
+    endsHere: owner === undefined ? true : undefined,
+  };
+}

@@ -1,0 +1,40 @@
+import { type Pod, podKind } from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { ControllerContext } from '../../controller.js';
+
+/** Kubernetes' default of --terminated-pod-gc-threshold. */
+export const terminatedPodsMaxDefault = 12_500;
+const sweepEveryMs = 20_000;
+/** Limit of concurrent deletions. */
+const deletionsAtOnce = 16;
+
+/** Returns the terminated pods beyond the limit, evicted ones first, then the oldest. 0 keeps all. Pure. */
+export function surplusPods(pods: readonly Pod[], kept: number): Pod[] {
+  if (kept <= 0) return [];
+  const ended = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
+  const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
+  const made = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
+  return ended
+    .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (made(a) < made(b) ? -1 : 1))
+    .slice(0, Math.max(0, ended.length - kept));
+}
+
+export async function sweepTerminated(
+  context: ControllerContext,
+  call: CallContext,
+): Promise<{ requeueAfterMs: number }> {
+  const kept = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
+  const surplus = surplusPods(context.informer<Pod>(podKind).list(), kept);
+  const client = context.client.for<Pod>(podKind);
+  const removeAll = async () => {
+    for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {
+      const { namespace, name, uid } = pod.metadata;
+      await unlessGone(
+        client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, call),
+      );
+    }
+  };
+  await Promise.all(Array.from({ length: deletionsAtOnce }, removeAll));
+  return { requeueAfterMs: sweepEveryMs };
+}

@@ -1,0 +1,193 @@
+import {
+  ApiError,
+  isObject,
+  labelSelectorText,
+  type MetricIdentifier,
+  type MetricSpec,
+  type MetricTarget,
+  type MetricValueStatus,
+  type Pod,
+  quantityValue,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import type { ControllerContext } from '../../controller.js';
+import { isReady } from '../../pods.js';
+import {
+  isWithin,
+  milliText,
+  type PodUsage,
+  type Proposal,
+  proposeReplicas,
+  type Question,
+} from './autoscaler-metrics.js';
+import { kindOfReference } from './scale-target.js';
+
+/** An adapter, such as prometheus-adapter, serves these APIs. */
+const groups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
+
+/** The client and the namespace of the autoscaler. */
+export interface MetricsReader {
+  readonly context: ControllerContext;
+  readonly call: CallContext;
+  readonly namespace: string;
+}
+
+interface MetricValue {
+  /** The name of the object that has the value. Empty for external metrics. */
+  readonly name: string;
+  readonly value: number;
+}
+
+/**
+ * Returns the size that a metric of pods, of another object, or from outside the cluster recommends, or a
+ * text if that is not possible
+ * (https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#scaling-on-custom-metrics).
+ */
+export async function proposeByCustomMetric(
+  reader: MetricsReader,
+  question: Omit<Question, 'usage'>,
+): Promise<Proposal | string> {
+  const { pods, object, external } = question.spec;
+  const { namespace } = reader;
+  try {
+    if (pods !== undefined) return await byPods(reader, question, pods.metric);
+    if (object !== undefined) {
+      const { metric, describedObject, target } = object;
+      const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
+      const [found] = await read(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
+      const { replicas, current } = byTotal(question, target, found?.value ?? 0);
+      const status = { type: 'Object', object: { metric, describedObject, current } };
+      return { replicas, status, what: `${metric.name} metric` };
+    }
+    if (external !== undefined) {
+      const { metric, target } = external;
+      const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
+      const found = await read(reader, 'external', path, { labelSelector: selectorOf(metric) });
+      const total = found.reduce((sum, { value }) => sum + value, 0);
+      const { replicas, current } = byTotal(question, target, total);
+      const status = { type: 'External', external: { metric, current } };
+      return { replicas, status, what: `external metric ${metric.name}` };
+    }
+    return `unknown metric source type ${JSON.stringify(question.spec.type)}`;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return `unable to get ${subjectOf(question.spec, namespace)}${error.message}`;
+  }
+}
+
+/** The beginning of Kubernetes' error messages. */
+function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
+  if (external !== undefined) return `external metric ${namespace}/${external.metric.name}: `;
+  const about = `metric ${(pods ?? object)?.metric.name}: `;
+  if (object === undefined) return about;
+  const { kind, name } = object.describedObject;
+  return `${about}${kind} on ${namespace} ${name}/`;
+}
+
+async function byPods(
+  reader: MetricsReader,
+  question: Omit<Question, 'usage'>,
+  metric: MetricIdentifier,
+): Promise<Proposal | string> {
+  const path = `namespaces/${reader.namespace}/pods/*/${encodeURIComponent(metric.name)}`;
+  const found = await read(reader, 'custom', path, {
+    labelSelector: question.podSelector,
+    metricLabelSelector: selectorOf(metric),
+  });
+  const usage = new Map(
+    found.map(({ name, value }): [string, PodUsage] => [
+      name,
+      { byContainer: { '': value }, timestampMs: question.nowMs, windowMs: 0 },
+    ]),
+  );
+  return proposeReplicas({ ...question, usage });
+}
+
+/** For metrics that have one value for all pods. The target is a value for all of them or for each. */
+function byTotal(
+  { pods, currentReplicas, tolerance }: Omit<Question, 'usage'>,
+  target: MetricTarget,
+  total: number,
+): { readonly replicas: number; readonly current: MetricValueStatus } {
+  if (target.averageValue !== undefined) {
+    const wanted = quantityValue(target.averageValue);
+    const isFine = isWithin(total / (wanted * currentReplicas), tolerance);
+    return {
+      replicas: isFine ? currentReplicas : Math.ceil(total / wanted),
+      current: { averageValue: milliText(total / Math.max(1, currentReplicas)) },
+    };
+  }
+  const ratio = total / quantityValue(target.value);
+  const current = { value: milliText(total) };
+  if (currentReplicas === 0) return { replicas: Math.ceil(ratio), current };
+  if (isWithin(ratio, tolerance)) return { replicas: currentReplicas, current };
+  const ready = pods.filter((pod: Pod) => pod.status?.phase === 'Running' && isReady(pod));
+  return { replicas: Math.ceil(ratio * ready.length), current };
+}
+
+function objectPath(
+  { context, namespace }: MetricsReader,
+  reference: { readonly apiVersion?: string; readonly kind: string; readonly name: string },
+): string {
+  const kind = kindOfReference(context, reference);
+  if (kind === undefined)
+    throw notFound(`no matches for kind "${reference.kind}" in version "${reference.apiVersion ?? ''}"`);
+  const name = encodeURIComponent(reference.name);
+  if (kind.group === '' && kind.kind === 'Namespace') return `namespaces/${name}/metrics`;
+  const resource = kind.group === '' ? kind.resource : `${kind.resource}.${kind.group}`;
+  return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${resource}/${name}`;
+}
+
+const selectorOf = ({ selector }: MetricIdentifier): string =>
+  selector === undefined ? '' : labelSelectorText(selector);
+
+/** Reads the values of a metric in the preferred version of the API. Throws ApiError if there are none. */
+async function read(
+  { context, call }: MetricsReader,
+  api: keyof typeof groups,
+  path: string,
+  query: Readonly<Record<string, string>>,
+): Promise<MetricValue[]> {
+  const unable = `unable to fetch metrics from ${api} metrics API: `;
+  const group = groups[api];
+  const version = await preferredVersion(context, group, call);
+  if (version === undefined) throw notFound(`${unable}no ${api} metrics API (${group}) registered`);
+  const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
+  const list = await context.client
+    .read(`/apis/${group}/${version}/${path}`, given, call)
+    .catch((error: unknown) => {
+      throw error instanceof ApiError ? notFound(`${unable}${error.message}`) : error;
+    });
+  const items: unknown[] = isObject(list) && Array.isArray(list.items) ? list.items : [];
+  if (items.length === 0) throw notFound(`no metrics returned from ${api} metrics API`);
+  return items.filter(isObject).map(({ describedObject, value }) => ({
+    name: isObject(describedObject) ? String(describedObject.name) : '',
+    value: quantityValue(String(value)),
+  }));
+}
+
+async function preferredVersion(
+  { client }: ControllerContext,
+  group: string,
+  call: CallContext,
+): Promise<string | undefined> {
+  try {
+    const found = await client.read(`/apis/${group}`, {}, call);
+    const preferred = isObject(found) ? found.preferredVersion : undefined;
+    return isObject(preferred) ? String(preferred.version) : undefined;
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 404) return undefined;
+    throw error;
+  }
+}
+
+function notFound(message: string): ApiError {
+  return new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    message,
+    code: 404,
+  });
+}

@@ -1,0 +1,254 @@
+import {
+  deepEqual,
+  definitionKind,
+  getField,
+  matchesSelector,
+  type Pod,
+  type PodDisruptionBudget,
+  type PodDisruptionBudgetStatus,
+  podKind,
+  replicaSetKind,
+} from '@kubelab/api';
+import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
+import { withCondition } from '../../common/conditions.js';
+import { resolvePercent } from '../../common/percent.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { disruptionBudgetKind } from '../../kinds.js';
+import { controllerOf } from '../../owners.js';
+import { isReady } from '../../pods.js';
+import { getScale } from './scale-target.js';
+
+/** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
+const deletionTimeoutMs = 120_000;
+type Budget = PodDisruptionBudget;
+
+/**
+ * Computes how many pods of each PodDisruptionBudget may currently be evicted. The
+ * eviction API uses this number.
+ */
+export const disruptionController: Controller = {
+  name: 'disruption',
+  eventSource: 'controllermanager',
+  workers: 1,
+  start: (context, queue) => {
+    const budgets = context.informer<Budget>(disruptionBudgetKind);
+    context.informer(definitionKind);
+    budgets.handle({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
+    const concerned = (pod: Pod, trace: CallContext['trace']) => {
+      for (const budget of budgets.inNamespace(pod.metadata.namespace))
+        if (selects(budget, pod)) queue.add(keyOf(budget), trace);
+    };
+    context.informer<Pod>(podKind).handle({
+      changed: (pod, old, trace) => {
+        concerned(pod, trace);
+        if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) concerned(old, trace);
+      },
+      deleted: concerned,
+    });
+    return (key, call) => reconcile(context, queue, key, call);
+  },
+};
+
+/** An absent selector matches nothing, an empty one everything (policy/v1). */
+function selects(budget: Budget, pod: Pod): boolean {
+  const { selector } = budget.spec ?? {};
+  return selector !== undefined && matchesSelector(selector, pod.metadata.labels);
+}
+
+async function reconcile(
+  context: ControllerContext,
+  queue: WorkQueue,
+  key: string,
+  call: CallContext,
+): Promise<undefined> {
+  const budget = context.informer<Budget>(disruptionBudgetKind).get(key);
+  if (budget?.spec === undefined || budget.metadata.deletionTimestamp !== undefined) return undefined;
+  const pods = context
+    .informer<Pod>(podKind)
+    .inNamespace(budget.metadata.namespace)
+    .filter((pod) => selects(budget, pod));
+  const nowMs = context.world.clock.nowMs();
+  const expected = await expectedPods(context, budget, pods, call);
+  const disrupted = stillDisrupted(budget, pods, nowMs);
+  const status =
+    typeof expected === 'string'
+      ? failedStatus(budget, expected, nowMs)
+      : budgetStatus(budget, { pods, disrupted, expected, nowMs });
+  tell(context, budget, { pods, expected }, call.trace);
+  if (!deepEqual(status, budget.status))
+    await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, call);
+  if (Object.keys(disrupted).length > 0) queue.addAfter(key, deletionTimeoutMs);
+  return undefined;
+}
+
+function tell(
+  context: ControllerContext,
+  budget: Budget,
+  { pods, expected }: { readonly pods: readonly Pod[]; readonly expected: Expected | string },
+  trace: CallContext['trace'],
+): void {
+  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+    context.events.record(budget, { type, reason, message, trace });
+  if (pods.length === 0) say('Normal', 'NoPods', 'No matching pods found');
+  if (typeof expected === 'string') {
+    const message = `Failed to calculate the number of expected pods: ${expected}`;
+    say('Warning', 'CalculateExpectedPodCountFailed', message);
+  } else if (!countsPods(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
+    const selector = JSON.stringify(budget.spec?.selector);
+    const message =
+      `Pods selected by this PodDisruptionBudget (selector: ${selector}) were found to be unmanaged. ` +
+      'As a result, the status of the PDB cannot be calculated correctly, which may result in undefined ' +
+      'behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.';
+    say('Warning', 'UnmanagedPods', message);
+  }
+}
+
+/** Returns the pods whose eviction was granted but that still exist. */
+function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Record<string, string> {
+  const names = new Set(
+    pods.filter((pod) => pod.metadata.deletionTimestamp === undefined).map((pod) => pod.metadata.name),
+  );
+  return Object.fromEntries(
+    Object.entries(budget.status?.disruptedPods ?? {}).filter(
+      ([name, at]) => names.has(name) && nowMs - Date.parse(at) < deletionTimeoutMs,
+    ),
+  );
+}
+
+interface Expected {
+  readonly expectedPods: number;
+  readonly desiredHealthy: number;
+}
+
+/**
+ * A minimum number of pods (not a percentage) needs no scale: all matching pods count, whoever created them.
+ */
+function countsPods({ spec }: Budget): boolean {
+  return spec?.maxUnavailable === undefined && typeof spec?.minAvailable === 'number';
+}
+
+/**
+ * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns a text if it cannot be
+ * determined.
+ */
+async function expectedPods(
+  context: ControllerContext,
+  budget: Budget,
+  pods: readonly Pod[],
+  call: CallContext,
+): Promise<Expected | string> {
+  const { maxUnavailable, minAvailable } = budget.spec ?? {};
+  if (countsPods(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
+  const expected = await scaleOfOwners(context, pods, call);
+  if (typeof expected === 'string') return expected;
+  if (maxUnavailable !== undefined) {
+    const most = resolvePercent(maxUnavailable, expected, Math.ceil);
+    return { expectedPods: expected, desiredHealthy: Math.max(0, expected - most) };
+  }
+  if (minAvailable !== undefined)
+    return { expectedPods: expected, desiredHealthy: resolvePercent(minAvailable, expected, Math.ceil) };
+  return { expectedPods: expected, desiredHealthy: 0 };
+}
+
+/**
+ * Returns the total scale of the pods' controllers. Pods without a controller
+ * do not count (getExpectedScale).
+ */
+async function scaleOfOwners(
+  context: ControllerContext,
+  pods: readonly Pod[],
+  call: CallContext,
+): Promise<number | string> {
+  const counts = new Map<string, number>();
+  for (const pod of pods) {
+    const owner = controllerOf(pod);
+    const { namespace } = pod.metadata;
+    if (owner === undefined || counts.has(owner.uid)) continue;
+    try {
+      const found = await topOwner(context, { ...owner, namespace }, call);
+      if (found === undefined) return `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`;
+      counts.set(owner.uid, 0);
+      counts.set(found.uid, found.replicas);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  }
+  return [...counts.values()].reduce((sum, count) => sum + count, 0);
+}
+
+/** Uses the Deployment instead of its ReplicaSet, because there are two of those during a rollout. */
+async function topOwner(
+  context: ControllerContext,
+  owner: {
+    readonly apiVersion: string;
+    readonly kind: string;
+    readonly name: string;
+    readonly namespace: string | undefined;
+  },
+  call: CallContext,
+): Promise<{ uid: string; replicas: number } | undefined> {
+  const target = await getScale(context, owner, call);
+  if (target === undefined) return undefined;
+  if (target.kind === replicaSetKind) {
+    const above = controllerOf(
+      await context.client.for(replicaSetKind).get(owner.namespace, owner.name, call),
+    );
+    if (above?.kind === 'Deployment')
+      return topOwner(context, { ...above, namespace: owner.namespace }, call);
+  }
+  return { uid: target.scale.metadata.uid ?? '', replicas: target.replicas };
+}
+
+function budgetStatus(
+  budget: Budget,
+  seen: { pods: readonly Pod[]; disrupted: Record<string, string>; expected: Expected; nowMs: number },
+): PodDisruptionBudgetStatus {
+  const { pods, disrupted, expected, nowMs } = seen;
+  const healthy = pods.filter(
+    (pod) =>
+      pod.metadata.deletionTimestamp === undefined &&
+      getField(disrupted, pod.metadata.name) === undefined &&
+      isReady(pod),
+  ).length;
+  const { expectedPods: count, desiredHealthy } = expected;
+  const allowed = count <= 0 ? 0 : Math.max(0, healthy - desiredHealthy);
+  const condition = {
+    type: 'DisruptionAllowed',
+    status: allowed > 0 ? 'True' : 'False',
+    reason: allowed > 0 ? 'SufficientPods' : 'InsufficientPods',
+    message: '',
+    observedGeneration: budget.metadata.generation ?? 0,
+    lastTransitionTime: '',
+  };
+  return {
+    currentHealthy: healthy,
+    desiredHealthy,
+    disruptionsAllowed: allowed,
+    expectedPods: count,
+    observedGeneration: budget.metadata.generation ?? 0,
+    ...(Object.keys(disrupted).length === 0 ? {} : { disruptedPods: disrupted }),
+    conditions: withCondition(budget.status?.conditions, condition, nowMs),
+  };
+}
+
+/** Allows no evictions while the expected number of pods is unknown. */
+function failedStatus(budget: Budget, message: string, nowMs: number): PodDisruptionBudgetStatus {
+  const observedGeneration = budget.metadata.generation ?? 0;
+  const condition = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'SyncFailed',
+    message,
+    observedGeneration,
+    lastTransitionTime: '',
+  };
+  return {
+    currentHealthy: 0,
+    desiredHealthy: 0,
+    expectedPods: 0,
+    ...budget.status,
+    disruptionsAllowed: 0,
+    observedGeneration,
+    conditions: withCondition(budget.status?.conditions, condition, nowMs),
+  };
+}

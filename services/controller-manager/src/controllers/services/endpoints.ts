@@ -1,0 +1,266 @@
+import {
+  deepEqual,
+  type EndpointAddress,
+  type EndpointSubset,
+  type Endpoints,
+  endpointsKind,
+  type IpFamily,
+  ipFamilyOf,
+  isIP,
+  matchesSelector,
+  type Pod,
+  podKind,
+  type Service,
+  type ServicePort,
+  serviceKind,
+} from '@kubelab/api';
+import { type CallContext, isNotFound, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { isReady, podAddress } from '../../pods.js';
+
+/** Limit of addresses in Endpoints. EndpointSlices contain all of them. */
+const addressesMax = 1_000;
+const overCapacity = 'endpoints.kubernetes.io/over-capacity';
+/** Marks Endpoints that an older client uses as a lock. They have no Service. */
+export const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
+const headlessLabel = 'service.kubernetes.io/headless';
+/** The label with the name of the controller that wrote the Endpoints. */
+const managedBy = 'endpoints.kubernetes.io/managed-by';
+const ownName = 'endpoint-controller';
+
+/** Reconciles a Service when it changes, or when one of its pods does. */
+export function watchServices(context: ControllerContext, queue: WorkQueue): void {
+  const services = context.informer<Service>(serviceKind);
+  services.handle({
+    changed: (service, _old, trace) => queue.add(keyOf(service), trace),
+    deleted: (service) => queue.add(keyOf(service)),
+  });
+  const enqueueFor = (pod: Pod, trace: CallContext['trace']) => {
+    for (const service of services.inNamespace(pod.metadata.namespace))
+      if (selects(service, pod)) queue.add(keyOf(service), trace);
+  };
+  context.informer<Pod>(podKind).handle({
+    changed: (pod, old, trace) => {
+      if (old !== undefined && !mattersTo(pod, old)) return;
+      enqueueFor(pod, trace);
+      if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) enqueueFor(old, trace);
+    },
+    deleted: enqueueFor,
+  });
+}
+
+function mattersTo(pod: Pod, old: Pod): boolean {
+  const view = (version: Pod) => [
+    version.metadata.labels,
+    version.metadata.deletionTimestamp,
+    version.status?.podIP,
+    version.status?.podIPs,
+    isReady(version),
+    version.status?.phase,
+    version.spec?.nodeName,
+  ];
+  return !deepEqual(view(pod), view(old));
+}
+
+function selects(service: Service, pod: Pod): boolean {
+  const selector = service.spec?.selector;
+  return (
+    selector !== undefined &&
+    Object.keys(selector).length > 0 &&
+    matchesSelector({ matchLabels: selector }, pod.metadata.labels)
+  );
+}
+
+/** Returns the Service's pods that have an address and have not ended. */
+export function backends(context: ControllerContext, service: Service): Pod[] {
+  return context
+    .informer<Pod>(podKind)
+    .inNamespace(service.metadata.namespace)
+    .filter(
+      (pod) =>
+        selects(service, pod) &&
+        (pod.status?.podIP ?? '') !== '' &&
+        pod.status?.phase !== 'Failed' &&
+        pod.status?.phase !== 'Succeeded',
+    )
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+}
+
+/** Returns the families of a Service's addresses. A headless Service has none, so it names its families. */
+export function serviceFamilies({ spec }: Service): readonly IpFamily[] {
+  const { clusterIP = '', clusterIPs = [clusterIP], ipFamilies = [] } = spec ?? {};
+  if (isIP(clusterIP) !== 0) return clusterIPs.map(ipFamilyOf);
+  return ipFamilies.length === 0
+    ? ['IPv4']
+    : ipFamilies.map((family) => (family === 'IPv6' ? family : 'IPv4'));
+}
+
+/**
+ * Resolves a port for a pod, because each pod may define a named port differently. Returns
+ * undefined if the pod has no such port.
+ */
+function targetPort(port: ServicePort, pod: Pod): number | undefined {
+  const target = port.targetPort ?? port.port;
+  if (typeof target === 'number') return target;
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const ports = [...containers, ...sidecars].flatMap((container) => container.ports ?? []);
+  return ports.find(
+    (containerPort) =>
+      containerPort.name === target && (containerPort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
+  )?.containerPort;
+}
+
+export interface ResolvedPort {
+  readonly name: string;
+  readonly port: number;
+  readonly protocol: string;
+  readonly appProtocol?: string;
+}
+
+/** The application protocol, for proxies that need it, such as `kubernetes.io/h2c`. */
+const appProtocolOf = ({ appProtocol }: { readonly appProtocol?: string }) =>
+  appProtocol === undefined ? {} : { appProtocol };
+
+/** Groups pods for which the Service's ports resolve to the same numbers. */
+export function byPorts(service: Service, pods: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+  const groups = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
+  for (const pod of pods) {
+    const ports = (service.spec?.ports ?? []).flatMap((port): ResolvedPort[] => {
+      const number = targetPort(port, pod);
+      return number === undefined
+        ? []
+        : [{ name: port.name ?? '', port: number, protocol: port.protocol ?? 'TCP', ...appProtocolOf(port) }];
+    });
+    const key = JSON.stringify(ports);
+    const group = groups.get(key) ?? { ports, pods: [] };
+    group.pods.push(pod);
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}
+
+/** A pod with a hostname in a headless Service has its own DNS name. */
+export function hostnameIn(service: Service, pod: Pod): { hostname?: string } {
+  const { hostname = '', subdomain } = pod.spec ?? {};
+  return hostname !== '' && subdomain === service.metadata.name ? { hostname } : {};
+}
+
+export function targetRef(pod: Pod) {
+  const { name, namespace, uid } = pod.metadata;
+  return { kind: 'Pod', name, namespace: namespace ?? '', uid: uid ?? '' };
+}
+
+export const endpointsController: Controller = {
+  name: 'endpoints',
+  workers: 2,
+  start: (context, queue) => {
+    watchServices(context, queue);
+    const services = context.informer<Service>(serviceKind);
+    const all = context.informer<Endpoints>(endpointsKind);
+    all.handle({
+      changed: (endpoints, old) => {
+        const hasService = services.get(keyOf(endpoints)) !== undefined;
+        // This includes the controller's own writes. If the watch was behind, the previous comparison used an
+        // old state and must be repeated.
+        const isOther = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
+        // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
+        // write. Endpoints of other owners are kept, because they may be waiting for their Service.
+        const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
+        const isLeft =
+          (endpoints.metadata.labels?.[managedBy] === ownName && !hasService) || (!all.synced && !isLock);
+        if (isOther || isLeft) queue.add(keyOf(endpoints));
+      },
+      deleted: (endpoints) => queue.add(keyOf(endpoints)),
+    });
+    return (key, call) => reconcileEndpoints(context, key, call);
+  },
+};
+
+async function reconcileEndpoints(
+  context: ControllerContext,
+  key: string,
+  call: CallContext,
+): Promise<undefined> {
+  const service = context.informer<Service>(serviceKind).get(key);
+  const known = context.informer<Endpoints>(endpointsKind).get(key);
+  const client = context.client.for<Endpoints>(endpointsKind);
+  if (service === undefined) {
+    if (known !== undefined)
+      await quietly(client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call));
+    return undefined;
+  }
+  if (service.spec?.selector === undefined || Object.keys(service.spec.selector).length === 0)
+    return undefined;
+  if (service.spec.type === 'ExternalName') return undefined;
+  const { namespace, name, labels } = service.metadata;
+  // Endpoints have only the first family of a Service. Its EndpointSlices have both.
+  const [family = 'IPv4'] = serviceFamilies(service);
+  const all = backends(context, service).filter((pod) => podAddress(pod, family) !== undefined);
+  const count = all.length;
+  const chosen = [...all].sort((a, b) => Number(isReady(b)) - Number(isReady(a))).slice(0, addressesMax);
+  const subsets = byPorts(service, count > addressesMax ? chosen : all).flatMap(({ ports, pods }) =>
+    subset(service, { ports, pods, family }),
+  );
+  const isHeadless = service.spec.clusterIP === 'None';
+  const wantedLabels = { ...labels, [managedBy]: ownName, ...(isHeadless ? { [headlessLabel]: '' } : {}) };
+  const truncated = count > addressesMax;
+  const { [overCapacity]: _over, ...kept } = known?.metadata.annotations ?? {};
+  const annotations = { ...kept, ...(truncated ? { [overCapacity]: 'truncated' } : {}) };
+  const isSame =
+    known !== undefined &&
+    deepEqual([known.subsets ?? [], known.metadata.labels ?? {}], [subsets, wantedLabels]) &&
+    deepEqual(known.metadata.annotations ?? {}, annotations);
+  if (isSame) return undefined;
+  const wanted: Endpoints = {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: {
+      ...known?.metadata,
+      name,
+      ...(namespace === undefined ? {} : { namespace }),
+      labels: wantedLabels,
+      ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
+    },
+    ...(subsets.length === 0 ? {} : { subsets }),
+  };
+  await (known === undefined ? client.create(wanted, call) : client.update(wanted, call));
+  return undefined;
+}
+
+function subset(
+  service: Service,
+  { ports, pods, family }: { ports: readonly ResolvedPort[]; pods: readonly Pod[]; family: IpFamily },
+): EndpointSubset[] {
+  // Pods that have none of the Service's ports are left out. A headless Service needs no ports.
+  if (ports.length === 0 && (service.spec?.ports ?? []).length > 0) return [];
+  const all = service.spec?.publishNotReadyAddresses === true;
+  const address = (pod: Pod): EndpointAddress => ({
+    ip: podAddress(pod, family) ?? '',
+    ...hostnameIn(service, pod),
+    ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
+    targetRef: targetRef(pod),
+  });
+  const serves = (pod: Pod) => all || (pod.metadata.deletionTimestamp === undefined && isReady(pod));
+  const ofPods = (some: readonly Pod[]) => some.map(address).sort((a, b) => (a.ip < b.ip ? -1 : 1));
+  const addresses = ofPods(pods.filter(serves));
+  const notReadyAddresses = ofPods(
+    pods.filter((pod) => !serves(pod) && pod.metadata.deletionTimestamp === undefined),
+  );
+  if (addresses.length + notReadyAddresses.length === 0) return [];
+  return [
+    {
+      ...(addresses.length === 0 ? {} : { addresses }),
+      ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
+      ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })),
+    },
+  ];
+}
+
+async function quietly(call: Promise<void>): Promise<void> {
+  try {
+    await call;
+  } catch (error) {
+    if (!isNotFound(error)) throw error; // The object has already been deleted.
+  }
+}

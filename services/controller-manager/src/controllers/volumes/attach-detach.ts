@@ -1,0 +1,285 @@
+import {
+  type CSIDriver,
+  deepEqual,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  type VolumeAttachment,
+} from '@kubelab/api';
+import {
+  attachmentName,
+  controllerAttachesAnnotation,
+  csiDriverKind,
+  uniqueVolumeName,
+  volumeAttachmentKind,
+} from '@kubelab/api/csi-volumes';
+import { claimNamesOf } from '@kubelab/api/pod-claims';
+import { type CallContext, type Index, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+import {
+  allowsSeveralNodes,
+  attachmentOf,
+  isManaged,
+  mayDetach,
+  multiAttachText,
+  needsVolumes,
+  unmountWaitMs,
+  type WantedVolume,
+} from './attach-detach-state.js';
+
+/** An attachment that is not done after this time is reported, as in Kubernetes. */
+const attachTimeoutMs = 120_000;
+
+/**
+ * Creates a VolumeAttachment for each CSI volume that a node's pods need, and deletes it when the node no
+ * longer uses the volume. The volume's driver does the work. The keys are names of nodes. There is one
+ * worker, so that two nodes cannot both find a volume free.
+ *
+ * A kubelet adds a volume to `volumesInUse`, and mounts it only if the same version of its Node has it in
+ * `volumesAttached`. This controller removes it from `volumesAttached` in a version that does not have it in
+ * `volumesInUse`, and only then detaches it.
+ */
+export const attachDetachController: Controller = {
+  name: 'attachdetach',
+  workers: 1,
+  start: (context, queue) => {
+    const controller = new AttachDetach(context);
+    controller.watch(queue);
+    return (node, call) => controller.reconcile(node, call);
+  },
+};
+
+/** Lost with the leadership: the next leader repeats Events, and begins the wait for unmounts anew. */
+interface NodeMemory {
+  /** By the name of the attachment. */
+  readonly unwantedSinceMs: Map<string, number>;
+  /** `UID MESSAGE` of the warnings that pods have got and that still hold. */
+  readonly warnings: Set<string>;
+}
+
+const claimKeysOf = (pod: Pod) => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
+const isServed = (node: Node | undefined) =>
+  node?.metadata.annotations?.[controllerAttachesAnnotation] !== undefined;
+
+class AttachDetach {
+  readonly #context: ControllerContext;
+  readonly #podsByNode: Index<Pod>;
+  readonly #podsByClaim: Index<Pod>;
+  readonly #attachmentsByNode: Index<VolumeAttachment>;
+  readonly #attachmentsByVolume: Index<VolumeAttachment>;
+  readonly #memory = new Map<string, NodeMemory>();
+
+  constructor(context: ControllerContext) {
+    this.#context = context;
+    const pods = context.informer<Pod>(podKind);
+    const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind);
+    this.#podsByNode = pods.index((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
+    this.#podsByClaim = pods.index(claimKeysOf);
+    this.#attachmentsByNode = attachments.index((item) => (isManaged(item) ? [item.spec.nodeName] : []));
+    this.#attachmentsByVolume = attachments.index(({ spec }) => [spec.source.persistentVolumeName ?? '']);
+  }
+
+  watch(queue: WorkQueue): void {
+    const context = this.#context;
+    type Trace = CallContext['trace'];
+    const ofPod = (pod: Pod, trace: Trace) => {
+      if (pod.spec?.nodeName && claimNamesOf(pod).length > 0) queue.add(pod.spec.nodeName, trace);
+    };
+    const ofVolume = (volume: PersistentVolume | undefined, trace: Trace) => {
+      for (const pod of volume === undefined ? [] : this.#usersOf(volume)) ofPod(pod, trace);
+    };
+    const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
+    const ofAttachment = ({ spec }: VolumeAttachment, trace: Trace) => {
+      queue.add(spec.nodeName, trace);
+      ofVolume(volumes.get(spec.source.persistentVolumeName ?? ''), trace);
+    };
+    const ofNode = ({ metadata: { name }, status }: Node, trace: Trace) => {
+      const count = this.#podsByNode.get(name).length + this.#attachmentsByNode.get(name).length;
+      if (count > 0 || status?.volumesAttached !== undefined) queue.add(name, trace);
+    };
+    const ofDriver = ({ metadata }: CSIDriver, trace: Trace) => {
+      for (const volume of volumes.list())
+        if (volume.spec?.csi?.driver === metadata.name) ofVolume(volume, trace);
+    };
+    const always = <T>(handle: (object: T, trace: Trace) => void) => ({
+      changed: (object: T, _old: T | undefined, trace: Trace) => handle(object, trace),
+      deleted: handle,
+    });
+    volumes.handle(always(ofVolume));
+    context.informer<Pod>(podKind).handle(always(ofPod));
+    context.informer<Node>(nodeKind).handle(always(ofNode));
+    context.informer<CSIDriver>(csiDriverKind).handle(always(ofDriver));
+    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(always(ofAttachment));
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+      changed: (claim, _old, trace) => {
+        for (const pod of this.#podsByClaim.get(keyOf(claim))) ofPod(pod, trace);
+      },
+    });
+  }
+
+  async reconcile(nodeName: string, call: CallContext): Promise<ReconcileResult | undefined> {
+    const { client, world } = this.#context;
+    const nowMs = world.clock.monotonicMs();
+    const wanted = this.#wantedOn(nodeName);
+    const attachments = this.#attachmentsByNode.get(nodeName);
+    const live = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const before = this.#memory.get(nodeName);
+    const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !wanted.has(name));
+    const unwantedSinceMs = new Map(
+      unwanted.map((name) => [name, before?.unwantedSinceMs.get(name) ?? nowMs]),
+    );
+    const memory = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
+    if (wanted.size + attachments.length === 0) this.#memory.delete(nodeName);
+    else this.#memory.set(nodeName, memory);
+    // The informer may not yet know that the kubelet uses a volume.
+    const node =
+      unwanted.length === 0
+        ? this.#context.informer<Node>(nodeKind).get(nodeName)
+        : await unlessGone(client.for<Node>(nodeKind).get(undefined, nodeName, call));
+    const leaving = live.filter(({ metadata: { name } }) => {
+      const sinceMs = unwantedSinceMs.get(name);
+      return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
+    });
+    const attached = live.filter((item) => item.status?.attached === true && !leaving.includes(item));
+    if (node !== undefined) await this.#reportAttached(node, attached, wanted, call);
+    for (const { metadata } of leaving) {
+      const options = { preconditions: { uid: metadata.uid } };
+      await unlessGone(client.for(volumeAttachmentKind).delete(metadata, options, call));
+    }
+    const waitsMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
+    if (isServed(node)) waitsMs.push(...(await this.#attachAll(nodeName, wanted, memory, call)));
+    const requeueAfterMs = Math.min(...waitsMs.filter((ms) => ms > 0));
+    return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
+  }
+
+  /** Returns the volumes by the names of their attachments. */
+  #wantedOn(nodeName: string): Map<string, WantedVolume> {
+    const context = this.#context;
+    const wanted = new Map<string, WantedVolume>();
+    for (const pod of this.#podsByNode.get(nodeName).filter(needsVolumes))
+      for (const key of claimKeysOf(pod)) {
+        const claim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(key);
+        const volume = context
+          .informer<PersistentVolume>(persistentVolumeKind)
+          .get(claim?.spec?.volumeName ?? '');
+        const csi = volume?.spec?.csi;
+        if (volume === undefined || csi === undefined || volume.spec?.claimRef?.uid !== claim?.metadata.uid)
+          continue;
+        if (context.informer<CSIDriver>(csiDriverKind).get(csi.driver)?.spec.attachRequired === false)
+          continue;
+        const name = attachmentName(csi, nodeName);
+        const pods = [...(wanted.get(name)?.pods ?? []), pod];
+        wanted.set(name, { volume, pods, driver: csi.driver, uniqueName: uniqueVolumeName(csi) });
+      }
+    return wanted;
+  }
+
+  #usersOf({ spec }: PersistentVolume): Pod[] {
+    return this.#podsByClaim.get(`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
+  }
+
+  /** Writes `volumesAttached`. Rejects with a conflict if the Node has changed. */
+  async #reportAttached(
+    node: Node,
+    attached: readonly VolumeAttachment[],
+    wanted: ReadonlyMap<string, WantedVolume>,
+    call: CallContext,
+  ): Promise<void> {
+    const { client, events } = this.#context;
+    const { name, resourceVersion } = node.metadata;
+    const names = new Set(attached.map(({ metadata }) => metadata.name));
+    const reported = node.status?.volumesAttached ?? [];
+    const kept = reported.filter((volume) => {
+      const attachment = attachmentOf(volume.name, name);
+      return attachment === undefined || names.delete(attachment);
+    });
+    const added = [...names].flatMap((attachment) => wanted.get(attachment) ?? []);
+    const next = [...kept, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
+    if (deepEqual(next, reported)) return;
+    const patch = {
+      metadata: { resourceVersion },
+      status: { volumesAttached: next.length > 0 ? next : null },
+    };
+    await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, call);
+    for (const { volume, pods } of added) {
+      const message = `AttachVolume.Attach succeeded for volume "${volume.metadata.name}" `;
+      for (const pod of pods)
+        events.record(pod, { type: 'Normal', reason: 'SuccessfulAttachVolume', message, trace: call.trace });
+    }
+  }
+
+  /** Creates the missing attachments, and tells pods why they wait. Returns the times until timeouts. */
+  async #attachAll(
+    nodeName: string,
+    wanted: ReadonlyMap<string, WantedVolume>,
+    { warnings }: NodeMemory,
+    call: CallContext,
+  ): Promise<number[]> {
+    const { events, world } = this.#context;
+    const outdated = new Set(warnings);
+    const warn = (pod: Pod, message: string) => {
+      const key = `${pod.metadata.uid} ${message}`;
+      if (!warnings.has(key))
+        events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: call.trace });
+      warnings.add(key);
+      outdated.delete(key);
+    };
+    const timeoutsMs: number[] = [];
+    for (const [name, { volume, driver, pods }] of wanted) {
+      const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
+      if (attachment === undefined) {
+        const holders = await this.#attach({ name, nodeName, driver }, volume, call);
+        const users = this.#usersOf(volume).filter(
+          (user) => needsVolumes(user) && holders.includes(user.spec?.nodeName ?? ''),
+        );
+        if (holders.length > 0)
+          for (const pod of pods) warn(pod, multiAttachText(volume.metadata.name, pod, users));
+        continue;
+      }
+      if (attachment.status?.attached === true || attachment.metadata.deletionTimestamp !== undefined)
+        continue;
+      const leftMs =
+        Date.parse(attachment.metadata.creationTimestamp ?? '') + attachTimeoutMs - world.clock.nowMs();
+      timeoutsMs.push(leftMs);
+      const late = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
+      const why = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : late);
+      if (why !== undefined)
+        for (const pod of pods)
+          warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${why}`);
+    }
+    for (const key of outdated) warnings.delete(key);
+    return timeoutsMs;
+  }
+
+  /** Creates the attachment, unless other nodes hold the volume for themselves. Returns these. */
+  async #attach(
+    { name, nodeName, driver }: { readonly name: string; readonly nodeName: string; readonly driver: string },
+    volume: PersistentVolume,
+    call: CallContext,
+  ): Promise<string[]> {
+    const client = this.#context.client.for<VolumeAttachment>(volumeAttachmentKind);
+    const persistentVolumeName = volume.metadata.name;
+    const holdersIn = (attachments: readonly VolumeAttachment[]) =>
+      attachments
+        .filter(({ spec }) => spec.source.persistentVolumeName === persistentVolumeName)
+        .map(({ spec }) => spec.nodeName)
+        .filter((holder) => holder !== nodeName);
+    if (!allowsSeveralNodes(volume)) {
+      const known = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
+      // The informer may not yet have an attachment that was just created for another node.
+      const holders = known.length > 0 ? known : holdersIn((await client.list({}, call)).items);
+      if (holders.length > 0) return holders;
+    }
+    const spec = { attacher: driver, nodeName, source: { persistentVolumeName } };
+    await client.create(
+      { apiVersion: 'storage.k8s.io/v1', kind: 'VolumeAttachment', metadata: { name }, spec },
+      call,
+    );
+    return [];
+  }
+}

@@ -1,0 +1,78 @@
+import {
+  isLocallyProvisioned,
+  localProvisioner,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type StorageClass,
+} from '@kubelab/api';
+import { type CallContext, keyOf } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
+import { classOf, selectedNodeAnnotation } from './volume-match.js';
+import { provision, removeData } from './volume-provisioner.js';
+
+/** A binder sets it when it has found no volume for a claim. */
+const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner';
+/** A claim that still waits is tried again after this time, because a node may have become ready. */
+const retryMs = 15_000;
+
+/**
+ * Creates and deletes local volumes while the binder of another controller-manager works. For that one,
+ * kubelab.dev/local is an external provisioner. kubelab's own binder does both itself.
+ */
+export const externalLocalProvisioner: Controller = {
+  name: 'local-provisioner',
+  eventSource: localProvisioner,
+  workers: 1,
+  start: (context, queue) => {
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+      changed: (claim, _old, trace) => queue.add(`claim ${keyOf(claim)}`, trace),
+    });
+    context.informer<PersistentVolume>(persistentVolumeKind).handle({
+      changed: (volume, _old, trace) => queue.add(`volume ${volume.metadata.name}`, trace),
+    });
+    context.informer<StorageClass>(storageClassKind);
+    context.informer<Node>(nodeKind);
+    return async (key, call) => {
+      const [kind, name = ''] = key.split(' ');
+      if (kind === 'volume') await deleteIfReleased(context, name, call);
+      else if (await provisionIfAsked(context, name, call)) queue.addAfter(key, retryMs);
+      return undefined;
+    };
+  },
+};
+
+/** Returns whether the claim waits for this provisioner. */
+async function provisionIfAsked(
+  context: ControllerContext,
+  key: string,
+  call: CallContext,
+): Promise<boolean> {
+  const claim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(key);
+  if (claim === undefined || claim.spec?.volumeName) return false;
+  const { annotations = {}, deletionTimestamp } = claim.metadata;
+  if (annotations[provisionerAnnotation] !== localProvisioner || deletionTimestamp !== undefined)
+    return false;
+  const storageClass = context.informer<StorageClass>(storageClassKind).get(classOf(claim) ?? '');
+  if (storageClass === undefined) return true;
+  const selected = annotations[selectedNodeAnnotation];
+  if (selected !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')
+    await provision(context, claim, storageClass, selected, call);
+  return true;
+}
+
+async function deleteIfReleased(context: ControllerContext, name: string, call: CallContext): Promise<void> {
+  const volume = context.informer<PersistentVolume>(persistentVolumeKind).get(name);
+  if (volume?.status?.phase !== 'Released' || !isLocallyProvisioned(volume)) return;
+  const { uid, deletionTimestamp } = volume.metadata;
+  if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || deletionTimestamp !== undefined) return;
+  const failure = await removeData(context, volume);
+  if (failure === undefined)
+    await unlessGone(
+      context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
+    );
+  else context.events.record(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: failure });
+}

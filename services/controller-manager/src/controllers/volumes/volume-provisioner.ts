@@ -1,0 +1,129 @@
+import {
+  ApiError,
+  inOwnFolderAnnotation,
+  isLocallyProvisioned,
+  localProvisioner,
+  localVolumeFolder,
+  type Node,
+  nodeKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  provisionedByAnnotation,
+  type StorageClass,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { isTrue } from '../../common/conditions.js';
+import type { ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+
+const hostnameLabel = 'kubernetes.io/hostname';
+
+/**
+ * Returns the node that the scheduler selected or, for Immediate binding, the
+ * ready node with the fewest volumes.
+ */
+function nodeFor(context: ControllerContext, selected: string | undefined): Node | undefined {
+  const nodes = context.informer<Node>(nodeKind);
+  if (selected !== undefined) return nodes.get(selected);
+  const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
+  const count = (node: Node) =>
+    volumes.filter((volume) =>
+      JSON.stringify(volume.spec?.nodeAffinity ?? '').includes(JSON.stringify(hostnameOf(node))),
+    ).length;
+  const ready = nodes
+    .list()
+    .filter((node) => isTrue(node.status?.conditions, 'Ready') && node.spec?.unschedulable !== true);
+  return ready.sort((a, b) => count(a) - count(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
+}
+
+const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
+
+function refusalOf({ spec }: PersistentVolumeClaim): string | undefined {
+  if ((spec?.dataSource ?? spec?.dataSourceRef) !== undefined)
+    return `${localProvisioner} does not support a dataSource; the class "disk" can clone its own claims`;
+  if (spec?.selector !== undefined) return 'claim Selector is not supported';
+  return spec?.volumeAttributesClassName ? 'volumeAttributesClassName is not supported' : undefined;
+}
+
+/**
+ * Creates a volume for a claim. The node's kubelet creates the folder when a
+ * pod mounts it for the first time.
+ */
+export async function provision(
+  context: ControllerContext,
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  selected: string | undefined,
+  call: CallContext,
+): Promise<void> {
+  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+    context.events.record(claim, { type, reason, message, trace: call.trace });
+  const node = nodeFor(context, selected);
+  const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
+  const refusal = refusalOf(claim);
+  if (node === undefined || refusal !== undefined) {
+    const why = refusal ?? 'no node is ready to hold it';
+    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
+    return;
+  }
+  const name = `pvc-${claim.metadata.uid}`;
+  const { path } = storageClass.parameters ?? {};
+  const root = path ?? context.options.localVolumeDir;
+  const place: Record<string, string> = path === undefined ? { [inOwnFolderAnnotation]: 'true' } : {};
+  const { namespace, uid } = claim.metadata;
+  const volume: PersistentVolume = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner, ...place } },
+    spec: {
+      capacity: { storage: claim.spec?.resources?.requests?.storage ?? '0' },
+      accessModes: [...(claim.spec?.accessModes ?? [])],
+      volumeMode: claim.spec?.volumeMode ?? 'Filesystem',
+      storageClassName: storageClass.metadata.name,
+      persistentVolumeReclaimPolicy: storageClass.reclaimPolicy ?? 'Delete',
+      claimRef: {
+        apiVersion: 'v1',
+        kind: persistentVolumeClaimKind.kind,
+        name: claim.metadata.name,
+        ...(namespace === undefined ? {} : { namespace }),
+        ...(uid === undefined ? {} : { uid }),
+      },
+      hostPath: { path: `${root}/${name}`, type: 'DirectoryOrCreate' },
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [
+            { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] },
+          ],
+        },
+      },
+    },
+  };
+  try {
+    await context.client.for<PersistentVolume>(persistentVolumeKind).create(volume, call);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (error.reason === 'AlreadyExists') return;
+    say('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${error.message}`);
+    throw error;
+  }
+  say('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+}
+
+/**
+ * Deletes the data of a released volume. Only deletes folders that this provisioner created,
+ * below its own root, which works only if the nodes share this machine (docs/divergence.md).
+ * Returns the reason if it is not possible.
+ */
+export async function removeData(
+  context: ControllerContext,
+  volume: PersistentVolume,
+): Promise<string | undefined> {
+  const { name } = volume.metadata;
+  if (!isLocallyProvisioned(volume))
+    return 'error getting deleter volume plugin for volume: no volume plugin matched';
+  const path = await localVolumeFolder(volume, context.options.localVolumeDir, context.world.disk);
+  if (!/^pvc-[0-9a-f-]{36}$/.test(name) || !path.endsWith(`/${name}`))
+    return `the folder ${path} is not one of ${localProvisioner}`;
+  await context.world.disk.remove(path);
+  return undefined;
+}

@@ -1,0 +1,19 @@
+import type { Deployment } from '@kubelab/api';
+import { resolvePercent } from '../../common/percent.js';
+
+export const desiredAnnotation = 'deployment.kubernetes.io/desired-replicas';
+export const maxAnnotation = 'deployment.kubernetes.io/max-replicas';
+
+export function surgeOf(deployment: Deployment): number {
+  const { replicas = 1, strategy } = deployment.spec ?? {};
+  if (strategy?.type === 'Recreate') return 0;
+  return resolvePercent(strategy?.rollingUpdate?.maxSurge ?? '25%', replicas, Math.ceil);
+}
+
+export function maxUnavailableOf(deployment: Deployment): number {
+  const { replicas = 1, strategy } = deployment.spec ?? {};
+  if (strategy?.type === 'Recreate') return 0;
+  const unavailable = resolvePercent(strategy?.rollingUpdate?.maxUnavailable ?? '25%', replicas, Math.floor);
+  // If both were zero, the rollout could never proceed.
+  return Math.min(replicas, unavailable === 0 && surgeOf(deployment) === 0 ? 1 : unavailable);
+}

@@ -1,0 +1,129 @@
+import type { Pod, StatefulSet } from '@kubelab/api';
+import { resolvePercent } from '../../common/percent.js';
+import { revisionHashLabel } from '../../common/revisions.js';
+import { availability, isReady } from '../../pods.js';
+
+/**
+ * Returns the ordinal of a pod, which is the number at the end of its name, or undefined if the
+ * name does not belong to the set.
+ */
+export function ordinalOf(set: StatefulSet, podName: string): number | undefined {
+  const prefix = `${set.metadata.name}-`;
+  const rest = podName.startsWith(prefix) ? podName.slice(prefix.length) : '';
+  return /^(0|[1-9]\d*)$/.test(rest) ? Number(rest) : undefined;
+}
+
+export interface Slot {
+  readonly ordinal: number;
+  readonly pod: Pod | undefined;
+}
+
+export interface Layout {
+  /** One slot per wanted replica, beginning with the start ordinal. */
+  readonly slots: readonly Slot[];
+  /** Surplus pods, highest ordinal first. They are deleted in this order. */
+  readonly condemned: readonly (Slot & { readonly pod: Pod })[];
+}
+
+export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
+  const start = set.spec?.ordinals?.start ?? 0;
+  const end = start + (set.spec?.replicas ?? 1);
+  const byOrdinal = new Map<number, Pod>();
+  for (const pod of pods) {
+    const ordinal = ordinalOf(set, pod.metadata.name);
+    if (ordinal !== undefined) byOrdinal.set(ordinal, pod);
+  }
+  const slots = Array.from({ length: end - start }, (_, at) => ({
+    ordinal: start + at,
+    pod: byOrdinal.get(start + at),
+  }));
+  const condemned = [...byOrdinal]
+    .filter(([ordinal]) => ordinal < start || ordinal >= end)
+    .sort(([a], [b]) => b - a)
+    .map(([ordinal, pod]) => ({ ordinal, pod }));
+  return { slots, condemned };
+}
+
+export type Step =
+  | { readonly do: 'create'; readonly ordinal: number }
+  /** The pod has ended and is deleted so that it can be recreated. */
+  | { readonly do: 'replace'; readonly pod: Pod }
+  | { readonly do: 'delete'; readonly pod: Pod };
+
+export const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
+const isEnded = (pod: Pod): boolean =>
+  !isTerminating(pod) && (pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded');
+/** Running, ready and not terminating. */
+const isHealthy = (pod: Pod): boolean =>
+  pod.status?.phase === 'Running' && isReady(pod) && !isTerminating(pod);
+
+/**
+ * Plans the next steps (Kubernetes' stateful_set_control). With ordered pod management, one pod at a time is
+ * created (in ascending order) or deleted (in descending order), and only after the others are ready.
+ * Parallel changes all pods at once. Pure.
+ */
+export function planStatefulSet(
+  set: StatefulSet,
+  layout: Layout,
+  revisions: { readonly update: string },
+  nowMs: number,
+): Step[] {
+  const ordered = set.spec?.podManagementPolicy !== 'Parallel';
+  const minReady = set.spec?.minReadySeconds ?? 0;
+  const steps: Step[] = [];
+  for (const { ordinal, pod } of layout.slots) {
+    if (pod === undefined) steps.push({ do: 'create', ordinal });
+    else if (isEnded(pod)) steps.push({ do: 'replace', pod });
+    else if (isHealthy(pod) && availability(pod, minReady, nowMs).available) continue;
+    if (ordered) return steps;
+  }
+  const firstUnhealthy = [...layout.slots, ...[...layout.condemned].reverse()].find(
+    ({ pod }) => pod !== undefined && !isHealthy(pod),
+  )?.pod;
+  for (const { pod } of layout.condemned) {
+    if (isTerminating(pod)) {
+      if (ordered) return steps;
+      continue;
+    }
+    // Deleting another pod while one is unhealthy would make two unavailable at the same time.
+    if (ordered && !isHealthy(pod) && pod !== firstUnhealthy) return steps;
+    steps.push({ do: 'delete', pod });
+    if (ordered) return steps;
+  }
+  return [...steps, ...planUpdate(set, layout, revisions.update, nowMs)];
+}
+
+/** Deletes pods of other revisions, highest ordinal first, but at most as many as may be unavailable. */
+function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: number): Step[] {
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  if (type === 'OnDelete') return [];
+  const start = set.spec?.ordinals?.start ?? 0;
+  const partition = start + (rollingUpdate?.partition ?? 0);
+  const total = set.spec?.replicas ?? 1;
+  const most = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
+  const minReady = set.spec?.minReadySeconds ?? 0;
+  let away = 0;
+  const steps: Step[] = [];
+  for (const { ordinal, pod } of [...layout.slots].reverse()) {
+    if (ordinal < partition || pod === undefined || away >= most) break;
+    const current = pod.metadata.labels?.[revisionHashLabel] === update;
+    if (!current && !isTerminating(pod)) {
+      steps.push({ do: 'delete', pod });
+      away += 1;
+    } else if (!isHealthy(pod) || !availability(pod, minReady, nowMs).available) away += 1;
+  }
+  return steps;
+}
+
+/**
+ * Returns whether a new pod with this ordinal gets the current revision instead of the updated one.
+ * During a rolling update this applies to pods below the partition. Without a partition, pods that the
+ * update has not reached keep their revision.
+ */
+export function needsCurrentRevision(set: StatefulSet, ordinal: number, currentReplicas: number): boolean {
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  if (type === 'OnDelete') return false;
+  const start = set.spec?.ordinals?.start ?? 0;
+  const partition = rollingUpdate?.partition;
+  return ordinal < start + (partition ?? currentReplicas);
+}

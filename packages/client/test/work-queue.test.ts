@@ -4,6 +4,9 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { type Reconcile, runWorkers, WorkQueue } from '../src/work-queue.js';
 
+/** The queue is stopped after this many reconciles, so that an endless loop fails instead of hanging. */
+const startsMax = 100;
+
 /** A queue in simulated time. */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
@@ -30,6 +33,7 @@ function setUp() {
   const startWorkers = (reconcile: Reconcile = async () => undefined, workers = 1) => {
     const recording: Reconcile = (key, context) => {
       starts.push(`${key}@${simulation.nowMs}`);
+      if (starts.length === startsMax) queue.stop();
       return reconcile(key, context);
     };
     return runWorkers(queue, recording, { workers, log, tracer, name: 'test' });

@@ -6,9 +6,8 @@ import { recordLeaseLost, recordTakeover } from './lease-steps.js';
 import type { ProcessWatch, WatchableProcess } from './process-watch.js';
 
 /**
- * They determine how soon a paused or disconnected holder is replaced: leaseDurationMs plus
- * lookPeriodMs after its last renewal at most. One whose process has ended is replaced at once. The
- * first three are Kubernetes' values.
+ * A paused or disconnected holder is replaced at most leaseDurationMs plus lookPeriodMs after its last
+ * renewal. A holder whose process has ended is replaced at once. The first three values are Kubernetes'.
  */
 export const electionTimes = {
   leaseDurationMs: 15_000,

@@ -51,7 +51,7 @@ export class WorkQueue {
     if (!this.#processing.has(key)) this.#enqueue(key);
   }
 
-  /** If a key is added twice, the earlier time counts. */
+  /** Adds the key after the delay. If the key is already delayed, the earlier time counts. */
   addAfter(key: string, delayMs: number, trace?: Traceparent): void {
     if (this.#stopped) return;
     const atMs = this.#world.clock.monotonicMs() + delayMs;
@@ -77,7 +77,7 @@ export class WorkQueue {
     this.#failures.delete(key);
   }
 
-  /** Returns the next key, which the caller must return with done(). Undefined once the queue is stopped. */
+  /** Returns the next key, for which the caller must call done(). Undefined once the queue is stopped. */
   take(): Promise<string | undefined> {
     if (this.#stopped) return Promise.resolve(undefined);
     const key = this.#ready.shift();

@@ -81,7 +81,7 @@ export class PolicyFeed {
     if (this.#isNeeded) await Promise.all(this.#onDemand.map((informer) => informer.whenSynced()));
   }
 
-  /** False while current() does not know yet what the policies are about. */
+  /** False until the policies, and the objects that they need, have been listed. */
   get known(): boolean {
     return this.#policies.synced && (!this.#isNeeded || this.#onDemand.every(({ synced }) => synced));
   }

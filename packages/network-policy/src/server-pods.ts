@@ -26,7 +26,7 @@ const ingress: Role = {
 
 /** A component that policies treat as a pod. */
 export interface ServerPod {
-  /** Stands for the server. */
+  /** The pod that represents the component when policies are evaluated. */
   readonly pod: Pod;
   readonly ports: readonly {
     readonly protocol: Protocol;

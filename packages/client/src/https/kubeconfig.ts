@@ -19,7 +19,7 @@ export interface KubeconfigContext {
 }
 
 const credentials = 'give the user a client certificate, a token or a tokenFile instead';
-/** Fields that change who calls or on which way, so they must not be ignored. */
+/** Fields that change the client's identity or its route to the server, so they must not be ignored. */
 const unsupported: Readonly<Record<string, string>> = {
   exec: `plugins for credentials are not run; ${credentials}`,
   'auth-provider': credentials,

@@ -45,7 +45,7 @@ export class ObservedLease {
     return this.#takesPart ? 'standby' : 'serving';
   }
 
-  /** Looks at an exchange of the program, and returns the response that it gets. */
+  /** Inspects a request of the program and its response. Returns the response to pass on to the program. */
   async observe({ method, path, query }: ApiRequest, response: ApiResponse): Promise<ApiResponse> {
     const isOwnPath = path === `${leases}/${this.#options.lease}`;
     if (isOwnPath) this.#takesPart = true;

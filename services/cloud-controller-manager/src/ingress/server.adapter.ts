@@ -47,7 +47,7 @@ export interface IngressServerOptions {
   /** `host` is the name that the client asked for. Undefined: the default certificate is used. */
   readonly certificate: (host: string) => Certificate | undefined;
   readonly routed: (from: string, method: string, route: Route) => void;
-  /** Told once for each certificate that OpenSSL refuses. */
+  /** Called once for each certificate that OpenSSL refuses. */
   readonly badCertificate: (host: string, reason: string) => void;
 }
 

@@ -73,7 +73,7 @@ export class MachineLoadBalancers implements LoadBalancers {
   }
 
   async whyUnserved(port: number): Promise<string | undefined> {
-    // Nobody gets the first address of the range, so this takes no port away from a kube-proxy.
+    // The first address of the range is never assigned, so this takes no port away from a kube-proxy.
     const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
     if (address === undefined) return undefined;
     const problem = await this.#tryPort?.(address, port, 'TCP');

@@ -13,7 +13,7 @@ const recheck: ReconcileResult = { requeueAfterMs: 15_000 };
 
 const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/[^a-zA-Z0-9-]/g, '-')}`;
 
-/** Attaches the disk, or detaches it if the attachment is being deleted. Its finalizer goes last. */
+/** Attaches the disk, or detaches it if the attachment is being deleted. The finalizer is removed last. */
 export async function reconcileAttachment(
   context: VolumeContext,
   attachment: VolumeAttachment,

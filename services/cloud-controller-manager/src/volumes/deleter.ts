@@ -5,7 +5,7 @@ import { releaseStrays } from './attacher.js';
 import { finalizerPatch, recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
-/** With it, the disk is also deleted if somebody deletes the volume before its claim (KEP-2644). */
+/** Ensures that the disk is deleted even if the volume is deleted before its claim (KEP-2644). */
 export const deletionFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer';
 
 /** Deletes a released volume of the policy Delete with its disk, once it is detached. */
@@ -44,7 +44,7 @@ export async function reclaim(
     recorderFor(context, volume, call)('Warning', 'VolumeFailedDelete', refusalOf(error));
     return retry;
   }
-  // The deletion comes back as a change, and then the finalizer goes.
+  // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
   if (isDeleted) await keepFinalizer(false);
   else await client.delete({ name }, { preconditions: { uid } }, call);
   return undefined;

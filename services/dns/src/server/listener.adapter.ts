@@ -29,8 +29,8 @@ export interface DnsListener {
 
 /**
  * Listens by UDP and TCP at the same address. If the port is in use, it takes another one, because
- * another cluster of this machine may have the same addresses; the result tells which. Rejects if
- * the host is not of this machine.
+ * another cluster of this machine may have the same addresses; the result has the port. Rejects if
+ * the host is not an address of this machine.
  */
 export async function listenForQuestions(
   world: World,

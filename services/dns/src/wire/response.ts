@@ -18,10 +18,9 @@ export interface Response {
   readonly isTruncated?: boolean;
 }
 
-/**
- * Limit of answers by UDP without EDNS (RFC 1035), and with it: what passes through networks in one piece.
- */
+/** Limit of a UDP response without EDNS (RFC 1035). */
 const udpBytesMax = 512;
+/** Limit of a UDP response with EDNS: a packet of this size is not fragmented. */
 const ednsBytesMax = 1_232;
 export const tcpBytesMax = 65_535;
 const responseFlag = 0x8000;

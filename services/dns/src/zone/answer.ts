@@ -30,7 +30,7 @@ export type Answer =
   /** The name exists, but has no records of this type. */
   | { readonly kind: 'noData' }
   | { readonly kind: 'noName' }
-  /** The answers lead to a name outside of the cluster, whose records of the asked type follow them. */
+  /** The answers lead to `target`, outside of the cluster. Its records of the asked type are appended. */
   | { readonly kind: 'alias'; readonly answers: readonly ResourceRecord[]; readonly target: string }
   /** The question is not about this cluster. */
   | { readonly kind: 'outside' };

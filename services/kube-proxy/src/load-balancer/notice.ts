@@ -13,7 +13,7 @@ export interface Notice {
 
 const labelOf = ({ port, protocol = 'TCP' }: ServicePort) => `${port}/${protocol}`;
 
-/** Returns what users need to know about the way to a Service. Pure. */
+/** Returns the notice that tells users how to reach a Service. Pure. */
 export function noticeOf({ spec }: Service, published: PublishedPorts): Notice {
   const ports = (spec?.ports ?? []).filter(({ nodePort = 0 }) => nodePort !== 0);
   const addressOf = ({ protocol = 'TCP', nodePort = 0 }: ServicePort) =>

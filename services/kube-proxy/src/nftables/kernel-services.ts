@@ -16,7 +16,7 @@ export interface KernelServicesOptions {
   readonly log: Logger;
   /** With the family: `ip kube-proxy`. */
   readonly table: string;
-  /** Without it, rules that somebody else removes are written again at the next change. */
+  /** Absent: rules that another program removes are not written again until the next change. */
   readonly watch?: TableWatch | undefined;
   /** Called when the kernel has new rules for a port of a Service, once for all of its addresses. */
   readonly changed: (listener: DesiredListener) => void;

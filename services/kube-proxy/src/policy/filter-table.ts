@@ -194,8 +194,8 @@ function blockMatch(
 }
 
 /**
- * For egress, lists targets whose port differs from pod to pod: those of a port's name, and components, which
- * listen on other ports than policies name.
+ * For egress, lists targets whose port differs from pod to pod: pods with a named port, and components,
+ * which listen on other ports than those in the policies.
  */
 function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput): string[] {
   const { ports, peers } = rule;

@@ -91,7 +91,7 @@ function inodeOf({ client, service, protocol }: SocketEnds): string | undefined 
         ];
   for (const [table, beginning = ''] of beginnings) {
     const text = read(`/proc/net/${table}`) ?? '';
-    // The number of the line stands before the address.
+    // Each line begins with its number and a colon, followed by the address.
     const at = text.indexOf(`: ${beginning}`);
     const inode = at < 0 ? undefined : text.slice(at + 2, text.indexOf('\n', at)).split(/\s+/)[8];
     if (inode !== undefined && inode !== '0') return inode;

@@ -2,7 +2,7 @@ import { failureOf, type Logger, type Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { Neighbours } from './neighbours.js';
 
-/** The interval of tries if nobody tells when an address becomes free. */
+/** The retry interval if there are no neighbours that report when an address becomes free. */
 const retryMs = 250;
 /** With neighbours, the interval doubles from the first to the second of these. */
 const firstRetryMs = 10;

@@ -22,7 +22,7 @@ export class HandleStream implements TcpStream {
   #isPaused = false;
   /** Nothing more can be read. */
   #isOver = false;
-  /** A write has failed. The reader is told after the bytes that have arrived. */
+  /** A write has failed. The reader gets the error after the bytes that have already arrived. */
   #isReset = false;
   #isEnding = false;
   #isClosed = false;

@@ -24,7 +24,7 @@ export class ReadBuffer {
     return this.bytes;
   }
 
-  /** To be called once. `isInUse` tells whether somebody may still use the bytes. */
+  /** Call it once. If `isInUse`, the bytes may still be read, so the buffer is not reused. */
   release({ isInUse }: { readonly isInUse: boolean }): void {
     if (!isInUse) keep(this.bytes);
     used -= 1;

@@ -172,7 +172,7 @@ class ProxyListener {
     this.#server = undefined;
   }
 
-  /** `isWanted` tells whether the listener still needs this server when it listens. */
+  /** `isWanted` is called once the server listens, and returns whether the listener still needs it. */
   async #listen(isWanted: () => boolean): Promise<void> {
     await backendListens(this.#spec);
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });

@@ -62,7 +62,7 @@ export async function replaceCertificate(
   cluster: ClusterOptions,
   { name, expired }: { readonly name: string; readonly expired: boolean },
 ): Promise<void> {
-  const request = certificatesOf(cluster).find((one) => one.name === name);
+  const request = certificatesOf(cluster).find((certificate) => certificate.name === name);
   if (request === undefined) throw new Error(`${name} has no certificate`);
   const { reissueCertificate } = await import('@kubelab/pki');
   await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request, { expired });

@@ -23,5 +23,5 @@ export function withPlainHelp(program: Command): Command {
 /** After a usage error, points to the help of the command that the user meant. */
 export function pointToHelp(command: Command, path: string): void {
   command.showHelpAfterError(`(see '${path} --help')`);
-  for (const one of command.commands) pointToHelp(one, `${path} ${one.name()}`);
+  for (const subcommand of command.commands) pointToHelp(subcommand, `${path} ${subcommand.name()}`);
 }

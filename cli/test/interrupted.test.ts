@@ -115,17 +115,17 @@ t.test('Ctrl-C ends a followed verdict with code 0, and says that checks continu
     picture: '',
     output: 'text',
   } as const;
-  const told = await interrupted((host, engine) => verdict(host, '/none', { ...options, ...engine }));
-  t.equal(told.code, 0);
-  t.match(told.result, 'verdict: clean');
-  t.equal(told.progress, "the verdict continues in the background; 'kubelab verdict stop' ends it");
+  const outcome = await interrupted((host, engine) => verdict(host, '/none', { ...options, ...engine }));
+  t.equal(outcome.code, 0);
+  t.match(outcome.result, 'verdict: clean');
+  t.equal(outcome.progress, "the verdict continues in the background; 'kubelab verdict stop' ends it");
 });
 
 t.test('Ctrl-C ends a lab with code 0, and says who cleans up', async (t) => {
-  const told = await interrupted((host, engine) =>
+  const outcome = await interrupted((host, engine) =>
     runScenario(host, '/none', { scenario: 'leader-failover', output: 'text', ...engine }),
   );
-  t.equal(told.code, 130);
-  t.match(told.result, /ok {6}apply web/);
-  t.match(told.progress, /^interrupted; in the background chaos-0 heals/);
+  t.equal(outcome.code, 130);
+  t.match(outcome.result, /ok {6}apply web/);
+  t.match(outcome.progress, /^interrupted; in the background chaos-0 heals/);
 });

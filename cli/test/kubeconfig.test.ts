@@ -97,8 +97,12 @@ t.test(
     const home = mkdtempSync(join(tmpdir(), 'kubelab-kubeconfig-'));
     t.teardown(() => rmSync(home, { recursive: true, force: true }));
     const world = createRealWorld({ host: 'test' });
-    const told: string[] = [];
-    const terminal = { print: () => {}, write: () => {}, progress: (line: string) => void told.push(line) };
+    const warnings: string[] = [];
+    const terminal = {
+      print: () => {},
+      write: () => {},
+      progress: (line: string) => void warnings.push(line),
+    };
     const path = join(home, 'config');
     writeFileSync(path, theirs);
     chmodSync(path, 0o644);
@@ -125,23 +129,27 @@ t.test(
         ...[...text.matchAll(/- name: (kubelab\S*)\n +context:/g)].map(([, name]) => name),
       ];
     };
-    const [one, two, three] = [checkout('one', 21_100), checkout('two', 21_110), checkout('three', 21_100)];
-    t.equal(await one.merge(), 'kubelab');
-    t.match(told, [
+    const [first, second, third] = [
+      checkout('one', 21_100),
+      checkout('two', 21_110),
+      checkout('three', 21_100),
+    ];
+    t.equal(await first.merge(), 'kubelab');
+    t.match(warnings, [
       /^warning: other users can read .*config, which has the administrator's key now: chmod 600/,
     ]);
     chmodSync(path, 0o600);
-    told.length = 0;
-    t.equal(await one.merge(), 'kubelab', 'after it was killed');
-    t.same(told, []);
-    t.equal(await two.merge(), 'kubelab-2');
-    t.match(told, [/has a context kubelab of another cluster, so this one is called kubelab-2/]);
+    warnings.length = 0;
+    t.equal(await first.merge(), 'kubelab', 'after it was killed');
+    t.same(warnings, []);
+    t.equal(await second.merge(), 'kubelab-2');
+    t.match(warnings, [/has a context kubelab of another cluster, so this one is called kubelab-2/]);
     t.same(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
-    t.equal(await three.merge(), 'kubelab', 'the first one no longer listens there');
-    await one.unmerge();
+    t.equal(await third.merge(), 'kubelab', 'the first one no longer listens there');
+    await first.unmerge();
     t.same(contexts(), ['kubelab', 'kubelab-2', 'kubelab'], 'it has no context any more');
-    await three.unmerge();
-    await two.unmerge();
+    await third.unmerge();
+    await second.unmerge();
     t.same(parseYaml(readFileSync(path, 'utf8')), { ...Object(parseYaml(theirs)), 'current-context': '' });
   },
 );

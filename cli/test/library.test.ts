@@ -148,11 +148,11 @@ t.test('many embedded clusters are independent', async (t) => {
       5,
       'four of its own and one',
     );
-  const [one, two] = clusters;
-  if (one === undefined || two === undefined) throw new Error('not started');
-  const stranger: Kubeconfig = two.kubeconfig;
+  const [first, second] = clusters;
+  if (first === undefined || second === undefined) throw new Error('not started');
+  const stranger: Kubeconfig = second.kubeconfig;
   t.equal(
-    (await call(one, 'GET', '/api/v1/namespaces', undefined, stranger)).code,
+    (await call(first, 'GET', '/api/v1/namespaces', undefined, stranger)).code,
     401,
     "another's certificate",
   );

@@ -29,8 +29,8 @@ t.test('a program keeps its compiled code for the next start', async (t) => {
     const script = `require('${folder}/load-program.cjs'); require('${main}');`;
     const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });
     t.equal(stderr, '');
-    const [rejected, said] = stdout.split('\n');
-    t.match(said, /^at used \(file:.*main\.cjs:2:\d+\) main\.cjs$/);
+    const [rejected, location] = stdout.split('\n');
+    t.match(location, /^at used \(file:.*main\.cjs:2:\d+\) main\.cjs$/);
     return rejected;
   };
   t.equal(start(), 'undefined', 'nothing is kept before the first start');

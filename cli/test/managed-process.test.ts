@@ -58,7 +58,7 @@ t.test('a component reports that it is ready, and waiting callers get an answer 
   let answers = false;
   const status = async () => ({
     ...{ ready: answers, api: '' },
-    components: reported().map((one) => ({ ...one, ready: answers })),
+    components: reported().map((status) => ({ ...status, ready: answers })),
   });
   const progress = createProgress(timers, reported, status, '');
   const component = new ManagedProcess(

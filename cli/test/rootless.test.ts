@@ -57,18 +57,18 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     ...(spec === undefined ? {} : { spec }),
     status: { loadBalancer: { ingress } },
   });
-  const told = (of: Service) => publishedAddresses(of).map(keyOf);
+  const addressKeys = (of: Service) => publishedAddresses(of).map(keyOf);
   const port = { port: 80, nodePort: 30_080 };
-  t.same(told(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
-  t.same(told(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])), []);
+  t.same(addressKeys(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
+  t.same(addressKeys(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])), []);
   const balancer = { type: 'LoadBalancer', ports: [port] };
-  t.same(told(service(balancer, [{ ip: '127.160.0.1' }])), ['127.0.0.1:30080', '127.160.0.1:80']);
-  t.same(told(service(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])), [
+  t.same(addressKeys(service(balancer, [{ ip: '127.160.0.1' }])), ['127.0.0.1:30080', '127.160.0.1:80']);
+  t.same(addressKeys(service(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])), [
     '127.0.0.1:30080',
   ]);
   // Cluster DNS has one port number for both protocols.
   const dns = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
-  t.same(told(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
+  t.same(addressKeys(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
     ...['127.0.0.1:30053/UDP', '127.160.0.1:53/UDP'],
     ...['127.0.0.1:30053', '127.160.0.1:53'],
   ]);
@@ -84,12 +84,12 @@ const listening = (server: Server): Promise<number> =>
 
 const ending = (socket: Socket): Promise<string> =>
   new Promise((resolve) => {
-    let said = '';
+    let received = '';
     socket.on('data', (chunk: Buffer) => {
-      said += chunk.toString('utf8');
+      received += chunk.toString('utf8');
     });
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(`${error.code}`));
-    socket.on('close', () => resolve(said));
+    socket.on('close', () => resolve(received));
   });
 
 t.test('a client that closes its sending side first receives the whole response', async (t) => {

@@ -74,14 +74,17 @@ t.test(
       span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
     const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
     const all = [
-      ...spans.map((one) => ({
-        ...one,
-        ...(one.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
+      ...spans.map((original) => ({
+        ...original,
+        ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
       })),
       ...[raft(10, 2, 'etcd-raft-0', 'leader'), raft(11, 2, 'etcd-raft-1', 'follower')],
       ...[raft(12, 8, 'etcd-raft-0', 'leader'), raft(13, 8, 'etcd-raft-1', 'follower')],
       { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflict },
-    ].map((one) => ({ ...one, kind: one.name === 'PATCH pods' ? ('server' as const) : one.kind }));
+    ].map((original) => ({
+      ...original,
+      kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
+    }));
     t.same(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
       '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
       '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 leads, fsync on 2 members) default/web',

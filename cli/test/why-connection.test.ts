@@ -116,7 +116,10 @@ t.test('for an Ingress, the answer is about the connections of its controller', 
   const kubeSystem = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
   const controller = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
   const from = [{ namespaceSelector: kubeSystem, podSelector: controller }];
-  const policies = world.policies.map((one) => ({ ...one, spec: { podSelector: {}, ingress: [{ from }] } }));
+  const policies = world.policies.map((policy) => ({
+    ...policy,
+    spec: { podSelector: {}, ingress: [{ from }] },
+  }));
   t.match(lines(undefined, { policies }, 'ing/shop')[0], /^the ingress controller can connect to /);
   const ingresses = [{ ...shop, spec: { ...shop.spec, ingressClassName: 'nginx' } }];
   const others = lines(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
@@ -143,7 +146,7 @@ t.test('a pod of a namespace called ingress is no Ingress', async (t) => {
 
 const notReady = {
   ...slice,
-  endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: false } })),
+  endpoints: (slice.endpoints ?? []).map((endpoint) => ({ ...endpoint, conditions: { ready: false } })),
 };
 const alias: Service = { ...service, spec: { type: 'ExternalName', externalName: 'db.example.org' } };
 

@@ -25,19 +25,19 @@ export function startKubectl(lab: Lab, args: readonly string[]) {
 /** Runs kubectl to its end. A manifest can be given as an object or as text (`-f -`). */
 export async function kubectl(lab: Lab, args: readonly string[], input: object | string = ''): Promise<Said> {
   const child = startKubectl(lab, args);
-  const said = { out: '', error: '' };
+  const output = { out: '', error: '' };
   child.stdout.setEncoding('utf8').on('data', (text) => {
-    said.out += text;
+    output.out += text;
   });
   child.stderr.setEncoding('utf8').on('data', (text) => {
-    said.error += text;
+    output.error += text;
   });
   child.stdin.end(typeof input === 'string' ? input : JSON.stringify(input));
   const code = await new Promise<number>((done, failed) => {
     child.on('error', failed);
     child.on('close', (exit) => done(exit ?? -1));
   });
-  return { code, ...said };
+  return { code, ...output };
 }
 
 /** Runs kubectl and returns its output. Throws if it fails. */

@@ -148,7 +148,9 @@ function finish({ version, outcomes }: Result): number {
   const worse = regressions(before, outcomes);
   const writes = words.length === 0 && (worse.length === 0 || values.accept);
   // The rows of other areas stay, also of those that another run has written meanwhile.
-  const rows = behaviours.flatMap((one) => sameIn(outcomes, one) ?? sameIn(before, one) ?? []);
+  const rows = behaviours.flatMap(
+    (behaviour) => sameIn(outcomes, behaviour) ?? sameIn(before, behaviour) ?? [],
+  );
   if (writes) writeFileSync(record, recordText(rows, version));
   if (json) print(JSON.stringify({ version, outcomes, worse }, null, 2));
   else {

@@ -54,7 +54,7 @@ export function readRecord(text: string): Outcome[] {
   for (const line of text.split(/\r?\n/)) {
     if (line.startsWith('## ')) area = line.slice(3).trim();
     const [, title = '', word = '', note = '', end] = line.split(/(?<!\\)\|/).map(cellText);
-    const state = states.find((one) => one === word);
+    const state = states.find((known) => known === word);
     if (area !== '' && end !== undefined && state !== undefined)
       found.push({ area, title, state, note, tookMs: 0 });
   }
@@ -66,7 +66,7 @@ export function sameIn(
   outcomes: readonly Outcome[],
   { area, title }: Pick<Outcome, 'area' | 'title'>,
 ): Outcome | undefined {
-  return outcomes.find((one) => one.area === area && one.title === title);
+  return outcomes.find((outcome) => outcome.area === area && outcome.title === title);
 }
 
 /** Behaviours that fail now and passed in the record. */

@@ -65,7 +65,7 @@ const table: Readonly<Record<string, readonly [string, string]>> = {
 const resources = new Map<string, Resource>();
 for (const [apiVersion, kinds] of Object.entries(table))
   kinds.forEach((words, index) => {
-    for (const word of words.split(' ').filter((one) => one !== '')) {
+    for (const word of words.split(' ').filter((part) => part !== '')) {
       const [plural = '', kind = ''] = word.split(':');
       resources.set(plural, { apiVersion, kind, namespaced: index === 0 });
     }

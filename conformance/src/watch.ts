@@ -46,7 +46,7 @@ export class Watch {
   }
 
   /** Event types and names in their order: `ADDED a`. */
-  get told(): string[] {
+  get summary(): string[] {
     return this.events
       .filter(({ type }) => type !== 'BOOKMARK')
       .map(({ type, object }) => `${type} ${object.metadata.name}`);

@@ -19,7 +19,7 @@ t.test('behaviours that need only the API agree with docs/conformance.md', async
   const outcomes = await runBehaviours(connection, facts, chosen, {
     ...{ jobs: 4, runId: 'test', report: () => undefined },
     isKnown: ({ area, title }) =>
-      record.some((one) => one.area === area && one.title === title && one.state === 'fails'),
+      record.some((row) => row.area === area && row.title === title && row.state === 'fails'),
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.same(regressions(record, outcomes), [], 'none fails that passes in the record');

@@ -213,7 +213,7 @@ const parts = [
 function nodesIn({ properties = {}, items, additionalProperties }: Schema): number {
   const below = [...Object.values(properties), items, additionalProperties];
   let count = 1;
-  for (const one of below) if (typeof one === 'object' && one !== null) count += nodesIn(one);
+  for (const child of below) if (typeof child === 'object' && child !== null) count += nodesIn(child);
   return count;
 }
 

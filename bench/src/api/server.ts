@@ -105,7 +105,7 @@ export class ApiCluster {
   /** Writes a file for kubectl, and returns its path. */
   manifest(name: string, objects: readonly object[]): string {
     const path = join(this.#options.directory, name);
-    writeFileSync(path, objects.map((one) => `${JSON.stringify(one)}\n---\n`).join(''));
+    writeFileSync(path, objects.map((object) => `${JSON.stringify(object)}\n---\n`).join(''));
     return path;
   }
 

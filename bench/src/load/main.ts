@@ -48,12 +48,12 @@ export async function benchLoad(options: LoadOptions): Promise<void> {
     const figures = await run(options);
     const about = { name, busy: options.busy, seconds: options.seconds, ...machine(options.root) };
     process.stdout.write(
-      options.json ? `${JSON.stringify({ ...about, ...figures })}\n` : told(about, figures),
+      options.json ? `${JSON.stringify({ ...about, ...figures })}\n` : reportText(about, figures),
     );
   }
 }
 
-function told(
+function reportText(
   about: { readonly name: string; readonly busy: number; readonly seconds: number; readonly machine: string },
   figures: Figures,
 ): string {

@@ -28,7 +28,9 @@ async function createAndDelete(
     if (code !== 201) throw new Error(`a definition was refused: ${body.toString().slice(0, 500)}`);
   }
   await untilEach(cluster, definitions.length, ({ status }) =>
-    (status?.conditions ?? []).some((one) => one.type === 'Established' && one.status === 'True'),
+    (status?.conditions ?? []).some(
+      (condition) => condition.type === 'Established' && condition.status === 'True',
+    ),
   );
   for (const { metadata } of definitions) await cluster.call('DELETE', `${path}/${metadata.name}`);
   await untilEach(cluster, 0, () => true);

@@ -45,10 +45,11 @@ function definition(index: number, bytes: number): CustomResourceDefinition {
 function section(definitionIndex: number, sectionIndex: number): Schema {
   const fields = Array.from({ length: fieldsOfSection }, (_, index): [string, Schema] => {
     const name = `field${index}`;
-    const told = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };
-    if (index % 3 === 0) return [name, { ...told, type: 'integer', minimum: 0, default: index }];
-    if (index % 3 === 1) return [name, { ...told, type: 'string', maxLength: 63, pattern: '^[a-z0-9-]*$' }];
-    return [name, { ...told, type: 'array', maxItems: 16, items: { type: 'string', maxLength: 63 } }];
+    const documented = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };
+    if (index % 3 === 0) return [name, { ...documented, type: 'integer', minimum: 0, default: index }];
+    if (index % 3 === 1)
+      return [name, { ...documented, type: 'string', maxLength: 63, pattern: '^[a-z0-9-]*$' }];
+    return [name, { ...documented, type: 'array', maxItems: 16, items: { type: 'string', maxLength: 63 } }];
   });
   return {
     type: 'object',

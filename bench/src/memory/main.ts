@@ -40,7 +40,9 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
   const measure = (when: string) => {
     const figures = cluster.pids.map(processFigures);
     const [storeBytes = 0, apiserverBytes = 0] = figures.map(({ ownBytes }) => ownBytes);
-    const [storeResidentBytes = 0, apiserverResidentBytes = 0] = figures.map((one) => one.residentBytes);
+    const [storeResidentBytes = 0, apiserverResidentBytes = 0] = figures.map(
+      (measured) => measured.residentBytes,
+    );
     rows.push({ when, storeBytes, apiserverBytes, storeResidentBytes, apiserverResidentBytes });
   };
   try {
@@ -66,7 +68,7 @@ function table(rows: readonly Row[], about: { readonly machine: string; readonly
     const bytes = [row.storeResidentBytes, row.apiserverResidentBytes, row.storeBytes, row.apiserverBytes];
     return line(
       row.when,
-      bytes.map((one) => (one / 2 ** 20).toFixed(0)),
+      bytes.map((amount) => (amount / 2 ** 20).toFixed(0)),
     );
   });
   const head = line('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);

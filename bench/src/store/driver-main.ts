@@ -127,10 +127,10 @@ class Driver {
     const prefix = bytes('watched/');
     const ready = Array.from({ length: clients }, (_, n) => {
       const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
-      return new Promise<void>((told) => {
+      return new Promise<void>((resolve) => {
         const follow = async () => {
           for await (const { events } of watch) {
-            told();
+            resolve();
             received += events.length;
           }
         };

@@ -55,7 +55,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
     lines.push(
       ...(options.json
         ? [JSON.stringify({ name, ...about, ...times, ...cpuOf(figures) })]
-        : told(name, times, figures)),
+        : reportLines(name, times, figures)),
     );
   }
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -75,7 +75,7 @@ function cpuOf(figures: Figures): { readonly cpuSeconds: Readonly<Record<string,
   return { cpuSeconds };
 }
 
-function told(name: string, times: PodTimes | undefined, figures: Figures): string[] {
+function reportLines(name: string, times: PodTimes | undefined, figures: Figures): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = times ?? {};
   const used = Object.entries(cpuOf(figures).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
@@ -132,7 +132,7 @@ function report(
   loaded: Figures,
 ): void {
   const about = machine(root);
-  const rows = [...idle].map(([name, one]) => ({ name, idle: one, loaded: loaded.get(name) }));
+  const rows = [...idle].map(([name, atRest]) => ({ name, idle: atRest, loaded: loaded.get(name) }));
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'memory', ...about, rows })}\n`);
     return;
@@ -148,7 +148,8 @@ function report(
       ...cpu.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
   const sum = (all: readonly (ProcessFigures | undefined)[]): ProcessFigures => {
-    const of = (key: keyof ProcessFigures) => all.reduce((total, one) => total + (one?.[key] ?? 0), 0);
+    const of = (key: keyof ProcessFigures) =>
+      all.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
     const cpuSeconds = of('cpuSeconds');
     return {
       ...{ residentBytes: of('residentBytes'), proportionalBytes: of('proportionalBytes') },

@@ -89,7 +89,9 @@ export async function check(
 
 async function requireReady(supervisor: SupervisorClient): Promise<void> {
   const { components: all } = await supervisor.status();
-  const down = all.filter((one) => one.kind === 'etcd-raft' && !one.ready).map((one) => one.name);
+  const down = all
+    .filter((component) => component.kind === 'etcd-raft' && !component.ready)
+    .map((component) => component.name);
   if (down.length > 0)
     throw new UsageError(
       `${down.join(' and ')} not ready: a check needs all members ('kubelab status' shows them)`,
@@ -283,7 +285,7 @@ class Check {
         `the test keys below ${this.#prefix} could not be deleted: ${error.message}`,
       );
     }
-    await Promise.all(this.#stores.map((one) => one.close()));
+    await Promise.all(this.#stores.map((client) => client.close()));
   }
 
   async #picture(page: ((notes: readonly string[]) => string) | undefined): Promise<string | undefined> {

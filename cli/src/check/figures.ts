@@ -99,7 +99,9 @@ export function longestSilence(
     if (atMs - before > longest.ms) longest = { ms: atMs - before, atMs: before };
     before = atMs;
   }
-  const fault = faults.find((one) => one.atMs <= longest.atMs + longest.ms && one.untilMs >= longest.atMs);
+  const fault = faults.find(
+    (candidate) => candidate.atMs <= longest.atMs + longest.ms && candidate.untilMs >= longest.atMs,
+  );
   return { ms: round(longest.ms), atMs: round(longest.atMs), during: fault?.what ?? 'no fault' };
 }
 

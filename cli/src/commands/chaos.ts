@@ -179,8 +179,8 @@ async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMate
   const config = parseUserFile(path, await host.world.disk.readFile(path), parseFirstDocument);
   const first = (list: string, part: string): Readonly<Record<string, unknown>> => {
     const all: unknown = isRecord(config) ? config[list] : undefined;
-    const [one]: unknown[] = Array.isArray(all) ? all : [];
-    const value = isRecord(one) ? one[part] : undefined;
+    const [entry]: unknown[] = Array.isArray(all) ? all : [];
+    const value = isRecord(entry) ? entry[part] : undefined;
     return isRecord(value) ? value : {};
   };
   const pem = (value: unknown, field: string) => {

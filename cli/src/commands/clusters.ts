@@ -37,7 +37,7 @@ export async function listClusters(
       ),
     ),
   );
-  const clusters = found.filter((one) => one !== undefined);
+  const clusters = found.filter((cluster) => cluster !== undefined);
   if (output === 'json') return host.terminal.print(JSON.stringify(clusters, null, 2));
   if (clusters.length === 0)
     return host.terminal.progress(

@@ -9,10 +9,10 @@ import { components } from '../topology.js';
 export async function metrics(host: CommandHost, dataDirectory: string, name: string): Promise<void> {
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
   const all = components(cluster);
-  const spec = all.find((one) => one.name === name);
+  const spec = all.find((component) => component.name === name);
   if (spec === undefined)
     throw new UsageError(
-      `no component is called '${name}'; there are: ${all.map((one) => one.name).join(', ')}`,
+      `no component is called '${name}'; there are: ${all.map((component) => component.name).join(', ')}`,
     );
   const context = host.wireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {

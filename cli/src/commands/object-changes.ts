@@ -5,7 +5,7 @@ const noise = /^(managedFields|resourceVersion|generation|observedGeneration|las
 /** The fields that identify an item of a list. */
 const keys = ['type', 'name', 'ip', 'uid'] as const;
 const valueLengthMax = 40;
-const fieldsToldMax = 3;
+const listedFieldsMax = 3;
 
 /**
  * Returns one line for each difference between two states of an object: `spec.replicas
@@ -14,7 +14,7 @@ const fieldsToldMax = 3;
  */
 export function changesOf(before: unknown, after: unknown, hideValues = false): string[] {
   const found: string[] = [];
-  const told = (value: unknown) => (hideValues ? '...' : shortened(value));
+  const valueText = (value: unknown) => (hideValues ? '...' : shortened(value));
   const visit = (path: string, was: unknown, is: unknown): void => {
     if (JSON.stringify(was) === JSON.stringify(is)) return;
     const named = path.replace(/^status\.conditions\[(.*)\]$/, 'condition $1');
@@ -28,12 +28,13 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
       return;
     }
     const [a, b] = [fieldsOf(was), fieldsOf(is)];
-    if (b !== undefined && (a !== undefined || (was === undefined && isToldByField(path, b)))) {
+    if (b !== undefined && (a !== undefined || (was === undefined && isListedByField(path, b)))) {
       const names = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
       for (const name of names) if (!noise.test(name)) visit(below(path, name), a?.[name], b[name]);
     } else if (is === undefined) found.push(`${named} removed`);
-    else if (was === undefined) found.push(b === undefined ? `${named} = ${told(is)}` : `${named} added`);
-    else found.push(`${named} ${told(was)} -> ${told(is)}`);
+    else if (was === undefined)
+      found.push(b === undefined ? `${named} = ${valueText(is)}` : `${named} added`);
+    else found.push(`${named} ${valueText(was)} -> ${valueText(is)}`);
   };
   visit('', before, after);
   return found;
@@ -61,10 +62,10 @@ function below(path: string, name: string): string {
  * Reports whether a new value is printed field by field: top-level parts of an
  * object, and values with few fields.
  */
-function isToldByField(path: string, fields: Readonly<Record<string, unknown>>): boolean {
+function isListedByField(path: string, fields: Readonly<Record<string, unknown>>): boolean {
   if (!path.includes('.') || path === 'status.conditions') return true;
   const values = Object.values(fields);
-  return values.length <= fieldsToldMax && values.every((value) => typeof value !== 'object');
+  return values.length <= listedFieldsMax && values.every((value) => typeof value !== 'object');
 }
 
 /** Returns an object's fields, or a list's items by their identifying field or index. */

@@ -89,6 +89,6 @@ class Moments {
 
   near(timeMs: number): boolean {
     const moment = Math.floor(timeMs / nearMs);
-    return [moment - 1, moment, moment + 1].some((one) => this.#all.has(one));
+    return [moment - 1, moment, moment + 1].some((nearby) => this.#all.has(nearby));
   }
 }

@@ -221,7 +221,9 @@ export function isReady({ kind, metadata, spec, status }: KubeObject): boolean {
       return observed && number(seen.numberReady, 0) >= number(seen.desiredNumberScheduled, 0);
     case 'Pod': {
       const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
-      return conditions.some((one) => isObject(one) && one.type === 'Ready' && one.status === 'True');
+      return conditions.some(
+        (condition) => isObject(condition) && condition.type === 'Ready' && condition.status === 'True',
+      );
     }
     default:
       return true;

@@ -52,14 +52,14 @@ class Player {
   readonly #options: PlayerOptions;
   readonly #hasFilter: boolean;
   /** The last printed state of each component, member and fault, by name. */
-  readonly #said = new Map<string, string>();
+  readonly #lastText = new Map<string, string>();
   #messages = 0;
 
   constructor(terminal: Terminal, startedAtMs: number, options: PlayerOptions) {
     this.#terminal = terminal;
     this.#startedAtMs = startedAtMs;
     this.#options = options;
-    this.#hasFilter = [options.from, options.to, options.kind].some((one) => one !== undefined);
+    this.#hasFilter = [options.from, options.to, options.kind].some((option) => option !== undefined);
   }
 
   get done(): boolean {
@@ -100,8 +100,8 @@ class Player {
   }
 
   #news(about: string, text: string): string[] {
-    if (this.#said.get(about) === text) return [];
-    this.#said.set(about, text);
+    if (this.#lastText.get(about) === text) return [];
+    this.#lastText.set(about, text);
     return [text];
   }
 

@@ -100,16 +100,16 @@ function isSpan(value: unknown): value is SpanRecord {
  * disks, which is printed only when it changes.
  */
 class Shortener {
-  #told = '';
+  #lastNote = '';
 
   shorten(nodes: readonly TraceNode[]): TraceNode[] {
     return nodes.flatMap(({ span, children }) => {
       if (/^(raft|admission) |^(POST|PATCH) events$/.test(span.name)) return [];
-      const told = this.#told;
+      const noteBefore = this.#lastNote;
       const short = this.#withRaft(span, children);
       const rest = this.shorten(children);
       if (rest.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: short, children: rest }];
-      this.#told = told;
+      this.#lastNote = noteBefore;
       return [];
     });
   }
@@ -120,8 +120,8 @@ class Shortener {
     if (leader === undefined) return span;
     const fsyncs = raft.filter(({ name }) => name === 'raft append+fsync');
     const note = ` (${leader} leads, fsync on ${fsyncs.length} members)`;
-    if (note === this.#told) return span;
-    this.#told = note;
+    if (note === this.#lastNote) return span;
+    this.#lastNote = note;
     return { ...span, name: `${span.name}${note}` };
   }
 }
@@ -151,12 +151,12 @@ export function treeLines(terminal: Terminal, { spans, silent }: Collected, all:
   for (const orphan of lost) visit(orphan, '', '', '');
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
-  const told = lines.slice(0, linesMax);
+  const printed = lines.slice(0, linesMax);
   const left = all ? '' : ' (--all prints each)';
-  if (lines.length > linesMax) told.push(`... ${lines.length - linesMax} more; -o json has all`);
-  told.push('', `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${left}`);
-  if (silent.length > 0) told.push(`no answer from ${silent.join(', ')}`);
-  return told;
+  if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; -o json has all`);
+  printed.push('', `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${left}`);
+  if (silent.length > 0) printed.push(`no answer from ${silent.join(', ')}`);
+  return printed;
 }
 
 function isFromOutside({ kind, attributes }: SpanRecord): boolean {

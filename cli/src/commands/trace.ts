@@ -177,7 +177,7 @@ export class Merger {
     const settled = all ? Number.POSITIVE_INFINITY : this.#host.world.clock.nowMs() - settleMs;
     const ready = inOrder(this.#held.filter((record) => record.timeMs <= settled));
     this.#held = this.#held.filter((record) => record.timeMs > settled);
-    const shown = ready.filter((one) => this.#shows(one));
+    const shown = ready.filter((record) => this.#shows(record));
     this.#hidden ||= shown.length < ready.length;
     for (const record of shown) {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;

@@ -55,17 +55,17 @@ async function follow(
   });
   const { terminal } = host;
   const live = new LiveLine(terminal);
-  let told = '';
+  let shownState = '';
   const show = (report: VerdictReport) => {
     if (options.output === 'json') terminal.print(JSON.stringify(report));
-    else if (terminal.colour && report.state === told) live.show(oneLine(host, report));
+    else if (terminal.colour && report.state === shownState) live.show(oneLine(host, report));
     else {
       live.clear();
       terminal.print(
         oneLine(host, report).replace(report.state, styled(terminal, colours[report.state], report.state)),
       );
     }
-    told = report.state;
+    shownState = report.state;
   };
   try {
     for await (const { head } of stream) {

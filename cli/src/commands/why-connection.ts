@@ -132,7 +132,7 @@ export function explainConnection(
   const isUsual = to === undefined && source.usual !== undefined;
   const targets = isUsual ? source.usual.targets : [parseTarget(to ?? '')];
   const found = targets.map((target) => {
-    const isMissing = isUsual && !world.services.some((one) => isNamed(one, target.name, home));
+    const isMissing = isUsual && !world.services.some((service) => isNamed(service, target.name, home));
     if (isMissing) return { all: [], problem: `there is no Service ${target.name}` };
     return destinationsOf(world, index, { target, namespace: home });
   });
@@ -141,15 +141,20 @@ export function explainConnection(
   const isDirect = targets.some(({ kind }) => kind !== 'service');
   const answers = found
     .flatMap(({ all }) => all)
-    .map((one): ConnectionAnswer => {
-      const { protocol } = one;
-      const pod = world.pods.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === one.name);
-      const at = pod === undefined ? index.targetAt(one.address, one.port) : { to: { pod }, port: one.port };
+    .map((destination): ConnectionAnswer => {
+      const { protocol } = destination;
+      const pod = world.pods.find(
+        ({ metadata }) => `${metadata.namespace}/${metadata.name}` === destination.name,
+      );
+      const at =
+        pod === undefined
+          ? index.targetAt(destination.address, destination.port)
+          : { to: { pod }, port: destination.port };
       const verdict = allowed(index, { from: { pod: source.pod }, ...at, protocol });
       const node = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
       const isDropped = isDirect && !verdict.allowed;
       if (isDropped && node !== undefined && !canFilter(world.nodes, node)) unfiltered.add(node);
-      return { ...one, open: verdict.allowed && one.problem === undefined, verdict };
+      return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
   return {
     from: source.name,
@@ -199,7 +204,7 @@ const answersMax = 10;
 
 export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers, unfiltered } = report;
-  const isPartly = open && answers.some((one) => !one.open);
+  const isPartly = open && answers.some((answer) => !answer.open);
   const [style, word] = open
     ? isPartly
       ? (['yellow', 'can connect to some endpoints of'] as const)

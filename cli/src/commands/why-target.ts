@@ -65,7 +65,9 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
   const declared = (pod.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
   const number = /^\d+$/.test(port)
     ? Number(port)
-    : declared.find((one) => one.name === port && (one.protocol ?? 'TCP') === protocol)?.containerPort;
+    : declared.find(
+        (declaredPort) => declaredPort.name === port && (declaredPort.protocol ?? 'TCP') === protocol,
+      )?.containerPort;
   if (number === undefined) return none(`no container of the pod has a port named ${port} (${protocol})`);
   const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
   const problem =
@@ -85,10 +87,15 @@ export function serviceDestinations(
   const chosen =
     port === undefined && ports.length === 1
       ? ports[0]
-      : ports.find((one) => (one.protocol ?? 'TCP') === protocol && [one.name, `${one.port}`].includes(port));
+      : ports.find(
+          (servicePort) =>
+            (servicePort.protocol ?? 'TCP') === protocol &&
+            [servicePort.name, `${servicePort.port}`].includes(port),
+        );
   if (chosen === undefined) {
     const known = ports.map(
-      (one) => `${one.port}/${one.protocol ?? 'TCP'}${one.name ? ` (${one.name})` : ''}`,
+      (servicePort) =>
+        `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
     );
     const asked = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
     return none(`the Service has ${asked}: ${known.join(', ')}`);
@@ -101,7 +108,7 @@ export function serviceDestinations(
   );
   const all = own.flatMap((slice) => {
     const found = slice.ports?.find(
-      (one) => (one.name ?? '') === (chosen.name ?? '') && (one.protocol ?? 'TCP') === used,
+      (slicePort) => (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === used,
     );
     const number = found?.port;
     if (number === undefined) return [];

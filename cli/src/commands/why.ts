@@ -202,10 +202,10 @@ export function whyLines(terminal: Terminal, record: DecisionRecord, isQuestion:
   ];
   if (record.message !== '') lines.push(record.message);
   if (nominatedNode !== undefined) lines.push(`pods on ${nominatedNode} are deleted to make room for it`);
-  const refused = record.refused.map((one) => [
-    one.plugin,
-    one.reasons.join(', '),
-    named(one.nodes, one.more),
+  const refused = record.refused.map((refusal) => [
+    refusal.plugin,
+    refusal.reasons.join(', '),
+    named(refusal.nodes, refusal.more),
   ]);
   if (refused.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...refused]));
   return [...lines, ...scoreLines(terminal, record)];

@@ -59,7 +59,7 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
  */
 export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
-  const fits = (one: KindInfo) => one.group === group && one.version === version && one.kind === kind;
+  const fits = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
   const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, fits));
   if (found !== undefined) return found;
   throw new ApiError({
@@ -70,7 +70,11 @@ export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): 
 
 async function isServed(client: Client, name: string): Promise<boolean> {
   const { status } = await client.for<CustomResourceDefinition>(definitionKind).get(undefined, name);
-  return status?.conditions?.some((one) => one.type === 'Established' && one.status === 'True') === true;
+  return (
+    status?.conditions?.some(
+      (condition) => condition.type === 'Established' && condition.status === 'True',
+    ) === true
+  );
 }
 
 export async function hasServiceAccount(client: Client, namespace: string): Promise<boolean> {

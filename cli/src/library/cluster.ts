@@ -348,7 +348,9 @@ function componentNamed({ running, hosts }: Starting, name: string): RunningComp
 }
 
 function untilReady({ world, options, running }: Starting): Promise<void> {
-  return until(world, options, 'the cluster is ready', async () => running.every((one) => one.ready()));
+  return until(world, options, 'the cluster is ready', async () =>
+    running.every((component) => component.ready()),
+  );
 }
 
 async function until(

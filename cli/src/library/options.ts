@@ -163,7 +163,7 @@ function checkControllers(given: boolean | readonly string[], names: readonly st
   if (given === false) return [];
   const wanted = `true, false, or names out of ${names.join(', ')}`;
   if (!Array.isArray(given)) throw wrong('controllers', wanted, given);
-  const unknown = given.find((one) => !names.includes(one));
+  const unknown = given.find((name) => !names.includes(name));
   if (unknown !== undefined) throw wrong('controllers', wanted, unknown);
   return given;
 }
@@ -175,8 +175,10 @@ function whole(option: string, value: number, min: number, max: number): number 
 }
 
 function objects(option: string, value: readonly (string | object)[]): readonly (string | object)[] {
-  const isSource = (one: unknown) =>
-    typeof one === 'string' ? one !== '' && !one.includes('\0') : typeof one === 'object' && one !== null;
+  const isSource = (source: unknown) =>
+    typeof source === 'string'
+      ? source !== '' && !source.includes('\0')
+      : typeof source === 'object' && source !== null;
   if (Array.isArray(value) && value.every(isSource)) return value;
   throw wrong(option, 'a list of paths and objects', value);
 }

@@ -36,8 +36,8 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
   const ended = new Promise<boolean>((resolve) => void child.once('exit', (code) => resolve(code === 0)));
   const started = new Promise<void>((resolve) => {
     child.on('message', (message) => {
-      const said = message as ToOutside;
-      if (said.type === 'publish') void publish(said.address);
+      const request = message as ToOutside;
+      if (request.type === 'publish') void publish(request.address);
       else void Promise.all(addresses.map(publish)).then(() => resolve());
     });
   });

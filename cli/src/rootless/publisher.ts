@@ -82,7 +82,7 @@ export class ServicePublisher {
 
   #report(address: PublishedAddress, code: string): void {
     const at = `${keyOf(address)} ${code}`;
-    const service = this.#services.list().find((one) => objectKey(one) === address.service);
+    const service = this.#services.list().find((candidate) => objectKey(candidate) === address.service);
     if (service === undefined || this.#reported.has(at)) return;
     this.#reported.add(at);
     const message = `this machine cannot listen on ${keyOf(address)}: ${reasonOf(address, code)}`;

@@ -107,7 +107,9 @@ async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): P
   const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);
   const stops: Promise<void>[] = [];
   for (let stage = 0; stage <= Math.max(...all.map(stageOf)); stage += 1) {
-    const stopping = all.filter((one) => stageOf(one) === stage).map((one) => one.stop(stopGraceMs));
+    const stopping = all
+      .filter((component) => stageOf(component) === stage)
+      .map((component) => component.stop(stopGraceMs));
     stops.push(...stopping);
     await new Promise<void>((next) => {
       const late = timers.setTimeout(next, stageMsMax);

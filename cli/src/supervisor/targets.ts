@@ -11,7 +11,9 @@ export function instancesOf(
 ): string[] {
   const wanted = roleOf(name);
   if (wanted === undefined)
-    return components.filter((one) => one.name === name || one.kind === name).map((one) => one.name);
+    return components
+      .filter((component) => component.name === name || component.kind === name)
+      .map((component) => component.name);
   // A former leader may not have noticed the change yet, so several can report the role. Only one may be hit.
   const holder = components.find(({ kind, role }) => kind === wanted.kind && role === wanted.role);
   return holder === undefined ? [] : [holder.name];

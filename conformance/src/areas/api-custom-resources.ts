@@ -23,7 +23,7 @@ export const customResources: readonly Behaviour[] = [
     await lab.patch('labs', 'one', { spec: { size: 1 } });
     await lab.remove('labs', 'one');
     await watch.until({ type: 'DELETED' });
-    expect(watch.told, ['ADDED one', 'MODIFIED one', 'DELETED one']);
+    expect(watch.summary, ['ADDED one', 'MODIFIED one', 'DELETED one']);
   }),
   check('a definition is established and deleted', async (lab) => {
     const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
@@ -34,9 +34,9 @@ export const customResources: readonly Behaviour[] = [
     const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
     const place = { sub: 'status' };
     const has = { status: { conditions: including({ type: condition.type }) } };
-    const put = (one: Thing) => {
-      const status = Object(one.status);
-      return { ...one, status: { ...status, conditions: [...status.conditions, condition] } };
+    const put = (current: Thing) => {
+      const status = Object(current.status);
+      return { ...current, status: { ...status, conditions: [...status.conditions, condition] } };
     };
     expect(await lab.replace(definitions, name, put, place), has);
     expect(await lab.read(definitions, name, place), has);
@@ -85,7 +85,7 @@ export const customResources: readonly Behaviour[] = [
     expect((await lab.list('labs', { fieldSelector })).items, [{ metadata: { name: 'one' } }]);
     await lab.patch('labs', 'one', { color: 'blue' });
     await watch.until({ type: 'DELETED' });
-    expect(watch.told, ['ADDED one', 'DELETED one']);
+    expect(watch.summary, ['ADDED one', 'DELETED one']);
   }),
 ];
 

@@ -127,11 +127,11 @@ export const namespaces: readonly Behaviour[] = [
       });
     };
     await put((finalizers) => [...finalizers, 'example.com/lab']);
-    await put((finalizers) => finalizers.filter((one) => one !== 'example.com/lab'));
+    await put((finalizers) => finalizers.filter((finalizer) => finalizer !== 'example.com/lab'));
   }),
   check('a namespace is labelled by PUT', async (lab) => {
     const metadata = { labels: { step: 'put' } };
-    const put = (one: Thing) => ({ ...one, metadata: { ...one.metadata, ...metadata } });
+    const put = (current: Thing) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
     expect(await lab.replace('namespaces', lab.id, put), { metadata });
   }),
   check('a namespace is labelled by PATCH', async (lab) => {
@@ -145,7 +145,7 @@ export const namespaces: readonly Behaviour[] = [
     const change = { metadata: { annotations: { step: 'patch' } }, status: { conditions: [condition] } };
     expect(await lab.patch('namespaces', lab.id, change, place), change);
     const status = { phase: 'Active', conditions: [{ ...condition, status: 'False' }] };
-    const put = (one: Thing) => ({ ...one, status });
+    const put = (current: Thing) => ({ ...current, status });
     expect(await lab.replace('namespaces', lab.id, put, place), { status });
   }),
   check('a namespace that is made again has no pods', (lab) =>

@@ -128,8 +128,8 @@ export const discovery: readonly Behaviour[] = [
         remainingItemCount: left || absent,
       });
     }
-    const told = found.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
-    expect(told, names, 'the order');
+    const listed = found.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
+    expect(listed, names, 'the order');
     expect((await lab.list('podtemplates')).items.length, names.length, 'a list without a limit');
   }),
   check(

@@ -83,7 +83,7 @@ const conditionChecks = kinds.flatMap((kind) => [
     const second = [...first, { name: 'second', expression: "request.operation == 'CREATE'" }];
     await lab.create(plural, webhook(lab, first));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: first }] });
-    await lab.replace(plural, lab.id, (one) => ({ ...one, ...webhook(lab, second) }));
+    await lab.replace(plural, lab.id, (current) => ({ ...current, ...webhook(lab, second) }));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: second }] });
   }),
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {

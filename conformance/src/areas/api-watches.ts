@@ -26,7 +26,7 @@ export const watches: readonly Behaviour[] = [
     const { resourceVersion } = object.metadata;
     const second = await lab.watch('configmaps', { labelSelector, resourceVersion });
     await second.until({ type: 'DELETED' });
-    expect(second.told, ['MODIFIED one', 'DELETED one']);
+    expect(second.summary, ['MODIFIED one', 'DELETED one']);
   }),
   check('a watch from an older version tells what came after it', async (lab) => {
     await configMap(lab, 'one');
@@ -56,9 +56,9 @@ export const watches: readonly Behaviour[] = [
     await both.until({ type: 'DELETED', object: { metadata: { name: 'two' } } });
     await a.until({ type: 'DELETED' });
     await b.until({ type: 'DELETED' });
-    expect(a.told, ofA);
-    expect(b.told, ['ADDED two', 'DELETED two']);
-    expect(both.told, ['ADDED one', 'MODIFIED one', 'ADDED two', 'DELETED one', 'DELETED two']);
+    expect(a.summary, ofA);
+    expect(b.summary, ['ADDED two', 'DELETED two']);
+    expect(both.summary, ['ADDED one', 'MODIFIED one', 'ADDED two', 'DELETED one', 'DELETED two']);
   }),
   check('an object that leaves the selector is deleted for the watch', async (lab) => {
     const watch = await lab.watch('configmaps', { labelSelector: 'group=a' });
@@ -71,7 +71,7 @@ export const watches: readonly Behaviour[] = [
     await lab.remove('configmaps', 'one');
     await watch.until({ type: 'MODIFIED', object: { data: { step: '2' } } });
     await watch.until({ type: 'DELETED' });
-    expect(watch.told, ['ADDED one', 'DELETED one', 'ADDED one', 'MODIFIED one', 'DELETED one']);
+    expect(watch.summary, ['ADDED one', 'DELETED one', 'ADDED one', 'MODIFIED one', 'DELETED one']);
   }),
   check('watches from different versions tell the same order', async (lab) => {
     const first = await lab.watch('configmaps', { labelSelector });
@@ -88,8 +88,8 @@ export const watches: readonly Behaviour[] = [
     for (const index of [0, 5, 10, 15]) {
       const later = await lab.watch('configmaps', { labelSelector, resourceVersion: versions[index] });
       await later.until(last);
-      const told = later.events.map(({ object }) => object.metadata.resourceVersion);
-      expect(told, versions.slice(index + 1), `the watch from event ${index}`);
+      const laterVersions = later.events.map(({ object }) => object.metadata.resourceVersion);
+      expect(laterVersions, versions.slice(index + 1), `the watch from event ${index}`);
       later.close();
     }
   }),

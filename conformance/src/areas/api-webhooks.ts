@@ -52,8 +52,8 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
       await install(lab, kind, [{ answer: spoil[kind] }]);
       await takesEffect(lab, kind, true);
-      await lab.replace(plural, lab.id, (one) => {
-        const changed = JSON.parse(JSON.stringify(one));
+      await lab.replace(plural, lab.id, (current) => {
+        const changed = JSON.parse(JSON.stringify(current));
         changed.webhooks[0].rules[0].operations = ['UPDATE'];
         return changed;
       });
@@ -108,7 +108,7 @@ const refusals: readonly Behaviour[] = [
     await lab.refused(
       isRefusal,
       words,
-      lab.replace('labs', 'two', (one) => ({ ...one, refuse: 'UPDATE' })),
+      lab.replace('labs', 'two', (current) => ({ ...current, refuse: 'UPDATE' })),
     );
     await lab.refused(isRefusal, words, lab.remove('labs', 'two'));
     expect(seen.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
@@ -129,7 +129,7 @@ const refusals: readonly Behaviour[] = [
     await lab.gone('pods', 'hangs');
     await configMap(lab, 'good');
     await lab.refused(isRefusal, words, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
-    const put = lab.replace('configmaps', 'good', (one) => ({ ...one, data: { bad: 'yes' } }));
+    const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
     await lab.refused(isRefusal, words, put);
     const namespace = `${lab.id}-free`;
     await lab.create('namespaces', { metadata: { name: namespace } });

@@ -43,7 +43,7 @@ async function scales(lab: Lab, plural: string): Promise<void> {
   const place = { sub: 'scale' };
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 1 } };
   expect(await lab.read(plural, 'web', place), scale);
-  const put = (one: Thing) => ({ ...one, spec: { replicas: 2 } });
+  const put = (current: Thing) => ({ ...current, spec: { replicas: 2 } });
   expect(await lab.replace(plural, 'web', put, place), { spec: { replicas: 2 } });
   await lab.until(plural, 'web', { spec: { replicas: 2 }, status: { replicas: 2 } });
   expect(await lab.patch(plural, 'web', { spec: { replicas: 3 } }, place), { spec: { replicas: 3 } });
@@ -333,7 +333,9 @@ export const daemonSets: readonly Behaviour[] = [
       const after = (await lab.list('pods')).items.filter(
         (pod) => at(pod, 'metadata.deletionTimestamp') === undefined,
       );
-      const kept = after.filter(({ metadata }) => before.some((one) => one.metadata.uid === metadata.uid));
+      const kept = after.filter(({ metadata }) =>
+        before.some((earlier) => earlier.metadata.uid === metadata.uid),
+      );
       expect(kept.length, before.length - 1, 'pods that stayed');
       for (const pod of kept) expect(at(pod, 'status.containerStatuses.0.restartCount'), 0);
     },

@@ -115,7 +115,7 @@ export const jobs: readonly Behaviour[] = [
     });
     const change = { metadata: { labels: { step: 'patched' } } };
     expect(await lab.patch('jobs', 'job', change), change);
-    const put = (one: Thing) => ({ ...one, spec: { ...Object(one.spec), suspend: false } });
+    const put = (current: Thing) => ({ ...current, spec: { ...Object(current.spec), suspend: false } });
     await lab.replace('jobs', 'job', put);
     await until(lab, { active: 1 });
     expect((await lab.listAll('jobs', { labelSelector: `lab=${lab.id}` })).items.length, 1);

@@ -77,8 +77,8 @@ const sets: readonly Behaviour[] = [
     await watch.until({ type: 'DELETED', object: { metadata: { name: 'web-0' } } });
     const names = ['web-0', 'web-1', 'web-2'];
     const ends = [...names].reverse().map((name) => `DELETED ${name}`);
-    const told = watch.told.filter((line) => !line.startsWith('MODIFIED'));
-    expect(told, [...names.map((name) => `ADDED ${name}`), ...ends]);
+    const changes = watch.summary.filter((line) => !line.startsWith('MODIFIED'));
+    expect(changes, [...names.map((name) => `ADDED ${name}`), ...ends]);
   }),
   check('a StatefulSet waits for a pod that is not ready', async (lab) => {
     await stateful(lab, { replicas: 2 }, gated);
@@ -181,7 +181,7 @@ const budgets: readonly Behaviour[] = [
     await lab.until('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
     const disruptedPods = { pod: '2026-01-02T03:04:05Z' };
     const place = { sub: 'status' };
-    const put = (one: Thing) => ({ ...one, status: { ...Object(one.status), disruptedPods } });
+    const put = (current: Thing) => ({ ...current, status: { ...Object(current.status), disruptedPods } });
     expect(await lab.replace('poddisruptionbudgets', 'budget', put, place), { status: { disruptedPods } });
     const patch = { status: { disruptedPods: null } };
     const none = (value: unknown) => value === undefined || Object.keys(Object(value)).length === 0;

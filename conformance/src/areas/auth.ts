@@ -30,9 +30,9 @@ async function review(lab: Lab, group: string, plural: string, body: object): Pr
 }
 
 function withCondition(type: string) {
-  return (one: Thing) => ({
-    ...one,
-    status: { ...Object(one.status), conditions: [{ ...condition, type }] },
+  return (current: Thing) => ({
+    ...current,
+    status: { ...Object(current.status), conditions: [{ ...condition, type }] },
   });
 }
 
@@ -77,7 +77,7 @@ export const auth: readonly Behaviour[] = [
       'keys',
     );
     const { kid, alg } = partOf(token, 0) as { kid: string; alg: string };
-    const jwk = (keys as (JsonWebKey & { kid: string })[]).find((one) => one.kid === kid);
+    const jwk = (keys as (JsonWebKey & { kid: string })[]).find((candidate) => candidate.kid === kid);
     if (jwk === undefined) throw new Error(`no key ${kid} in ${shown(keys)}`);
     const [head, body, signature = ''] = token.split('.');
     const key = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const };

@@ -44,8 +44,8 @@ async function readyNodes(lab: Lab): Promise<Thing[]> {
   );
 }
 
-function addressOf(one: Thing | undefined): string {
-  const addresses = at(one, 'status.addresses') as { readonly type: string; readonly address: string }[];
+function addressOf(node: Thing | undefined): string {
+  const addresses = at(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
 
@@ -149,7 +149,9 @@ async function nodePorts(lab: Lab): Promise<void> {
   const nodes = await readyNodes(lab);
   const asked = nodes
     .slice(0, 3)
-    .map((one, index) => answers(lab, `http://${addressOf(one)}:${port}/`, /^(one|two) /, `client-${index}`));
+    .map((node, index) =>
+      answers(lab, `http://${addressOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
+    );
   await Promise.all(asked);
   const first = `${addressOf(nodes[0])}:${port}`;
   expect((await namesThatAnswer(lab, first, 'kept')).size, 1, 'pods with affinity');

@@ -85,13 +85,13 @@ const endpoints: readonly Behaviour[] = [
     const slices = (await lab.list('endpointslices', { labelSelector: `${sliceLabel}=kubernetes` }, place))
       .items;
     const addresses = slices.flatMap((slice) =>
-      (slice.endpoints as { addresses: string[] }[]).flatMap((one) => one.addresses),
+      (slice.endpoints as { addresses: string[] }[]).flatMap((endpoint) => endpoint.addresses),
     );
     const found = slices.flatMap((slice) => (slice.ports as { port: number }[]).map(({ port }) => port));
     const sorted = (list: readonly unknown[] = []) => [...new Set(list.map(String))].sort();
     expect(sorted(addresses), sorted(subset?.addresses.map(({ ip }) => ip)), 'addresses');
-    const all = (subsets as { ports: { port: number }[] }[]).flatMap((one) =>
-      one.ports.map(({ port }) => port),
+    const all = (subsets as { ports: { port: number }[] }[]).flatMap((subset) =>
+      subset.ports.map(({ port }) => port),
     );
     expect(sorted(found), sorted(all), 'ports');
   }),
@@ -290,7 +290,7 @@ const affinity = onNodes('a Service keeps a client at one pod while it is asked 
 
 async function changesType(lab: Lab, from: object, to: object, pattern: object): Promise<void> {
   await service(lab, { ...from, selector: { app: 'none' } });
-  const put = (one: Thing) => ({ ...one, spec: { ...Object(one.spec), ...to } });
+  const put = (current: Thing) => ({ ...current, spec: { ...Object(current.spec), ...to } });
   expect(await lab.replace('services', 'web', put), { spec: pattern });
 }
 
@@ -301,7 +301,10 @@ const services: readonly Behaviour[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
     await service(lab, { type: 'LoadBalancer' });
     await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
-    const put = (one: Thing) => ({ ...one, status: { ...Object(one.status), conditions: [condition] } });
+    const put = (current: Thing) => ({
+      ...current,
+      status: { ...Object(current.status), conditions: [condition] },
+    });
     const wanted = { status: { conditions: [{ type: condition.type }] } };
     expect(await lab.replace('services', 'web', put, { sub: 'status' }), wanted);
   }),
@@ -375,9 +378,9 @@ const dns: readonly Behaviour[] = [
     await service(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
     const name = `web.${lab.id}.svc.cluster.local`;
     await resolves(lab, name, /kubernetes\.default/, 'alias');
-    const put = (one: Thing) => ({
-      ...one,
-      spec: { ...Object(one.spec), type: 'ClusterIP', externalName: '', ports: [{ port: 80 }] },
+    const put = (current: Thing) => ({
+      ...current,
+      spec: { ...Object(current.spec), type: 'ClusterIP', externalName: '', ports: [{ port: 80 }] },
     });
     const ip = String(at(await lab.replace('services', 'web', put), 'spec.clusterIP'));
     await resolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');

@@ -16,7 +16,7 @@ async function environment(lab: Lab, container: object, lines: readonly (string 
   const text = await output(lab, ['env'], { container });
   const all = text.split('\n');
   for (const line of lines)
-    if (!all.some((one) => (typeof line === 'string' ? one === line : line.test(one))))
+    if (!all.some((actual) => (typeof line === 'string' ? actual === line : line.test(actual))))
       throw new Error(`the environment has no ${line}`);
 }
 
@@ -315,8 +315,8 @@ const running: readonly Behaviour[] = [
   check('a command runs over a WebSocket', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
-    const said = await exec(lab, ['sh', '-c', 'echo out; echo error >&2; exit 3']);
-    expect(said, {
+    const result = await exec(lab, ['sh', '-c', 'echo out; echo error >&2; exit 3']);
+    expect(result, {
       out: 'out\n',
       error: 'error\n',
       status: { status: 'Failure', reason: 'NonZeroExitCode' },

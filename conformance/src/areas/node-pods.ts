@@ -25,7 +25,10 @@ const objects: readonly Behaviour[] = [
   }),
   check('a pod is selected by its new label', async (lab) => {
     await storePod(lab);
-    const put = (one: Thing) => ({ ...one, metadata: { ...one.metadata, labels: { time: 'later' } } });
+    const put = (current: Thing) => ({
+      ...current,
+      metadata: { ...current.metadata, labels: { time: 'later' } },
+    });
     await lab.replace('pods', 'pod', put);
     expect((await lab.list('pods', { labelSelector: 'time=later' })).items, [{}]);
   }),
@@ -381,11 +384,11 @@ const resizes: readonly Behaviour[] = [
         lab.replace(
           'pods',
           'pod',
-          (one) => ({
-            ...one,
+          (current) => ({
+            ...current,
             spec: {
-              ...Object(one.spec),
-              containers: [{ ...Object(at(one, 'spec.containers.0')), resources }],
+              ...Object(current.spec),
+              containers: [{ ...Object(at(current, 'spec.containers.0')), resources }],
             },
           }),
           place,

@@ -107,7 +107,7 @@ export const scheduling: readonly Behaviour[] = [
     expect(await storePod(lab), { spec: { containers: [{ resources }] } });
     await lab.refused(403, /minimum cpu usage/, storePod(lab, { name: 'small', container: cpu('10m') }));
     await lab.refused(403, /maximum cpu usage/, storePod(lab, { name: 'large', container: cpu('2') }));
-    await lab.replace('limitranges', lab.id, (one) => ({ ...one, spec: range('3') }));
+    await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: range('3') }));
     await lab.wait(async () => {
       await storePod(lab, { name: 'larger', container: cpu('2') });
       return undefined;
@@ -162,7 +162,7 @@ export const scheduling: readonly Behaviour[] = [
     await lab.create('priorityclasses', { value: 7, description: 'first' });
     const described = (description: string) => ({ value: 7, description });
     expect(await lab.patch('priorityclasses', lab.id, { description: 'second' }), described('second'));
-    const put = (one: object) => ({ ...one, description: 'third' });
+    const put = (current: object) => ({ ...current, description: 'third' });
     expect(await lab.replace('priorityclasses', lab.id, put), described('third'));
     await lab.refused(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
   }),

@@ -14,7 +14,7 @@ const immutables = (['configmaps', 'secrets'] as const).map((plural) =>
     await lab.refused(
       422,
       /immutable/,
-      lab.replace(plural, lab.id, (one) => ({ ...one, immutable: false })),
+      lab.replace(plural, lab.id, (current) => ({ ...current, immutable: false })),
     );
     await lab.refused(422, /immutable/, lab.patch(plural, lab.id, { data: { color: 'cmVk' } }));
     const change = { metadata: { labels: { step: 'two' } } };
@@ -66,7 +66,7 @@ export const storageObjects: readonly Behaviour[] = [
     const place = { sub: 'status' };
     const attached = (value: boolean) => ({ status: { attached: value } });
     expect(await lab.patch('volumeattachments', lab.id, attached(true), place), attached(true));
-    const put = (one: object) => ({ ...one, ...attached(false) });
+    const put = (current: object) => ({ ...current, ...attached(false) });
     expect(await lab.replace('volumeattachments', lab.id, put, place), attached(false));
   }),
 ];

@@ -150,10 +150,10 @@ const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }
         await runWith(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
         await create(lab);
         await follow(lab, '/lab/color', 'red');
-        await lab.replace(plural, 'settings', ({ data: _, ...one }) => ({
-          ...one,
+        await lab.replace(plural, 'settings', ({ data: _, ...rest }) => ({
+          ...rest,
           ...data(plural, { color: 'blue' }),
-          metadata: one.metadata,
+          metadata: rest.metadata,
         }));
         await follow(lab, '/lab/color', 'blue');
         await lab.remove(plural, 'settings');
@@ -238,7 +238,7 @@ const fromPods: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
     }),
     check(`${title} takes a mode of its own`, async (lab) => {
       const volume = downward(
-        named.map((one) => ({ ...one, mode: 0o400 })),
+        named.map((file) => ({ ...file, mode: 0o400 })),
         isProjected,
       );
       expect(await modeOf(lab, volume, '/lab/name'), '400\n');

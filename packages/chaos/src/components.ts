@@ -28,7 +28,7 @@ export function roleOf(
   target: string,
 ): { readonly kind: TargetKind; readonly role: 'leader' | 'active' } | undefined {
   if (target === 'leader') return { kind: 'etcd-raft', role: 'leader' };
-  const kind = electedKinds.find((one) => target === `active ${one}`);
+  const kind = electedKinds.find((elected) => target === `active ${elected}`);
   return kind && { kind, role: 'active' };
 }
 

@@ -135,7 +135,7 @@ function decide(rules: readonly SyscallRule[], otherwise: number): Instruction[]
     ...rules.flatMap(({ args = [], action, errnoRet }) =>
       args.length === 0
         ? []
-        : alternatives(args).flatMap((one) => conditional(one, resultOf(action, errnoRet))),
+        : alternatives(args).flatMap((comparisons) => conditional(comparisons, resultOf(action, errnoRet))),
     ),
     ...give(plain === undefined ? otherwise : resultOf(plain.action, plain.errnoRet)),
   ];

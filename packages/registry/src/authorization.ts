@@ -64,8 +64,8 @@ async function tokenOf(
     throw new RegistryError('denied', `${server.host} names a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
   // A mirror may keep the repository under another name, which only the challenge tells.
-  for (const one of new Set([scope, ...asked.split(' ').filter((part) => part !== '')]))
-    url.searchParams.append('scope', one);
+  for (const wanted of new Set([scope, ...asked.split(' ').filter((part) => part !== '')]))
+    url.searchParams.append('scope', wanted);
   const response = await send(url, credentials === undefined ? {} : { authorization: basic(credentials) });
   if (response.status !== 200) {
     const isDenied = response.status === 401 || response.status === 403;

@@ -79,11 +79,11 @@ export class RegistryClient {
       ({ resolves }) => byDigest || resolves,
     );
     const bytes = await this.#read(response);
-    const told = byDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
-    const algorithm = isDigest(told) ? (told.split(':')[0] ?? '') : 'sha256';
+    const claimed = byDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
+    const algorithm = isDigest(claimed) ? (claimed.split(':')[0] ?? '') : 'sha256';
     const digest = `${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}`;
-    if (isDigest(told) && told !== digest)
-      throw new RegistryError('invalid', `the manifest is damaged: its digest is ${digest}, not ${told}`);
+    if (isDigest(claimed) && claimed !== digest)
+      throw new RegistryError('invalid', `the manifest is damaged: its digest is ${digest}, not ${claimed}`);
     const mediaType = (response.headers['content-type'] ?? '').split(';')[0]?.trim() ?? '';
     return { descriptor: { mediaType, digest, size: bytes.length }, bytes };
   }
@@ -126,7 +126,7 @@ export class RegistryClient {
    */
   async #ask(path: string, ask: Ask, suits = (_: RegistryHost) => true): Promise<HttpResponse> {
     const before: string[] = [];
-    for (const host of this.#options.hosts.filter((one) => suits(one))) {
+    for (const host of this.#options.hosts.filter((candidate) => suits(candidate))) {
       const known = this.#unreachable.get(host);
       if (known !== undefined) {
         before.push(known);

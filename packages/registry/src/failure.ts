@@ -21,17 +21,17 @@ export const isWithoutTls = (error: unknown): boolean =>
 export function connectionFailure(error: unknown, url: URL): RegistryError {
   if (error instanceof RegistryError) return error;
   const code = codeOf(error);
-  const said = error instanceof Error && error.message !== '' ? error.message : code;
+  const message = error instanceof Error && error.message !== '' ? error.message : code;
   return new RegistryError(
     'unavailable',
-    `failed to do request to ${url.host}: ${explain(code, said, error, url)}`,
+    `failed to do request to ${url.host}: ${explain(code, message, error, url)}`,
     {
       cause: error,
     },
   );
 }
 
-function explain(code: string, said: string, error: unknown, { host, hostname }: URL): string {
+function explain(code: string, message: string, error: unknown, { host, hostname }: URL): string {
   const file = `${userFolder}/${host}/hosts.toml`;
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return `lookup ${hostname}: no such host; without a network, add the image with 'kubelab image load'`;
@@ -39,15 +39,15 @@ function explain(code: string, said: string, error: unknown, { host, hostname }:
   if (isWithoutTls(error))
     return `server gave HTTP response to HTTPS client; to use it without TLS, write to ${file}: server = "http://${host}"`;
   if (/CERT|SIGNATURE|SELF_SIGNED|ISSUER/.test(code))
-    return `its certificate is not trusted (${said}); name its authority in ${file}: ca = "/path/to/ca.crt"`;
-  return said;
+    return `its certificate is not trusted (${message}); name its authority in ${file}: ca = "/path/to/ca.crt"`;
+  return message;
 }
 
 /** Explains an answer that is no success. Reads the registry's own message, which is often the only hint. */
 export async function statusFailure(response: HttpResponse, what: string): Promise<RegistryError> {
   const { status, headers } = response;
-  const said = await messageOf(response);
-  const why = said === '' ? '' : `: ${said}`;
+  const message = await messageOf(response);
+  const why = message === '' ? '' : `: ${message}`;
   if (status === 404) return new RegistryError('notFound', `${what}: not found`);
   if (status === 401 || status === 403)
     return new RegistryError(
@@ -76,9 +76,9 @@ async function messageOf(response: HttpResponse): Promise<string> {
     const errors: unknown = Reflect.get(Object(JSON.parse(text)), 'errors');
     const messages = [errors ?? []]
       .flat()
-      .map((one) => String(Object(one).message ?? Object(one).code ?? ''));
+      .map((entry) => String(Object(entry).message ?? Object(entry).code ?? ''));
     return messages
-      .filter((one) => one !== '')
+      .filter((message) => message !== '')
       .join('; ')
       .slice(0, messageCharactersMax);
   } catch {

@@ -120,7 +120,7 @@ function namesOf({ name, path }: LoadOptions, found: readonly string[]): string[
       'invalid',
       `${path} has an image without a name; give it one with --name NAME:TAG, or save it by name`,
     );
-  return names.map((one) => formatReference(parseReference(one)));
+  return names.map((given) => formatReference(parseReference(given)));
 }
 
 async function ofLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
@@ -132,10 +132,10 @@ async function ofLayout(options: LoadOptions, source: Source): Promise<StoredIma
       `${path} is no image: neither 'docker save' nor an OCI image layout wrote it`,
     );
   const { manifests = [] }: ImageIndex = JSON.parse(text);
-  const names = new Set(manifests.map((one) => layoutName(options, one)));
+  const names = new Set(manifests.map((manifest) => layoutName(options, manifest)));
   const images: StoredImage[] = [];
   for (const name of names) {
-    const same = manifests.filter((one) => layoutName(options, one) === name);
+    const same = manifests.filter((candidate) => layoutName(options, candidate) === name);
     // A layout may name the image of each platform, or one index for all.
     const [only] = same;
     const top =
@@ -158,7 +158,7 @@ async function ofLayout(options: LoadOptions, source: Source): Promise<StoredIma
  * skopeo calls it, is `busybox:latest`.
  */
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
-  const given = nameAnnotations.map((key) => annotations[key]).find((one) => one !== undefined);
+  const given = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
   const isComplete = given !== undefined && /[/:]/.test(given);
   const file = basename(options.path).replace(/(\.oci)?\.tar(\.\w+)?$|\.tgz$/, '');
   const own = isComplete ? given : `${file}:${given ?? 'latest'}`;

@@ -37,7 +37,7 @@ export function choosePlatform(
 
 /** Like choosePlatform. Throws RegistryError that lists the platforms there are. */
 export function requirePlatform(index: ImageIndex, architecture: string): Descriptor {
-  const manifests = (index.manifests ?? []).filter((one) => isDigest(Object(one).digest));
+  const manifests = (index.manifests ?? []).filter((manifest) => isDigest(Object(manifest).digest));
   const found = choosePlatform(manifests, architecture);
   if (found !== undefined) return found;
   // Build attestations have the platform unknown/unknown.

@@ -147,8 +147,11 @@ export async function blobsOf(store: ImageStore, name: string, manifest: Descrip
   return blobs;
 }
 
-const isDescriptor = (one: Descriptor | null): boolean =>
-  one !== null && isDigest(one.digest) && Number.isSafeInteger(one.size) && one.size >= 0;
+const isDescriptor = (descriptor: Descriptor | null): boolean =>
+  descriptor !== null &&
+  isDigest(descriptor.digest) &&
+  Number.isSafeInteger(descriptor.size) &&
+  descriptor.size >= 0;
 
 /** Fetches several blobs at a time. The first failure ends the others, which continue with the next pull. */
 async function fetchBlobs(

@@ -59,8 +59,8 @@ export class ImageStore {
     const { registry, repository, digest } = parseReference(name);
     if (digest === undefined) return this.#record<StoredImage>(this.#nameFile(name));
     return (await this.list()).find((image) => {
-      const one = parseReference(image.name);
-      const isSame = one.registry === registry && one.repository === repository;
+      const stored = parseReference(image.name);
+      const isSame = stored.registry === registry && stored.repository === repository;
       return isSame && (image.digest === digest || image.manifest.digest === digest);
     });
   }
@@ -265,7 +265,7 @@ export class ImageStore {
     const sizes = await Promise.all(
       wanted.map(async ({ digest, size }) => ((await this.has(digest)) ? size : this.#partialBytes(digest))),
     );
-    const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0);
+    const sum = (numbers: readonly number[]) => numbers.reduce((total, size) => total + size, 0);
     return { doneBytes: sum(sizes), totalBytes: sum(wanted.map(({ size }) => size)) };
   }
 

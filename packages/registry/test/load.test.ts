@@ -69,11 +69,11 @@ t.test('an OCI image layout, as folder and as archive', async (t) => {
 
 t.test('archives of docker save: with links in old versions, with blobs in new ones', async (t) => {
   const { store, load, write, pack, directory } = setUp(t);
-  const [one, two] = [randomBytes(1000), randomBytes(1_500_000)];
+  const [small, large] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
   write('old/config.json', config);
-  write('old/1/layer.tar', one);
-  write('old/2/layer.tar', two);
+  write('old/1/layer.tar', small);
+  write('old/2/layer.tar', large);
   write('old/1/json', '{}');
   mkdirSync(join(directory, 'old/3'));
   symlinkSync('../1/layer.tar', join(directory, 'old/3/layer.tar'));
@@ -88,15 +88,15 @@ t.test('archives of docker save: with links in old versions, with blobs in new o
   const manifest = await store.json<Manifest>(images[0]?.manifest.digest ?? '');
   t.same(
     manifest.layers.map(({ digest }) => digest),
-    [one, two, one].map(digestOf),
+    [small, large, small].map(digestOf),
   );
   t.equal(manifest.config.digest, digestOf(config));
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: null, Layers }]);
   await t.rejects(load('old'), /without a name; give it one with --name/);
   t.match(await load('old', 'mine'), [{ name: 'docker.io/library/mine:latest' }]);
   const hex = (data: Buffer) => createHash('sha256').update(data).digest('hex');
-  for (const data of [one, config]) write(`new/blobs/sha256/${hex(data)}`, data);
-  const [Config, layer] = [`blobs/sha256/${hex(config)}`, `blobs/sha256/${hex(one)}`];
+  for (const data of [small, config]) write(`new/blobs/sha256/${hex(data)}`, data);
+  const [Config, layer] = [`blobs/sha256/${hex(config)}`, `blobs/sha256/${hex(small)}`];
   write('new/manifest.json', [{ Config, RepoTags: ['new:1'], Layers: [layer] }]);
   pack('new', 'new.tar');
   t.match(await load('new.tar'), [{ name: 'docker.io/library/new:1' }]);

@@ -59,7 +59,7 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
   const manifest = registry.addImage('team/app', 'v1', layers, { config: { Cmd: ['x'] } });
   const image = await pull(`${host}/team/app:v1`);
   t.match(image, { name: `${host}/team/app:v1`, digest: manifest.digest, source: 'registry' });
-  for (const one of layers) t.ok(readFileSync(store.blobPath(digestOf(one))).equals(one));
+  for (const bytes of layers) t.ok(readFileSync(store.blobPath(digestOf(bytes))).equals(bytes));
   t.same(await store.list(), [image]);
   t.same(await store.pulls(), []);
   registry.requests.length = 0;

@@ -63,9 +63,9 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
   return { ...held, links, disk, skewMs, dns, traffic };
 }
 
-function worse(one: DiskFault | undefined, other: DiskFault): DiskFault {
-  const fsyncDelayMs = Math.max(one?.fsyncDelayMs ?? 0, other.fsyncDelayMs ?? 0);
-  const full = one?.full === true || other.full === true;
+function worse(fault: DiskFault | undefined, other: DiskFault): DiskFault {
+  const fsyncDelayMs = Math.max(fault?.fsyncDelayMs ?? 0, other.fsyncDelayMs ?? 0);
+  const full = fault?.full === true || other.full === true;
   return { ...(fsyncDelayMs > 0 ? { fsyncDelayMs } : {}), ...(full ? { full: true } : {}) };
 }
 
@@ -104,8 +104,8 @@ export function hasWorldFault({ disk, skewMs, dns }: Desired): boolean {
   return disk !== undefined || skewMs !== 0 || dns.length > 0;
 }
 
-function sameDisk(one: DiskFault | undefined, other: DiskFault | undefined): boolean {
-  return one?.fsyncDelayMs === other?.fsyncDelayMs && one?.full === other?.full;
+function sameDisk(fault: DiskFault | undefined, other: DiskFault | undefined): boolean {
+  return fault?.fsyncDelayMs === other?.fsyncDelayMs && fault?.full === other?.full;
 }
 
 function sameFaults(wanted: readonly object[], found: readonly object[] | undefined): boolean {

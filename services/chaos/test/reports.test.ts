@@ -126,9 +126,9 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     { ...measured, raft: new RaftLog() },
     { ...span, judgedToMs: undefined },
   );
-  const { text: said, ...none } = off;
+  const { text: lines, ...none } = off;
   t.same(new Set(Object.values(none)), new Set(['f1', null]), 'nobody looked');
-  t.match(said.at(-1), /the verdict was off/);
+  t.match(lines.at(-1), /the verdict was off/);
 
   const unjudged = failoverReport(record, measured, { ...span, judgedToMs: 1_400 });
   t.match(unjudged, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });

@@ -135,10 +135,10 @@ t.test('a read without a response is sent to another apiserver', async (t) => {
 t.test('the apiserver gets the user and the groups of the visitor', async (t) => {
   const tls = await certificate();
   const heard = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (asked, answer) => {
-    const said = ['impersonate-user', 'impersonate-group'].map((name) =>
+    const impersonation = ['impersonate-user', 'impersonate-group'].map((name) =>
       (asked.headersDistinct[name] ?? []).map((value) => Buffer.from(value, 'latin1').toString()),
     );
-    answer.end(JSON.stringify(said));
+    answer.end(JSON.stringify(impersonation));
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(heard)], tls, log });
@@ -162,13 +162,13 @@ t.test('the apiserver gets the user and the groups of the visitor', async (t) =>
   ] as const) {
     known.visitor = { commonName, organizations };
     const answer = await fetch(`http://${host}:${port}/`);
-    const said: unknown = await answer.json();
+    const received: unknown = await answer.json();
     const shown = JSON.stringify(known.visitor);
     if (expected !== 'refused') {
-      t.same(said, expected, shown);
+      t.same(received, expected, shown);
       continue;
     }
-    t.match([answer.status, said], [403, { kind: 'Status', reason: 'Forbidden' }], shown);
+    t.match([answer.status, received], [403, { kind: 'Status', reason: 'Forbidden' }], shown);
     const headers = { connection: 'Upgrade', upgrade: 'websocket' };
     const upgraded = await new Promise<number | undefined>((resolve, reject) =>
       request({ host, port, headers })

@@ -111,7 +111,7 @@ const span = (spanId: string, instance: string, name: string, startMs: number): 
 });
 
 t.test('a trace as tree and as sequence', async (t) => {
-  const node = (one: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: one, children });
+  const node = (record: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: record, children });
   const tree = [
     node(
       span('1', 'apiserver-0', 'POST deployments', 0),

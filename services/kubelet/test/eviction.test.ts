@@ -94,13 +94,13 @@ t.test('one pod is replaced at a time, until there are enough again', async (t) 
 });
 
 t.test('ended and terminating pods are not candidates', async (t) => {
-  const one = candidate('a', 1);
-  const of = (pod: Pod) => candidatesOf([pod], [one.use]).length;
-  t.equal(of(one.pod), 1);
-  t.equal(of({ ...one.pod, status: { phase: 'Succeeded' } }), 0);
+  const running = candidate('a', 1);
+  const of = (pod: Pod) => candidatesOf([pod], [running.use]).length;
+  t.equal(of(running.pod), 1);
+  t.equal(of({ ...running.pod, status: { phase: 'Succeeded' } }), 0);
   t.equal(
-    of({ ...one.pod, metadata: { ...one.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }),
+    of({ ...running.pod, metadata: { ...running.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }),
     0,
   );
-  t.equal(of({ ...one.pod, metadata: { ...one.pod.metadata, uid: 'other' } }), 0);
+  t.equal(of({ ...running.pod, metadata: { ...running.pod.metadata, uid: 'other' } }), 0);
 });

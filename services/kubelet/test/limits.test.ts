@@ -92,7 +92,7 @@ t.test('memory limits count the memory of each container separately', async (t) 
   const running = (name: string) => () => main(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, running(name));
   const added = async () =>
-    (await kubelet.runtime.ListContainerStats()).find((one) => one.podSandboxId === 'uid-forked');
+    (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
   while (((await added())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
   const state = () => main(api.pod('greedy'))?.state?.terminated;
   while (state() === undefined) {

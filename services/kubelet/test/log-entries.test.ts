@@ -4,7 +4,8 @@ import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } fro
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
 const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
-const encoded = (said: string) => new Uint8Array(Buffer.concat(encodeEntries('stdout', time, bytes(said))));
+const encoded = (content: string) =>
+  new Uint8Array(Buffer.concat(encodeEntries('stdout', time, bytes(content))));
 
 t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
   t.equal(time, '2026-01-02T03:04:05.678000000Z');
@@ -16,13 +17,13 @@ t.test('log entries have the format of CRI: time, stream, partial or full, text'
 });
 
 t.test('messages are decoded to the same bytes, however they are split', (t) => {
-  const said = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
-  for (const size of [1, 7, 1_000, said.length]) {
+  const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
+  for (const size of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let at = 0; at < said.length; at += size) log += text(encoded(said.slice(at, at + size)));
+    for (let at = 0; at < output.length; at += size) log += text(encoded(output.slice(at, at + size)));
     const { entries, bytes: used } = parseEntries(bytes(log));
     t.equal(used, log.length);
-    t.equal(entries.map(({ content }) => text(content)).join(''), said);
+    t.equal(entries.map(({ content }) => text(content)).join(''), output);
   }
   const half = encoded('one\ntwo\n').subarray(0, -1);
   t.equal(parseEntries(half).entries.length, 1, 'an entry that is being written is left for later');
@@ -50,8 +51,8 @@ t.test('tail counts lines, not log entries', (t) => {
   const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
   const last = (count: number, isEnd = true) => {
     const { offset, left } = tailOffset(log, count, isEnd);
-    const said = parseEntries(log.subarray(offset)).entries.map(({ content }) => text(content));
-    return [said.join(''), left];
+    const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => text(content));
+    return [contents.join(''), left];
   };
   t.same(
     [0, 1, 2, 3, 5].map((count) => last(count)),

@@ -32,8 +32,8 @@ t.test('the previous run is found, even if the next one starts meanwhile', async
   const logPath = `${freshDirectory()}-log`;
   t.teardown(() => world.disk.remove(logPath));
   await world.disk.makeDirectory(logPath);
-  const said = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
-  await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(said));
+  const entries = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
+  await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(entries));
   let waiting: string | undefined = 'CrashLoopBackOff';
   const ended = { ...emptyRun, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
   const runtime = {
@@ -112,11 +112,11 @@ t.test('kubectl logs and its options', async (t) => {
   const stamped = (await logs({ timestamps: 'true' })).text;
   t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
   const at = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
-  const [one = 0, , three = 0] = at;
-  t.ok(three - one >= 1_000, 'the third came later');
-  t.equal((await logs({ sinceTime: new Date(one + 500).toISOString() })).text, 'three\n');
+  const [first = 0, , third = 0] = at;
+  t.ok(third - first >= 1_000, 'the third came later');
+  t.equal((await logs({ sinceTime: new Date(first + 500).toISOString() })).text, 'three\n');
   t.equal((await logs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
-  const tailed = { sinceTime: new Date(one + 500).toISOString(), tailLines: '2', timestamps: 'true' };
+  const tailed = { sinceTime: new Date(first + 500).toISOString(), tailLines: '2', timestamps: 'true' };
   t.match((await logs(tailed)).text, /^\S+Z three\n$/, 'the last lines first, of those the recent');
   t.match((await logs({ sinceTime: 'x' })).error, /is not a time/);
   t.match((await logs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);

@@ -10,7 +10,7 @@ const hollow = (key: string, value: string, container?: string) => ({
 const bad = { exitCode: 1, output: 'no', timedOut: false };
 const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
-  pod?.status?.conditions?.find((one) => one.type === type);
+  pod?.status?.conditions?.find((condition) => condition.type === type);
 const container = (more: object = {}) => ({ name: 'main', image: 'web', ...more });
 const exec = (command: string) => ({ exec: { command: [command] } });
 
@@ -269,8 +269,8 @@ t.test('after a silence of the node, the kubelet reports its pods as ready again
   kubelet.add('web', {});
   await kubelet.pass(2_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
-  const conditions = (kubelet.pod('web')?.status?.conditions ?? []).map((one) =>
-    one.type === 'Ready' ? { ...one, status: 'False' } : one,
+  const conditions = (kubelet.pod('web')?.status?.conditions ?? []).map((condition) =>
+    condition.type === 'Ready' ? { ...condition, status: 'False' } : condition,
   );
   await kubelet.api.request({
     method: 'PATCH',

@@ -12,7 +12,7 @@ const asks = (cpu: string, memory = '64Mi', more: object = {}) => ({
 });
 const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
-  pod?.status?.conditions?.find((one) => one.type === type);
+  pod?.status?.conditions?.find((condition) => condition.type === type);
 const node = { cpu: '2', memory: '1Gi' };
 
 t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
@@ -25,8 +25,8 @@ t.test('a resize with enough room is applied without a restart, and the status s
   });
   kubelet.change('web', asks('1500m', '128Mi'));
   await kubelet.pass(1_000);
-  const told = main(kubelet.pod('web'));
-  t.match(told, {
+  const reported = main(kubelet.pod('web'));
+  t.match(reported, {
     restartCount: 0,
     allocatedResources: { cpu: '1500m', memory: '128Mi' },
     resources: { requests: { cpu: '1500m', memory: '128Mi' }, limits: { memory: '128Mi' } },

@@ -47,7 +47,7 @@ function apiWith(...names: readonly string[]): PodApi {
   return api;
 }
 
-const said = (api: PodApi, pod: string) =>
+const eventsOf = (api: PodApi, pod: string) =>
   api.events.flatMap(({ name, reason, message }) => (name === pod ? [`${reason}: ${message}`] : []));
 const isRunning = (api: PodApi, name: string) => () => main(api.pod(name))?.state?.running !== undefined;
 
@@ -63,9 +63,9 @@ t.test('a pod whose RuntimeClass has an unknown handler waits, with the event of
   const refused = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
   const unknown =
     'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
-  await eventually('an event', () => said(api, 'kata').includes(`${refused}${unknown}`));
+  await eventually('an event', () => eventsOf(api, 'kata').includes(`${refused}${unknown}`));
   const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
-  await eventually('an event', () => said(api, 'gone').includes(`${refused}${gone}`));
+  await eventually('an event', () => eventsOf(api, 'gone').includes(`${refused}${gone}`));
   t.equal(main(api.pod('kata'))?.state?.running, undefined);
 });
 
@@ -81,7 +81,7 @@ async function check(t: Test, runtime: ContainerRuntime): Promise<void> {
     const isProcess = podSandboxId === 'uid-process';
     const { output } = await runtime.ExecSync(id, ['readlink', '/proc/self/ns/pid'], 10_000);
     t.equal(output.trim() === own, isProcess, `exec in ${podSandboxId}: ${output.trim()}`);
-    t.ok((stats.find((one) => one.id === id)?.memoryBytes ?? 0) > 0, `the memory of ${podSandboxId}`);
+    t.ok((stats.find((entry) => entry.id === id)?.memoryBytes ?? 0) > 0, `the memory of ${podSandboxId}`);
     t.ok(await world.disk.exists(logPath), `the log of ${podSandboxId}`);
     const connection = await runtime.PortForward(podSandboxId, 8080);
     let text = '';
@@ -132,7 +132,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
 
   const shimOf = ({ logPath }: ContainerStatus) => recordedProcess(world, logPath.replace(/log$/, 'shim'));
   const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
-  t.equal(shims.filter((one) => one !== undefined).length, 4);
+  t.equal(shims.filter((shim) => shim !== undefined).length, 4);
   await kubelet.stop();
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
   for (const shim of shims) t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has ended');

@@ -5,7 +5,7 @@ import { virtualKubelet } from './virtual-kubelet.js';
 /** Tests graceful node shutdown (KEP-2000) with 30 s, of which the last 10 s are for critical pods. */
 const stopsAfter = (value: string) => ({ 'hollow.kubelab.dev/stop-delay': value });
 const conditionOf = (pod: Pod | undefined, type: string) =>
-  pod?.status?.conditions?.find((one) => one.type === type);
+  pod?.status?.conditions?.find((condition) => condition.type === type);
 
 t.test(
   'the node becomes NotReady, then its pods end, critical ones last; all report the reason',
@@ -38,12 +38,12 @@ t.test(
       reason: 'NodeShutdown',
       message: 'Pod was rejected: Pod was rejected as the node is shutting down.',
     });
-    const told = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
-    const at = (words: string) => Number(told.find((line) => line.includes(words))?.split(' ')[0]);
-    t.equal(told[0]?.split(' ').slice(1).join(' '), 'not ready');
-    t.equal(told.filter((line) => line.endsWith(' 1000')).length, 1, "a pod's own grace, when that is less");
-    t.equal(told.filter((line) => line.endsWith(' 20000')).length, 1);
-    const last = told.at(-1)?.split(' ') ?? [];
+    const stops = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
+    const at = (words: string) => Number(stops.find((line) => line.includes(words))?.split(' ')[0]);
+    t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
+    t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, "a pod's own grace, when that is less");
+    t.equal(stops.filter((line) => line.endsWith(' 20000')).length, 1);
+    const last = stops.at(-1)?.split(' ') ?? [];
     t.equal(last.at(-1), '10000', 'the critical pod has its part');
     t.ok(Number(last[0]) - at('not ready') >= 5_000, 'after the others');
     kubelet.stop();

@@ -277,7 +277,7 @@ t.test('status changes by others are kept, and outdated ones of the kubelet are 
   const others = conditions?.filter(({ type }) => type === gate.type);
   t.strictSame(others, [gate]);
   t.strictSame(
-    conditions?.filter((one) => one.type !== gate.type),
+    conditions?.filter((condition) => condition.type !== gate.type),
     made.conditions,
   );
 });

@@ -8,12 +8,12 @@ const deadlineMs = 250;
  * The last response of a busy member remains valid for this long. A member that cannot be
  * reached counts as silent at once.
  */
-const saidMs = 1_000;
+const viewLifetimeMs = 1_000;
 
 interface Member {
   readonly client: WireClient;
   view: MemberView | undefined;
-  saidAtMs: number;
+  answeredAtMs: number;
   end(): void;
 }
 
@@ -26,7 +26,7 @@ export class RaftPoller {
     this.#world = context.world;
     this.#members = new PerEntry(members, (name, address): Member => {
       const client = dialWire(context, { addresses: [address], tls, to: name });
-      return { client, view: undefined, saidAtMs: 0, end: () => void client.close() };
+      return { client, view: undefined, answeredAtMs: 0, end: () => void client.close() };
     });
   }
 
@@ -46,8 +46,9 @@ export class RaftPoller {
     const nowMs = clock.monotonicMs();
     if (view !== undefined) {
       member.view = view;
-      member.saidAtMs = nowMs;
-    } else if (!member.client.connected || nowMs - member.saidAtMs > saidMs) member.view = undefined;
+      member.answeredAtMs = nowMs;
+    } else if (!member.client.connected || nowMs - member.answeredAtMs > viewLifetimeMs)
+      member.view = undefined;
     return member.view;
   }
 

@@ -77,7 +77,7 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
 ];
 
 function leader(what: string | undefined): Condition | undefined {
-  const known = (['changes', 'stays', 'is absent'] as const).find((one) => one === what);
+  const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === what);
   return known === undefined ? undefined : { is: 'leader', what: known };
 }
 

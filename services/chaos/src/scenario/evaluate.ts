@@ -106,7 +106,10 @@ function hitsMeet({ comparison, value }: Condition & { is: 'hits' }, fault: Faul
 async function ready({ notReady, client }: Surroundings): Promise<Seen> {
   const down = await notReady();
   const { items } = await client.for<Node>(nodeKind).list();
-  const all = [...down, ...items.filter((one) => !isNodeReady(one)).map(({ metadata }) => metadata.name)];
+  const all = [
+    ...down,
+    ...items.filter((candidate) => !isNodeReady(candidate)).map(({ metadata }) => metadata.name),
+  ];
   return { holds: all.length === 0, saw: all.length === 0 ? 'all ready' : `not ready: ${all.join(', ')}` };
 }
 
@@ -147,10 +150,10 @@ export async function podsMeet(condition: Condition & { is: 'pods' }, client: Cl
       metadata.deletionTimestamp === undefined && (on === undefined || spec?.nodeName === on),
   );
   const fits = what === 'ready' ? there.filter(isReady) : there;
-  const told = items.map((pod) => podText(pod));
+  const podTexts = items.map((pod) => podText(pod));
   return {
     holds: fits.length === count,
-    saw: `${fits.length}${told.length === 0 ? '' : ` (${told.join(', ')})`}`,
+    saw: `${fits.length}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
@@ -191,7 +194,7 @@ async function service(
   if (port === undefined || hosts.length === 0)
     return { holds: !answers, saw: port === undefined ? `${name} has no node port` : 'no node is Ready' };
   const failures = await Promise.all(hosts.map((host) => get({ host, port, path: '/' })));
-  const failure = failures.find((one) => one !== undefined);
+  const failure = failures.find((reason) => reason !== undefined);
   return { holds: (failure === undefined) === answers, saw: failure ?? `${name} answers through each node` };
 }
 

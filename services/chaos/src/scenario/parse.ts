@@ -263,16 +263,16 @@ class Parser {
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
       throw this.#error(at, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
-    const given = tests.filter((one) => value[one] !== undefined);
-    const [one] = given;
-    if (one === undefined || given.length > 1)
+    const given = tests.filter((key) => value[key] !== undefined);
+    const [testName] = given;
+    if (testName === undefined || given.length > 1)
       throw this.#error(at, `the condition needs exactly one of ${tests.join(', ')}`);
-    const test = this.#fieldTest(one, value[one], at);
+    const test = this.#fieldTest(testName, value[testName], at);
     const condition = { is: 'object' as const, name, path, test };
     const withinMs = this.#time(value.within, withinDefault, at);
     const forMs = this.#time(value.for, 0, at);
     const within = value.within === undefined ? '' : ` within ${String(value.within)}`;
-    const text = `${String(value.object)} ${path} ${one} ${one === 'absent' ? '' : String(value[one])}${within}`;
+    const text = `${String(value.object)} ${path} ${testName} ${testName === 'absent' ? '' : String(value[testName])}${within}`;
     return { expectation: { condition, withinMs, forMs }, text };
   }
 

@@ -131,18 +131,21 @@ export class ControllersVerdict {
         ({ metadata }) => `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name']}` === key,
       );
     // A missing condition means ready (EndpointSlice API, EndpointConditions).
-    return slices.flatMap(({ endpoints }) => endpoints ?? []).filter((one) => one.conditions?.ready !== false)
-      .length;
+    return slices
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .filter((endpoint) => endpoint.conditions?.ready !== false).length;
   }
 
   /** Returns the number of pods that each owner wants. */
   wantedPods(): Map<string, number> {
     const { replicaSets, statefulSets, daemonSets } = this.#informers;
     const wanted = new Map<string, number>();
-    for (const one of replicaSets.list()) wanted.set(labelOf('ReplicaSet', one), one.spec?.replicas ?? 1);
-    for (const one of statefulSets.list()) wanted.set(labelOf('StatefulSet', one), one.spec?.replicas ?? 1);
-    for (const one of daemonSets.list())
-      wanted.set(labelOf('DaemonSet', one), one.status?.desiredNumberScheduled ?? 0);
+    for (const replicaSet of replicaSets.list())
+      wanted.set(labelOf('ReplicaSet', replicaSet), replicaSet.spec?.replicas ?? 1);
+    for (const statefulSet of statefulSets.list())
+      wanted.set(labelOf('StatefulSet', statefulSet), statefulSet.spec?.replicas ?? 1);
+    for (const daemonSet of daemonSets.list())
+      wanted.set(labelOf('DaemonSet', daemonSet), daemonSet.status?.desiredNumberScheduled ?? 0);
     return wanted;
   }
 
@@ -180,9 +183,9 @@ export class ControllersVerdict {
   #count(): void {
     const { replicaSets, statefulSets, daemonSets, pods } = this.#informers;
     const labels = new Map([
-      ...replicaSets.list().map((one) => [one.metadata.uid, labelOf('ReplicaSet', one)] as const),
-      ...statefulSets.list().map((one) => [one.metadata.uid, labelOf('StatefulSet', one)] as const),
-      ...daemonSets.list().map((one) => [one.metadata.uid, labelOf('DaemonSet', one)] as const),
+      ...replicaSets.list().map((set) => [set.metadata.uid, labelOf('ReplicaSet', set)] as const),
+      ...statefulSets.list().map((set) => [set.metadata.uid, labelOf('StatefulSet', set)] as const),
+      ...daemonSets.list().map((set) => [set.metadata.uid, labelOf('DaemonSet', set)] as const),
     ]);
     const counts = new Map<string, number>();
     for (const pod of pods.list()) {

@@ -167,12 +167,12 @@ export class LiveVerdict {
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */
   async follow(tell: (report: VerdictReport) => void, signal: AbortSignal): Promise<void> {
-    let told = '';
+    let lastText = '';
     while (!signal.aborted) {
       const report = this.status();
       const text = JSON.stringify(report);
-      if (text !== told) tell(report);
-      told = text;
+      if (text !== lastText) tell(report);
+      lastText = text;
       await this.#parts.context.world.timers.sleep(followEveryMs);
     }
   }

@@ -95,12 +95,12 @@ export class WatchLedger {
     if (position === undefined) return;
     this.#events += 1;
     const { resourceVersion } = event;
-    const told = `${watch} told ${describe(event)}`;
+    const delivery = `${watch} told ${describe(event)}`;
     if (resourceVersion <= this.#settledTo) {
       // The stored events up to here are gone, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#backwards += 1;
-        this.#note(`${told} after it had told everything up to ${position.completeTo}`);
+        this.#note(`${delivery} after it had told everything up to ${position.completeTo}`);
       }
       position.lastVersion = Math.max(position.lastVersion, resourceVersion);
       position.completeTo = Math.max(position.completeTo, resourceVersion);
@@ -109,13 +109,13 @@ export class WatchLedger {
     const known = this.#know(event, watch);
     if (known.seenBy.has(watch) || resourceVersion === position.lastVersion) {
       this.#duplicates += 1;
-      this.#note(`${told} twice`);
+      this.#note(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
       this.#backwards += 1;
-      this.#note(`${told} after it had told everything up to ${position.completeTo}`);
+      this.#note(`${delivery} after it had told everything up to ${position.completeTo}`);
     } else if (known.event.type !== event.type || known.event.content !== event.content) {
       this.#gaps += 1;
-      this.#note(`${told}; ${known.source} knows it as ${describe(known.event)}`);
+      this.#note(`${delivery}; ${known.source} knows it as ${describe(known.event)}`);
     }
     known.seenBy.add(watch);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);

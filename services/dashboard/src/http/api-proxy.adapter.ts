@@ -309,12 +309,12 @@ function headersFor(request: IncomingMessage, visitor: OutgoingHttpHeaders): Out
   };
 }
 
-function joined(one: Duplex, other: Duplex): void {
-  one.pipe(other);
-  other.pipe(one);
+function joined(first: Duplex, second: Duplex): void {
+  first.pipe(second);
+  second.pipe(first);
   for (const [socket, rest] of [
-    [one, other],
-    [other, one],
+    [first, second],
+    [second, first],
   ] as const) {
     socket.on('error', () => rest.destroy());
     socket.on('close', () => rest.destroy());

@@ -18,7 +18,7 @@ export class Traffic {
   readonly #kindNumbers = new Map<string, number>();
   readonly #latest = new Map<string, MessageRecord[]>();
   #counts = new Map<number, { messages: number; bytes: number }>();
-  #told = { edges: 0, kinds: 0 };
+  #sentCounts = { edges: 0, kinds: 0 };
 
   add(record: MessageRecord): void {
     const edge = this.#edge(record.from, record.to);
@@ -40,8 +40,8 @@ export class Traffic {
   }
 
   /** Returns the latest messages between two components, in both directions, ordered by time. */
-  between(one: string, other: string): readonly MessageRecord[] {
-    const both = [`${one}>${other}`, `${other}>${one}`].flatMap((key) => this.#latest.get(key) ?? []);
+  between(end: string, otherEnd: string): readonly MessageRecord[] {
+    const both = [`${end}>${otherEnd}`, `${otherEnd}>${end}`].flatMap((key) => this.#latest.get(key) ?? []);
     return both.sort((a, b) => a.timeMs - b.timeMs);
   }
 
@@ -51,8 +51,8 @@ export class Traffic {
     for (const [slot, { messages, bytes }] of this.#counts)
       flow.push(Math.floor(slot / kindsMax), slot % kindsMax, messages, bytes);
     this.#counts = new Map();
-    const frame = { ...this.names(this.#told), flow };
-    this.#told = { edges: this.#edges.length, kinds: this.#kinds.length };
+    const frame = { ...this.names(this.#sentCounts), flow };
+    this.#sentCounts = { edges: this.#edges.length, kinds: this.#kinds.length };
     return frame;
   }
 

@@ -36,7 +36,7 @@ export class Viewers {
   readonly #feed: MessageFeed;
   readonly #states: () => readonly ComponentState[];
   readonly #viewers = new Set<Viewer>();
-  readonly #raftTold = new Map<string, string>();
+  readonly #raftSent = new Map<string, string>();
   #timers: { cancel(): void }[] = [];
   #linger: { cancel(): void } | undefined;
 
@@ -61,7 +61,7 @@ export class Viewers {
         this.#begin();
         send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#states() }));
         this.#viewers.add(viewer);
-        this.#raftTold.clear();
+        this.#raftSent.clear();
       },
       message: (value) => {
         if (viewer !== undefined) this.#ask(viewer, value);
@@ -154,8 +154,8 @@ export class Viewers {
 
   #tellRaft(members: readonly ComponentState[], status: unknown): void {
     const isNews = (name: string, text: string) => {
-      if (this.#raftTold.get(name) === text) return false;
-      this.#raftTold.set(name, text);
+      if (this.#raftSent.get(name) === text) return false;
+      this.#raftSent.set(name, text);
       return true;
     };
     const changed = isRecord(status) && isNews(String(status.name), JSON.stringify(status)) ? [status] : [];
@@ -185,6 +185,6 @@ export class Viewers {
   }
 }
 
-function isOn([one, other]: readonly [string, string], { from, to }: MessageRecord): boolean {
-  return (from === one && to === other) || (from === other && to === one);
+function isOn([end, otherEnd]: readonly [string, string], { from, to }: MessageRecord): boolean {
+  return (from === end && to === otherEnd) || (from === otherEnd && to === end);
 }

@@ -218,7 +218,7 @@ function hollowNodeStatus(
 ): NonNullable<Node['status']> {
   const { name, host, port, capacity, now } = parts;
   const condition = (type: string, status: string, reason: string, message: string) => {
-    const known = node?.status?.conditions?.find((one) => one.type === type);
+    const known = node?.status?.conditions?.find((existing) => existing.type === type);
     const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
   };

@@ -24,15 +24,16 @@ export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
     if (hollowSetting(annotations, 'run-duration', name) === undefined)
       annotations[`${name}.${hollowDomain}/run-duration`] = runMsOfJobs;
   };
-  for (const one of spec.initContainers ?? []) if (one.restartPolicy !== 'Always') endsByItself(one.name);
+  for (const container of spec.initContainers ?? [])
+    if (container.restartPolicy !== 'Always') endsByItself(container.name);
   if ((spec.restartPolicy ?? 'Always') !== 'Always')
-    for (const one of spec.containers) endsByItself(one.name);
+    for (const container of spec.containers) endsByItself(container.name);
   const missing = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
     pullFails(annotations, name),
   );
   if (missing.length > 0) annotations[missingImagesAnnotation] = missing.map(({ image }) => image).join(' ');
   const { volumes: _volumes, runtimeClassName: _runtimeClass, ...rest } = spec;
-  const bare = (one: Container) => bareContainer(one, annotations);
+  const bare = (container: Container) => bareContainer(container, annotations);
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations },

@@ -96,7 +96,8 @@ export class HollowPods {
     const byNode = [...this.#nodes].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
     const nodes = byNode.map(({ name, pods }) => {
       const all = pods.flatMap(({ containers }) => containers);
-      const sum = (key: 'cpuNanoCores' | 'memoryBytes') => all.reduce((total, one) => total + one[key], 0);
+      const sum = (key: 'cpuNanoCores' | 'memoryBytes') =>
+        all.reduce((total, container) => total + container[key], 0);
       return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
     });
     const timeMs = this.#options.world.clock.nowMs();

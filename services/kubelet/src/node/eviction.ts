@@ -29,7 +29,7 @@ export function parseThresholds(text: string): Threshold[] {
     .filter((part) => part !== '')
     .map((part) => {
       const [name, amount = ''] = part.split('<');
-      const signal = signals.find((one) => one === name);
+      const signal = signals.find((known) => known === name);
       if (signal === undefined) throw new Error(`eviction signal '${name}' is none of ${signals.join(', ')}`);
       if (!/^\d+(\.\d+)?([KMGT]i?)?$/.test(amount))
         throw new Error(`'${amount}' is no quantity, in '${part}'`);
@@ -51,7 +51,10 @@ export function candidatesOf(pods: readonly Pod[], uses: readonly PodUse[]): Can
 }
 
 const requestOf = (pod: Pod) =>
-  (pod.spec?.containers ?? []).reduce((sum, one) => sum + quantityValue(one.resources?.requests?.memory), 0);
+  (pod.spec?.containers ?? []).reduce(
+    (sum, container) => sum + quantityValue(container.resources?.requests?.memory),
+    0,
+  );
 const memoryOf = ({ use }: Candidate) => total(use.containers).memoryBytes;
 
 /**
@@ -60,7 +63,7 @@ const memoryOf = ({ use }: Candidate) => total(use.containers).memoryBytes;
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/).
  */
 export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
-  const excess = (one: Candidate) => memoryOf(one) - requestOf(one.pod);
+  const excess = (candidate: Candidate) => memoryOf(candidate) - requestOf(candidate.pod);
   const priority = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
@@ -80,12 +83,12 @@ export function isEvictable(pod: Pod): boolean {
 }
 
 /** The text is the same as in Kubernetes. */
-export function evictionMessage(threshold: Threshold, availableBytes: number, one: Candidate): string {
+export function evictionMessage(threshold: Threshold, availableBytes: number, candidate: Candidate): string {
   const resource = threshold.signal === 'memory.available' ? 'memory' : 'ephemeral-storage';
   const low = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${kibi(availableBytes)}. `;
   if (resource !== 'memory') return low;
-  const above = (one.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
-    const used = one.use.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
+  const above = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
+    const used = candidate.use.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
     const request = resources?.requests?.memory ?? '0';
     if (used <= quantityValue(request)) return [];
     return [

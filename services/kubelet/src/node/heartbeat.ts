@@ -156,7 +156,7 @@ export class Heartbeat {
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
     const measured = await pressures(world, { dataDirectory, use: readUse(), thresholds });
     const condition = (type: string, status: string, reason: string, message: string) => {
-      const known = node.status?.conditions?.find((one) => one.type === type);
+      const known = node.status?.conditions?.find((existing) => existing.type === type);
       const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;
       return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
     };

@@ -88,7 +88,7 @@ export class Housekeeping {
 /** Measures the folder of the pod's sandbox, which holds all files of the pod. */
 async function localUse(world: World, runtime: ContainerRuntime, pod: Pod): Promise<LocalUse> {
   const { uid } = pod.metadata;
-  const sandbox = (await runtime.ListPodSandbox()).find((one) => one.uid === uid);
+  const sandbox = (await runtime.ListPodSandbox()).find((listed) => listed.uid === uid);
   const volumes = new Map<string, number>();
   const containers = new Map<string, number>();
   if (uid === undefined || sandbox === undefined) return { volumes, containers, total: 0 };

@@ -88,7 +88,7 @@ export class LocalStorageManager {
     this.#looking = true;
     const { pods, measure, evict, log } = this.#parts;
     try {
-      for (const pod of pods().filter((one) => isEvictable(one) && hasLocalLimits(one))) {
+      for (const pod of pods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
         const problem = localStorageProblem(pod, await measure(pod));
         if (problem === undefined) continue;
         log.warn({ pod: pod.metadata.name, ...problem }, 'a pod is evicted');

@@ -21,7 +21,8 @@ export async function pressures(
   },
 ): Promise<Pressure[]> {
   const { availableMemoryBytes, processes, processesMax } = parts.use;
-  const minimum = (signal: Signal) => parts.thresholds.find((one) => one.signal === signal)?.bytes ?? 0;
+  const minimum = (signal: Signal) =>
+    parts.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
   const freeBytes = await freeDisk(world, parts.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [

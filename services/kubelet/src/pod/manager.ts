@@ -101,7 +101,7 @@ export class PodManager {
     const { pods, runtime, csi } = this.#options;
     const pod = pods.get(key);
     const sandboxes = (await runtime.ListPodSandbox()).filter(
-      (one) => `${one.namespace}/${one.name}` === key,
+      (listed) => `${listed.namespace}/${listed.name}` === key,
     );
     for (const sandbox of sandboxes) if (sandbox.uid !== pod?.metadata.uid) await this.#takeDown(sandbox);
     await csi?.tearDown(key, pod?.metadata.uid);
@@ -310,10 +310,10 @@ export class PodManager {
     const { namespace, name, uid } = pod.metadata;
     if (sandbox !== undefined) {
       const running = (await runtime.ListContainers(sandbox.id)).filter(
-        (one) => one.state === 'CONTAINER_RUNNING',
+        (run) => run.state === 'CONTAINER_RUNNING',
       );
-      for (const one of running)
-        if (memory.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${one.name}`);
+      for (const run of running)
+        if (memory.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       memory.ending = true;
       await this.#stopper.stopAll(pod, sandbox);
       await this.#reporter.report(pod, memory, sandbox);

@@ -39,7 +39,8 @@ export function planPod(
 ): PodAction[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
-  const plan = (all: readonly Container[]) => all.flatMap((one) => planContainer(pod, one, runsOf(one)));
+  const plan = (all: readonly Container[]) =>
+    all.flatMap((container) => planContainer(pod, container, runsOf(container)));
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeral = plan(ephemeralContainers);
   const isComplete = containers.every((container) => hasEnded(pod, container, runsOf(container)[0]));

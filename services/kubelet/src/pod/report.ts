@@ -74,7 +74,9 @@ export class StatusReporter {
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
 export function viewsOf(pod: Pod, memory: PodMemory, runs?: Runs): Map<string, ContainerView> {
   return new Map(
-    containersOf(pod).map((one) => [one.name, viewOf(one, memory, runs?.get(one.name) ?? [])] as const),
+    containersOf(pod).map(
+      (container) => [container.name, viewOf(container, memory, runs?.get(container.name) ?? [])] as const,
+    ),
   );
 }
 

@@ -63,7 +63,9 @@ export class Allocations {
       this.#pods.set(uid, known.pending === undefined ? known : { ...known, pending: undefined });
       return pod;
     }
-    const others = [...this.#pods].filter(([other]) => other !== uid).map(([, one]) => one.used);
+    const others = [...this.#pods]
+      .filter(([other]) => other !== uid)
+      .map(([, allocation]) => allocation.used);
     const pending = isFromFile(pod)
       ? infeasible('In-place resize of static-pods is not supported')
       : resizeProblem(useOf(pod), { others, allocatable: this.#allocatable });
@@ -174,7 +176,12 @@ function amountsOf(pod: Pod): ReadonlyMap<string, Amounts> {
  */
 function reportedAmounts(pod: Pod): ReadonlyMap<string, Amounts> {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  const reported = new Map([...initContainerStatuses, ...containerStatuses].map((one) => [one.name, one]));
+  const reported = new Map(
+    [...initContainerStatuses, ...containerStatuses].map((containerStatus) => [
+      containerStatus.name,
+      containerStatus,
+    ]),
+  );
   return new Map(
     resizable(pod).map(({ name, resources = {} }) => {
       const { allocatedResources, resources: actuated } = reported.get(name) ?? {};
@@ -226,7 +233,7 @@ export function resizeStep(container: Container, actuated: Amounts): 'none' | 'u
   if (changed.length === 0) return 'none';
   const policies = container.resizePolicy ?? [];
   const restarts = policies.some(
-    (one) => one.restartPolicy === restarting && changed.includes(one.resourceName),
+    (policy) => policy.restartPolicy === restarting && changed.includes(policy.resourceName),
   );
   return restarts ? 'restart' : 'update';
 }

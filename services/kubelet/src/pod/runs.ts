@@ -13,8 +13,8 @@ export async function listRuns(
   sandbox: PodSandbox,
 ): Promise<Runs> {
   const runs = new Map<string, ContainerStatus[]>();
-  for (const one of await runtime.ListContainers(sandbox.id))
-    runs.set(one.name, [...(runs.get(one.name) ?? []), one]);
+  for (const run of await runtime.ListContainers(sandbox.id))
+    runs.set(run.name, [...(runs.get(run.name) ?? []), run]);
   for (const ofContainer of runs.values()) ofContainer.sort((a, b) => b.attempt - a.attempt);
   return runs;
 }

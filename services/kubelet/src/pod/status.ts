@@ -58,20 +58,22 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   const phase = podPhase(pod, view, initialized);
   const over = phase === 'Succeeded' || phase === 'Failed';
   const waitingReason = initialized ? 'ContainerCreating' : 'PodInitializing';
-  const statuses = main.map((one) => containerStatus(one, view.containers.get(one.name), waitingReason));
-  const initStatuses = init.map((one) =>
-    containerStatus(one, view.containers.get(one.name), 'PodInitializing'),
+  const statuses = main.map((container) =>
+    containerStatus(container, view.containers.get(container.name), waitingReason),
+  );
+  const initStatuses = init.map((container) =>
+    containerStatus(container, view.containers.get(container.name), 'PodInitializing'),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
-  const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((one) => ({
-    ...containerStatus(one, view.containers.get(one.name), 'ContainerCreating'),
+  const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
+    ...containerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
   const sidecars = initStatuses.filter((_, at) => init[at] !== undefined && isSidecar(init[at]));
-  const unready = [...sidecars, ...statuses].filter((one) => !one.ready).map((one) => one.name);
+  const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
   const incomplete = init
-    .filter((one) => !isInitialized(one, view.containers.get(one.name)))
-    .map((one) => one.name);
+    .filter((container) => !isInitialized(container, view.containers.get(container.name)))
+    .map((container) => container.name);
   const notReady =
     over && phase === 'Succeeded'
       ? { reason: 'PodCompleted' }
@@ -136,14 +138,14 @@ function addressList(first: string, others: readonly string[] = []): { ip: strin
  */
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const over = resizeConditions.filter((type) => !conditions.some((one) => one.type === type));
+  const over = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
   const whole = { $patch: 'replace' };
   return {
     ...status,
     '$setElementOrder/conditions': conditions.map(({ type }) => ({ type })),
     conditions: [
       // Conditions are merged field by field, so a reason that no longer applies must be removed explicitly.
-      ...conditions.map((one) => ({ reason: null, message: null, ...one })),
+      ...conditions.map((wanted) => ({ reason: null, message: null, ...wanted })),
       ...over.map((type) => ({ type, $patch: 'delete' })),
     ],
     hostIPs: [...hostIPs, whole],
@@ -199,19 +201,19 @@ function withTimes(
   previous: readonly PodCondition[],
   nowMs: number,
 ): PodCondition[] {
-  return conditions.map((one) => {
-    const known = previous.find(({ type }) => type === one.type);
-    const since = known?.status === one.status ? known.lastTransitionTime : undefined;
-    return { ...one, lastTransitionTime: since ?? timestamp(nowMs) };
+  return conditions.map((wanted) => {
+    const known = previous.find(({ type }) => type === wanted.type);
+    const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
+    return { ...wanted, lastTransitionTime: since ?? timestamp(nowMs) };
   });
 }
 
 function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   if (view.failed !== undefined) return 'Failed';
-  const latest = (one: Container) => view.containers.get(one.name)?.runs[0];
-  const failedInit = (pod.spec?.initContainers ?? []).some((one) => {
-    const run = latest(one);
-    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, one, run);
+  const latest = (container: Container) => view.containers.get(container.name)?.runs[0];
+  const failedInit = (pod.spec?.initContainers ?? []).some((container) => {
+    const run = latest(container);
+    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, container, run);
   });
   if (failedInit) return 'Failed';
   if (!initialized) return 'Pending';
@@ -241,7 +243,7 @@ export function unfinishedInitContainer(
 ): Container | undefined {
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   if (containers.some(({ name }) => (views.get(name)?.runs.length ?? 0) > 0)) return undefined;
-  return initContainers.find((one) => !isInitialized(one, views.get(one.name)));
+  return initContainers.find((container) => !isInitialized(container, views.get(container.name)));
 }
 
 /** A sidecar is initialized once it has started, other init containers once they ended successfully. */

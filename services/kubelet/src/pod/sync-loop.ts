@@ -224,7 +224,7 @@ export class PodSyncLoop {
       if (state === 'CONTAINER_CREATED' || (known !== undefined && known !== 'CONTAINER_CREATED')) continue;
       const spec = this.#pods.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isOf = (list: readonly { readonly name: string }[] | undefined) =>
-        (list ?? []).some((one) => one.name === name);
+        (list ?? []).some((container) => container.name === name);
       const type = isOf(spec?.initContainers)
         ? 'init_container'
         : isOf(spec?.ephemeralContainers)

@@ -30,8 +30,8 @@ export async function terminationMessage(
   const written = path === undefined ? '' : await beginningOf(world, path);
   const falls = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
   if (written !== '' || !falls || run.logPath === '') return written;
-  const said = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
-  return new TextDecoder().decode(said.subarray(-logBytesMax));
+  const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
+  return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }
 
 async function beginningOf(world: World, path: string): Promise<string> {

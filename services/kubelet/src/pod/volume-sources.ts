@@ -18,7 +18,7 @@ export function requestVolumeSources(
   const { namespace = 'default' } = pod.metadata;
   const requests = (pod.spec?.volumes ?? []).flatMap(({ configMap, secret, projected }) => [
     ...[configMap, ...(projected?.sources ?? []).map((source) => source.configMap)].map(
-      (one) => one?.name && objects.configMap(namespace, one.name, knownSinceMs),
+      (reference) => reference?.name && objects.configMap(namespace, reference.name, knownSinceMs),
     ),
     ...[secret?.secretName, ...(projected?.sources ?? []).map((source) => source.secret?.name)].map(
       (name) => name && objects.secret(namespace, name, knownSinceMs),

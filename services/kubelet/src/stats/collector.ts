@@ -77,7 +77,7 @@ export class StatsCollector {
     const { world, runtime, machine, nodeName, dataDirectory } = this.#parts;
     const sandboxes = await runtime.ListPodSandbox();
     const stats = await runtime.ListContainerStats();
-    const statuses = new Map((await runtime.ListContainers()).map((one) => [one.id, one]));
+    const statuses = new Map((await runtime.ListContainers()).map((status) => [status.id, status]));
     const self = readSelf();
     const present = new Set(['', ...stats.map(({ id }) => id)]);
     for (const id of this.#looks.keys()) if (!present.has(id)) this.#looks.delete(id);

@@ -34,10 +34,10 @@ export function statsSummary(snapshot: StatsSnapshot): object {
     pods: pods.map(({ namespace, name, uid, startedAtMs, containers }) => ({
       podRef: { name, namespace, uid },
       startTime: timestamp(startedAtMs),
-      containers: containers.map((one) => ({
-        name: one.name,
-        startTime: timestamp(one.startedAtMs),
-        ...of(one),
+      containers: containers.map((container) => ({
+        name: container.name,
+        startTime: timestamp(container.startedAtMs),
+        ...of(container),
       })),
       ...of(total(containers)),
       process_stats: { process_count: containers.reduce((sum, { processes }) => sum + processes, 0) },
@@ -50,18 +50,18 @@ const seconds = (nanos: number) => nanos / 1e9;
 /** Returns the page `/metrics/resource`, which autoscaling uses (KEP-1916). */
 export function resourceMetrics(snapshot: StatsSnapshot): string {
   const containers = snapshot.pods.flatMap(({ namespace, name, containers: all }) =>
-    all.map((one) => ({ labels: { container: one.name, namespace, pod: name }, one })),
+    all.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
   );
   const pods = snapshot.pods.map(({ namespace, name, containers: all }) => ({
     labels: { namespace, pod: name },
-    one: total(all),
+    use: total(all),
   }));
-  const node = [{ labels: {}, one: nodeUse(snapshot) }];
-  const cpu = (all: readonly { labels: Sample['labels']; one: Use }[]) =>
-    all.map(({ labels, one }) => ({ labels, value: seconds(one.cpuNanoSeconds) }));
-  const memory = (all: readonly { labels: Sample['labels']; one: Use }[]) =>
-    all.map(({ labels, one }) => ({ labels, value: one.memoryBytes }));
-  const starts = containers.map(({ labels, one }) => ({ labels, value: one.startedAtMs / 1000 }));
+  const node = [{ labels: {}, use: nodeUse(snapshot) }];
+  const cpu = (all: readonly { labels: Sample['labels']; use: Use }[]) =>
+    all.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
+  const memory = (all: readonly { labels: Sample['labels']; use: Use }[]) =>
+    all.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
+  const starts = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
     ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpu(containers)),
     ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memory(containers)),

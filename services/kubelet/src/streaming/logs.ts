@@ -78,7 +78,7 @@ export async function chosenRun(parts: LogParts, options: LogOptions): Promise<C
   // and may be missing from the list.
   const waiting = parts.waitingOf(uid, container);
   const runs = (await parts.runtime.ListContainers(uid))
-    .filter((one) => one.name === container && one.state !== 'CONTAINER_CREATED')
+    .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
   const [latest, before] = runs;
   const fail = (text: string) => new WireError('invalidArgument', text);

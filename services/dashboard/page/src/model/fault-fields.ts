@@ -194,30 +194,30 @@ type Values = Readonly<Record<string, string>>;
 /** Returns the fault that the form describes. The engine validates it. */
 export function faultOf(kind: FaultKind, values: Values): FaultInput {
   const on = (name: string) => values[name] === 'true';
-  const said = (name: string) => (values[name] ?? '').trim();
+  const textOf = (name: string) => (values[name] ?? '').trim();
   const numbers = (names: Readonly<Record<string, number>>) =>
     Object.fromEntries(
       Object.entries(names).flatMap(([name, factor]) =>
-        said(name) === '' ? [] : [[name, Number(said(name)) * factor]],
+        textOf(name) === '' ? [] : [[name, Number(textOf(name)) * factor]],
       ),
     );
   const lasting =
-    said('durationSeconds') === '' ? {} : { durationMs: Number(said('durationSeconds')) * 1_000 };
+    textOf('durationSeconds') === '' ? {} : { durationMs: Number(textOf('durationSeconds')) * 1_000 };
   const names = (list: string) =>
     list
       .split(',')
-      .map((one) => one.trim())
-      .filter((one) => one !== '');
+      .map((part) => part.trim())
+      .filter((part) => part !== '');
   switch (kind) {
     case 'kill':
     case 'pause':
     case 'stop':
     case 'restart':
-      return { kind, target: said('target'), ...(on('wholeNode') ? { wholeNode: true } : {}), ...lasting };
+      return { kind, target: textOf('target'), ...(on('wholeNode') ? { wholeNode: true } : {}), ...lasting };
     case 'partition':
       return {
         kind,
-        groups: said('groups').split('/').map(names),
+        groups: textOf('groups').split('/').map(names),
         ...(on('oneWay') ? { oneWay: true } : {}),
         ...lasting,
       };
@@ -230,12 +230,12 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
       });
       return {
         kind,
-        from: said('from'),
-        to: said('to'),
+        from: textOf('from'),
+        to: textOf('to'),
         ...rest,
         ...(lossPercent === undefined ? {} : { lossRate: lossPercent }),
         ...(bandwidthKib === undefined ? {} : { bandwidthBytesPerSecond: bandwidthKib }),
-        ...(said('messages') === '' ? {} : { messages: names(said('messages')) }),
+        ...(textOf('messages') === '' ? {} : { messages: names(textOf('messages')) }),
         ...(on('blocked') ? { blocked: true } : {}),
         ...lasting,
       };
@@ -243,28 +243,28 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
     case 'disk':
       return {
         kind,
-        target: said('target'),
+        target: textOf('target'),
         ...(on('full') ? { full: true } : numbers({ fsyncDelayMs: 1 })),
         ...lasting,
       };
     case 'clock':
-      return { kind, target: said('target'), skewMs: Number(said('skewMs')), ...lasting };
+      return { kind, target: textOf('target'), skewMs: Number(textOf('skewMs')), ...lasting };
     case 'certificate':
-      return { kind, target: said('target'), ...lasting };
+      return { kind, target: textOf('target'), ...lasting };
     case 'dns': {
-      const answer = dnsAnswers.find((known) => known === said('answer'));
+      const answer = dnsAnswers.find((known) => known === textOf('answer'));
       return {
-        ...{ kind, target: said('target'), ...numbers({ delayMs: 1 }) },
+        ...{ kind, target: textOf('target'), ...numbers({ delayMs: 1 }) },
         ...(answer === undefined ? {} : { answer }),
-        ...(said('names') === '' ? {} : { names: names(said('names')) }),
+        ...(textOf('names') === '' ? {} : { names: names(textOf('names')) }),
         ...lasting,
       };
     }
     case 'podKill':
       return {
         kind,
-        namespace: said('namespace'),
-        ...(said('selector') === '' ? {} : { selector: said('selector') }),
+        namespace: textOf('namespace'),
+        ...(textOf('selector') === '' ? {} : { selector: textOf('selector') }),
         ...numbers({ count: 1 }),
       };
     default:

@@ -17,8 +17,8 @@ interface Slot {
   bytes: number;
 }
 
-export function linkKey(one: string, other: string): string {
-  return one < other ? `${one}|${other}` : `${other}|${one}`;
+export function linkKey(end: string, otherEnd: string): string {
+  return end < otherEnd ? `${end}|${otherEnd}` : `${otherEnd}|${end}`;
 }
 
 export class Rates {
@@ -54,7 +54,7 @@ export class Rates {
           bytesPerSecond: sum(({ bytes }) => bytes),
         };
       })
-      .sort((one, other) => other.perSecond - one.perSecond || one.key.localeCompare(other.key));
+      .sort((link, other) => other.perSecond - link.perSecond || link.key.localeCompare(other.key));
   }
 
   #advance(nowMs: number): void {

@@ -90,9 +90,9 @@ export function sequenceOf(nodes: readonly StoryNode[]): {
     const { span, children, member } = node;
     // A write goes to the store, which then notifies the watchers.
     const to = member ?? span.instance;
-    const isTold = from !== to || children.length === 0;
-    if (isTold) arrows.push({ from, to, span, cause });
-    for (const child of children) visit(child, to, isTold ? span.spanId : cause);
+    const hasArrow = from !== to || children.length === 0;
+    if (hasArrow) arrows.push({ from, to, span, cause });
+    for (const child of children) visit(child, to, hasArrow ? span.spanId : cause);
   };
   for (const node of nodes) visit(node, 'client', '');
   arrows.sort((a, b) => a.span.startMs - b.span.startMs);

@@ -50,7 +50,7 @@ export function atNextDraw(work: () => void): void {
     drawnMs = performance.now();
     const all = [...waiting];
     waiting.clear();
-    for (const one of all) one();
+    for (const callback of all) callback();
   };
   if (document.hidden) later(draw, tickMs);
   else later(() => requestAnimationFrame(draw), Math.max(0, drawnMs + drawMs - performance.now()));

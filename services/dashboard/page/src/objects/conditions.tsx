@@ -16,7 +16,7 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
         const type = String(condition.type);
         const since = Date.parse(String(condition.lastTransitionTime));
         const why = [condition.reason, condition.message].filter(
-          (one) => typeof one === 'string' && one !== '',
+          (part) => typeof part === 'string' && part !== '',
         );
         return (
           <li key={type} class={`badge ${toneOf(type, String(condition.status))}`} title={why.join(': ')}>

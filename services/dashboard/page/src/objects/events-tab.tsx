@@ -125,7 +125,7 @@ function eventLine(object: JsonObject): EventLine {
   const series = isObject(object.series) ? object.series : {};
   const source = isObject(object.source) ? object.source : {};
   const time = (...values: unknown[]) =>
-    Date.parse(String(values.find((one) => typeof one === 'string' && one !== '')));
+    Date.parse(String(values.find((value) => typeof value === 'string' && value !== '')));
   const text = (value: unknown) => (typeof value === 'string' ? value : '');
   return {
     key: `${text(metadata.namespace)}/${text(metadata.name)}`,

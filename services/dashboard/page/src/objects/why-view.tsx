@@ -53,9 +53,9 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
           onChange={(event) => setQuery({ pod: `${ns}/${event.currentTarget.value}` })}
         >
           <option value="">Choose</option>
-          {(names.includes(name) || name === '' ? names : [name, ...names]).map((one) => (
-            <option key={one} value={one}>
-              {one}
+          {(names.includes(name) || name === '' ? names : [name, ...names]).map((option) => (
+            <option key={option} value={option}>
+              {option}
             </option>
           ))}
         </select>

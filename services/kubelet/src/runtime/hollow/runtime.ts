@@ -185,7 +185,7 @@ export class HollowRuntime implements ContainerRuntime {
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     const of =
       podSandboxId === undefined ? [...this.#sandboxes.values()] : [this.#sandboxes.get(podSandboxId)];
-    return of.flatMap((one) => [...(one?.containers.values() ?? [])].map(({ status }) => status));
+    return of.flatMap((sandbox) => [...(sandbox?.containers.values() ?? [])].map(({ status }) => status));
   }
 
   async ListContainerStats(): Promise<ContainerStats[]> {

@@ -142,12 +142,12 @@ export class Cgroups {
   async use(pod: string, container: string): Promise<CgroupUse> {
     const read = (file: string) => this.#read(pod, container, file);
     const processes = (await this.pids(pod, container)).length;
-    const one = this.version === 1;
-    const total = Number(await read(one ? 'memory.usage_in_bytes' : 'memory.current'));
+    const isVersion1 = this.version === 1;
+    const total = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
     // The working set as cAdvisor computes it: without pages that can be reclaimed immediately.
-    const idle = one ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
+    const idle = isVersion1 ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
     const memoryBytes = Math.max(0, total - Number(idle.exec(await read('memory.stat'))?.[1] ?? 0));
-    const cpuNanoSeconds = one
+    const cpuNanoSeconds = isVersion1
       ? Number(await read('cpuacct.usage'))
       : Number(/^usage_usec (\d+)$/m.exec(await read('cpu.stat'))?.[1] ?? 0) * 1000;
     return { cpuNanoSeconds, memoryBytes, processes };
@@ -244,13 +244,16 @@ async function exists(path: string): Promise<boolean> {
 /** Returns those of the controllers for limits that a group of version 2 has. */
 async function controllersOf(directory: string): Promise<string[]> {
   const all = (await readFile(`${directory}/cgroup.controllers`, 'utf8')).trim().split(' ');
-  return ['cpu', 'memory', 'pids'].filter((one) => all.includes(one));
+  return ['cpu', 'memory', 'pids'].filter((controller) => all.includes(controller));
 }
 
 /** Enables the controllers for the groups below this one (cgroups(7), cgroup.subtree_control). */
 async function enable(directory: string): Promise<void> {
   const controllers = await controllersOf(directory);
-  await writeFile(`${directory}/cgroup.subtree_control`, controllers.map((one) => `+${one}`).join(' '));
+  await writeFile(
+    `${directory}/cgroup.subtree_control`,
+    controllers.map((controller) => `+${controller}`).join(' '),
+  );
 }
 
 /**

@@ -178,11 +178,11 @@ export class RemoteRuntime implements ContainerRuntime {
   async ListPodSandbox(): Promise<PodSandbox[]> {
     const { items } = await this.#call(calls.listPodSandbox, { filter: this.#own() });
     const latest = new Map<string, Sandbox>();
-    for (const one of items) {
-      const { uid = '', attempt = 0 } = one.metadata ?? {};
-      if (attempt >= (latest.get(uid)?.metadata?.attempt ?? 0)) latest.set(uid, one);
+    for (const sandbox of items) {
+      const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
+      if (attempt >= (latest.get(uid)?.metadata?.attempt ?? 0)) latest.set(uid, sandbox);
     }
-    const known = await Promise.all([...latest].map(([uid, one]) => this.#known(uid, one)));
+    const known = await Promise.all([...latest].map(([uid, sandbox]) => this.#known(uid, sandbox)));
     this.#pods = new Map(known.map((pod) => [pod.sandbox.uid, pod]));
     return known.map(({ sandbox }) => sandbox);
   }
@@ -282,13 +282,13 @@ export class RemoteRuntime implements ContainerRuntime {
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     const { containers } = await this.#call(calls.listContainers, { filter: this.#own(podSandboxId) });
     if (podSandboxId === undefined) this.#forget(containers);
-    const listed = containers.map((one) => [idOf(one), one] as const);
-    for (const [id, one] of listed)
+    const listed = containers.map((container) => [idOf(container), container] as const);
+    for (const [id, container] of listed)
       this.#containers.set(id, {
-        remoteId: one.id,
-        inputs: fromPairs(one.annotations)[inputsAnnotation] ?? '',
+        remoteId: container.id,
+        inputs: fromPairs(container.annotations)[inputsAnnotation] ?? '',
       });
-    const statuses = await Promise.all(listed.map(([id, one]) => this.#status(id, one)));
+    const statuses = await Promise.all(listed.map(([id, container]) => this.#status(id, container)));
     return statuses.filter((status) => status !== undefined);
   }
 

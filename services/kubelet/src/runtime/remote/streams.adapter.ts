@@ -118,7 +118,7 @@ async function exitCodeOf(data: AsyncIterable<Uint8Array>): Promise<number> {
   if (text === '') return 137;
   const { status, details, message } = JSON.parse(text);
   if (status === 'Success') return 0;
-  const cause = details?.causes?.find((one: { readonly reason?: string }) => one.reason === 'ExitCode');
+  const cause = details?.causes?.find((entry: { readonly reason?: string }) => entry.reason === 'ExitCode');
   if (cause === undefined) throw new RuntimeError(String(message));
   return Number(cause.message);
 }

@@ -69,7 +69,7 @@ function followVerdict(): void {
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
 export async function inject(fault: FaultInput, text: string): Promise<string | undefined> {
-  return said(async () => {
+  return showingErrors(async () => {
     const { id } = await call<{ id: string }>(engine, 'chaos.inject', {
       fault,
       origin: 'page',
@@ -82,13 +82,13 @@ export async function inject(fault: FaultInput, text: string): Promise<string | 
 
 /** Heals one fault, or all. */
 export async function heal(id?: string): Promise<void> {
-  await said(async () => {
+  await showingErrors(async () => {
     const answer = await call<{ healed: string[]; notHealed: { id: string; why: string }[] }>(
       engine,
       'chaos.heal',
       id === undefined ? {} : { id },
     );
-    const left = answer.notHealed.map((one) => `${one.id}: ${one.why}`).join('; ');
+    const left = answer.notHealed.map((fault) => `${fault.id}: ${fault.why}`).join('; ');
     chaosMessage.value =
       left === ''
         ? `Healed ${answer.healed.join(', ') || 'nothing, because no fault was active'}`
@@ -97,14 +97,14 @@ export async function heal(id?: string): Promise<void> {
 }
 
 export async function setVerdict(on: boolean): Promise<void> {
-  await said(async () => {
+  await showingErrors(async () => {
     const report = await call<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
     // The answer to a stop has the last result as its state, and can arrive after the news that it is off.
     verdict.value = on ? report : { ...report, state: 'off' };
   });
 }
 
-async function said<T>(work: () => Promise<T>): Promise<T | undefined> {
+async function showingErrors<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();
   } catch (error) {

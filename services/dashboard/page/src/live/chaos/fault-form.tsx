@@ -17,13 +17,13 @@ import { chaosError, inject } from './chaos.js';
 export function FaultForm() {
   const asked = Object.fromEntries(route.peek().query);
   const kind = useSignal(
-    (faultChoices.find((one) => one.kind === asked.kind) ?? faultChoices[0])?.kind ?? 'kill',
+    (faultChoices.find((option) => option.kind === asked.kind) ?? faultChoices[0])?.kind ?? 'kill',
   );
   const typed = useSignal<Readonly<Record<string, string>>>(
     Object.fromEntries(Object.entries(asked).map(([name, text]) => [`${kind.peek()}.${name}`, text])),
   );
   const busy = useSignal(false);
-  const choice = faultChoices.find((one) => one.kind === kind.value);
+  const choice = faultChoices.find((option) => option.kind === kind.value);
   if (choice === undefined) return null;
   const names = components.value.map(({ name }) => name);
   const key = (name: string) => `${choice.kind}.${name}`;
@@ -56,14 +56,14 @@ export function FaultForm() {
       </div>
       <form class="card-body fault-form" onSubmit={(event) => void submit(event)}>
         <fieldset class="segments fault-kinds" aria-label="Kind of fault">
-          {faultChoices.map((one) => (
+          {faultChoices.map((option) => (
             <button
               type="button"
-              key={one.kind}
-              aria-pressed={one === choice}
-              onClick={() => (kind.value = one.kind)}
+              key={option.kind}
+              aria-pressed={option === choice}
+              onClick={() => (kind.value = option.kind)}
             >
-              {one.title}
+              {option.title}
             </button>
           ))}
         </fieldset>

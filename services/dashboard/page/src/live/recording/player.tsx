@@ -161,7 +161,7 @@ function Controls(props: {
     playing.value = !playing.value;
   };
   const marks = [...playback.faultMarks(), ...playback.notes];
-  const note = playback.notes.findLast((one) => one.t <= t.value);
+  const note = playback.notes.findLast((candidate) => candidate.t <= t.value);
   return (
     <section class="card player" aria-label="Time">
       <div class="player-row">

@@ -51,7 +51,7 @@ function kindOf(group: string, version: string, resource: Record<string, unknown
     verbs,
     shortNames: textsOf(resource.shortNames),
     categories: textsOf(resource.categories),
-    subresources: listOf(resource.subresources).map((one) => textOf(one.subresource)),
+    subresources: listOf(resource.subresources).map((entry) => textOf(entry.subresource)),
   };
 }
 
@@ -121,9 +121,9 @@ export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   };
   return kinds
     .map((kind) => ({ kind, rank: rank(kind), key: kindKey(kind) }))
-    .filter((one) => one.rank !== Number.POSITIVE_INFINITY)
+    .filter((ranked) => ranked.rank !== Number.POSITIVE_INFINITY)
     .sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1))
-    .map((one) => one.kind);
+    .map((ranked) => ranked.kind);
 }
 
 function listOf(value: unknown): Record<string, unknown>[] {
@@ -131,7 +131,9 @@ function listOf(value: unknown): Record<string, unknown>[] {
 }
 
 function textsOf(value: unknown): string[] {
-  return Array.isArray(value) ? value.filter((one): one is string => typeof one === 'string') : [];
+  return Array.isArray(value)
+    ? value.filter((element): element is string => typeof element === 'string')
+    : [];
 }
 
 function textOf(value: unknown): string {

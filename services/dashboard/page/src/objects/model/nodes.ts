@@ -43,7 +43,7 @@ export function nodeCard(node: Node, status: string): NodeCard {
     createdMs: Date.parse(metadata.creationTimestamp ?? ''),
     labels: metadata.labels ?? {},
     about: [info?.kubeletVersion, platform, address]
-      .filter((one) => one !== undefined && one !== '')
+      .filter((part) => part !== undefined && part !== '')
       .join(', '),
   };
 }

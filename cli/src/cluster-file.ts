@@ -63,7 +63,14 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   const containers = parsed.containers === true ? { containers: true } : {};
   const { port, nodes } = parsed;
   return {
-    ...{ port, nodes, hollowNodes, schedulerConfig, dnsUpstream, dataDirectory, runtime, ipFamilies },
+    port,
+    nodes,
+    hollowNodes,
+    schedulerConfig,
+    dnsUpstream,
+    dataDirectory,
+    runtime,
+    ipFamilies,
     ...remote,
     ...containers,
     ...(parsed.withoutHistory === true ? { withoutHistory: true } : {}),

@@ -18,11 +18,21 @@ function kindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
   return served
     .toSorted((a, b) => Number(b.storage) - Number(a.storage))
     .map((version) => ({
-      ...{ group, version: version.name, kind, listKind: listKind ?? `${kind}List` },
-      ...{ resource: plural, singular: singular ?? kind.toLowerCase() },
-      ...{ shortNames: shortNames ?? [], categories: categories ?? [], namespaced: scope === 'Namespaced' },
+      group,
+      version: version.name,
+      kind,
+      listKind: listKind ?? `${kind}List`,
+      resource: plural,
+      singular: singular ?? kind.toLowerCase(),
+      shortNames: shortNames ?? [],
+      categories: categories ?? [],
+      namespaced: scope === 'Namespaced',
       // Clients do not need these fields. The apiserver derives them from the definition.
-      ...{ verbs: [], subresources: [], schema: '', createOnUpdate: false },
-      ...{ hasGeneration: true, hasStatus: version.subresources?.status !== undefined },
+      verbs: [],
+      subresources: [],
+      schema: '',
+      createOnUpdate: false,
+      hasGeneration: true,
+      hasStatus: version.subresources?.status !== undefined,
     }));
 }

@@ -24,8 +24,14 @@ const dataDirectory = defaultDataDirectory({ root, home: homedir(), exists: exis
 const world = createRealWorld({ host: 'kubelab' });
 const passedOn = [
   // For image pulls.
-  ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'],
-  ...['SSL_CERT_FILE', 'XDG_CONFIG_HOME'],
+  'HTTP_PROXY',
+  'HTTPS_PROXY',
+  'NO_PROXY',
+  'http_proxy',
+  'https_proxy',
+  'no_proxy',
+  'SSL_CERT_FILE',
+  'XDG_CONFIG_HOME',
   'OTEL_EXPORTER_OTLP_ENDPOINT',
   'OTEL_EXPORTER_OTLP_HEADERS',
   'OTEL_EXPORTER_OTLP_LOGS_ENDPOINT',

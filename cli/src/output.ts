@@ -57,8 +57,14 @@ export class LiveLine {
 }
 
 const codes = {
-  ...{ bold: '1', dim: '2', red: '31', green: '32', yellow: '33' },
-  ...{ blue: '34', magenta: '35', cyan: '36' },
+  bold: '1',
+  dim: '2',
+  red: '31',
+  green: '32',
+  yellow: '33',
+  blue: '34',
+  magenta: '35',
+  cyan: '36',
 } as const;
 type Style = keyof typeof codes;
 

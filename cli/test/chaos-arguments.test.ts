@@ -31,8 +31,14 @@ const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
     'link active scheduler apiserver',
     { messages: ['watch pods'], delay: '2s', jitter: '1s', loss: '5%', bandwidth: '64KB/s' },
     {
-      ...{ kind: 'link', from: 'active scheduler', to: 'apiserver', messages: ['watch pods'] },
-      ...{ delayMs: 2_000, jitterMs: 1_000, lossRate: 0.05, bandwidthBytesPerSecond: 64_000 },
+      kind: 'link',
+      from: 'active scheduler',
+      to: 'apiserver',
+      messages: ['watch pods'],
+      delayMs: 2_000,
+      jitterMs: 1_000,
+      lossRate: 0.05,
+      bandwidthBytesPerSecond: 64_000,
     },
   ],
   [

@@ -6,7 +6,9 @@ t.test('a file system without locks is reported to the user', async (t) => {
   const world = createRealWorld({ host: 'cluster-lock-test' });
   const progress: string[] = [];
   const terminal = {
-    ...{ print: () => {}, write: () => {}, colour: false },
+    print: () => {},
+    write: () => {},
+    colour: false,
     progress: (line: string) => void progress.push(line),
   };
   const directory = t.testdir();

@@ -30,7 +30,11 @@ t.test('files from the container belong to the owner of the checkout', async (t)
   for (const path of ['out', 'out/kubeconfig']) t.match(statSync(at(path)), { uid, gid }, path);
   t.equal(statSync(at('out/kubeconfig')).mode & 0o777, 0o600, 'and nobody else reads it');
   t.same(readdirSync(at('identities/scheduler-0')).sort(), [
-    ...['ca.crt', 'scheduler-0.crt', 'scheduler-0.expired.crt', 'scheduler-0.expired.key', 'scheduler-0.key'],
+    'ca.crt',
+    'scheduler-0.crt',
+    'scheduler-0.expired.crt',
+    'scheduler-0.expired.key',
+    'scheduler-0.key',
     'scheduler-0.peers.json',
   ]);
   t.equal(statSync(at('identities/scheduler-0/scheduler-0.key')).mode & 0o777, 0o600);

@@ -47,7 +47,9 @@ function storeWithGap(
   let cut = false;
   return {
     range: async () => ({
-      ...{ header, more: false, count: 1 },
+      header,
+      more: false,
+      count: 1,
       kvs: [{ key: value, value, createRevision: 1, modRevision: 1, version: 1, lease: 0n }],
     }),
     txn: async ({ success: [put] }: TxnRequest) => {

@@ -42,7 +42,9 @@ async function interrupted(
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const tls: TlsMaterial = {
-    ...{ caPem: '', certPem: '', keyPem: '' },
+    caPem: '',
+    certPem: '',
+    keyPem: '',
     identity: { commonName: 'chaos-0', organizations: [] },
   };
   const [result, progress]: [string[], string[]] = [[], []];
@@ -50,7 +52,8 @@ async function interrupted(
   const work = async () => {
     const chaos = contextOf('chaos-0');
     await serveWire(chaos, {
-      ...{ address: { host: 'chaos-0', port: 1 }, tls },
+      address: { host: 'chaos-0', port: 1 },
+      tls,
       services: [
         {
           unary: {
@@ -76,8 +79,16 @@ async function interrupted(
     const context = contextOf('cli');
     await context.world.disk.writeFileAtomic('/kubeconfig', kubeconfig);
     const host: CommandHost = {
-      ...{ node: '', root: '/', cliEntry: '', pid: 1, uid: 0, env: {}, childEnv: {} },
-      ...{ version: '', dataDirectory: '', example: () => '' },
+      node: '',
+      root: '/',
+      cliEntry: '',
+      pid: 1,
+      uid: 0,
+      env: {},
+      childEnv: {},
+      version: '',
+      dataDirectory: '',
+      example: () => '',
       platform: 'linux',
       readStdin: async () => new Uint8Array(0),
       readLine: async () => undefined,

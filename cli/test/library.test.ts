@@ -33,8 +33,12 @@ function call(
     const sent = request(
       cluster.url + path,
       {
-        ...{ method, ca: cluster.caPem, agent: false, headers: { 'content-type': 'application/json' } },
-        ...{ cert: decode(user?.certData), key: decode(user?.keyData) },
+        method,
+        ca: cluster.caPem,
+        agent: false,
+        headers: { 'content-type': 'application/json' },
+        cert: decode(user?.certData),
+        key: decode(user?.keyData),
       },
       (response) => {
         text(response)

@@ -21,8 +21,12 @@ t.test('the output file of a component is limited, and contains the reason for i
   writeFileSync(entry, talks);
   const component = new ManagedProcess(
     {
-      ...{ world: { ...real, timers }, log: silentTelemetry(real, 'cli', 'supervisor').log, env: {} },
-      ...{ node: process.execPath, root: folder, logDirectory: folder },
+      world: { ...real, timers },
+      log: silentTelemetry(real, 'cli', 'supervisor').log,
+      env: {},
+      node: process.execPath,
+      root: folder,
+      logDirectory: folder,
     },
     {
       name: 'talkative-0',
@@ -57,14 +61,20 @@ t.test('a component reports that it is ready, and waiting callers get an answer 
   const reported = () => [reportedStatus(component)];
   let answers = false;
   const status = async () => ({
-    ...{ ready: answers, api: '' },
+    ready: answers,
+    api: '',
     components: reported().map((status) => ({ ...status, ready: answers })),
   });
   const progress = createProgress(timers, reported, status, '');
   const component = new ManagedProcess(
     {
-      ...{ world, log: silentTelemetry(world, 'cli', 'supervisor').log, env: {}, changed: progress.changed },
-      ...{ node: process.execPath, root: folder, logDirectory: folder },
+      world,
+      log: silentTelemetry(world, 'cli', 'supervisor').log,
+      env: {},
+      changed: progress.changed,
+      node: process.execPath,
+      root: folder,
+      logDirectory: folder,
     },
     {
       name: 'reporting-0',

@@ -41,10 +41,19 @@ t.test('--data and --name work at every place, but not among the arguments of ku
   t.same(clusterOptionsFirst(['down', '--data=/x', '--wipe']), ['--data=/x', 'down', '--wipe']);
   t.same(clusterOptionsFirst(['kubectl', 'get', '--name', 'a']), ['kubectl', 'get', '--name', 'a']);
   t.same(clusterOptionsFirst(['--name', 'a', 'kubectl', 'run', '--data', 'b']), [
-    ...['--name', 'a', 'kubectl', 'run', '--data', 'b'],
+    '--name',
+    'a',
+    'kubectl',
+    'run',
+    '--data',
+    'b',
   ]);
   t.same(clusterOptionsFirst(['status', '--data']), ['--data', 'status']);
   t.same(clusterOptionsFirst(['trace', '--from', 'kubectl', '--name', 'a']), [
-    ...['--name', 'a', 'trace', '--from', 'kubectl'],
+    '--name',
+    'a',
+    'trace',
+    '--from',
+    'kubectl',
   ]);
 });

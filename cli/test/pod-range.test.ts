@@ -6,7 +6,11 @@ import { type ClusterOptions, defaultPort } from '../src/topology.js';
 
 const real = createRealWorld({ host: 'pod-range-test' });
 const cluster: ClusterOptions = {
-  ...{ port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data', runtime: 'namespace' },
+  port: defaultPort,
+  nodes: 2,
+  hollowNodes: 0,
+  dataDirectory: '/data',
+  runtime: 'namespace',
 };
 
 /** A machine whose interfaces have the first addresses of pod ranges. */
@@ -16,7 +20,11 @@ function machineWith(devices: readonly string[]): World {
   );
   const stdout = new TextEncoder().encode(lines.join('\n'));
   const run: World['processes']['run'] = async () => ({
-    ...{ exitCode: 0, signal: null, stdout, stderr: new Uint8Array(), timedOut: false },
+    exitCode: 0,
+    signal: null,
+    stdout,
+    stderr: new Uint8Array(),
+    timedOut: false,
   });
   return { ...real, processes: { ...real.processes, run } };
 }

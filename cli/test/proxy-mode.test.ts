@@ -6,8 +6,12 @@ import { type ClusterOptions, components, defaultPort } from '../src/topology.js
 
 const world = createRealWorld({ host: 'proxy-mode-test' });
 const cluster: ClusterOptions = {
-  ...{ port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' },
-  ...{ runtime: 'namespace', proxyMode: 'nftables' },
+  port: defaultPort,
+  nodes: 1,
+  hollowNodes: 0,
+  dataDirectory: '/data',
+  runtime: 'namespace',
+  proxyMode: 'nftables',
 };
 
 t.test('kube-proxy gets the mode, and the next start remembers it', async (t) => {

@@ -17,7 +17,13 @@ const startedAtMs = Date.UTC(2026, 0, 1, 12);
 const message = (t: number, from: string, to: string, kind: string): RecordingEntry => ({
   t,
   message: {
-    ...{ timeMs: startedAtMs + t, direction: 'send', from, to, kind, key: 'term 3', bytes: 60 },
+    timeMs: startedAtMs + t,
+    direction: 'send',
+    from,
+    to,
+    kind,
+    key: 'term 3',
+    bytes: 60,
     trace: undefined,
   },
 });
@@ -25,8 +31,15 @@ const member = (t: number, role: string): RecordingEntry => ({
   t,
   raft: [
     {
-      ...{ name: 'etcd-raft-1', role, term: 3, vote: '', leader: '', commitIndex: 1 },
-      ...{ appliedIndex: 1, lastIndex: 1, firstIndex: 1 },
+      name: 'etcd-raft-1',
+      role,
+      term: 3,
+      vote: '',
+      leader: '',
+      commitIndex: 1,
+      appliedIndex: 1,
+      lastIndex: 1,
+      firstIndex: 1,
     },
   ],
 });

@@ -69,8 +69,10 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
   // Cluster DNS has one port number for both protocols.
   const dns = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
   t.same(addressKeys(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
-    ...['127.0.0.1:30053/UDP', '127.160.0.1:53/UDP'],
-    ...['127.0.0.1:30053', '127.160.0.1:53'],
+    '127.0.0.1:30053/UDP',
+    '127.160.0.1:53/UDP',
+    '127.0.0.1:30053',
+    '127.160.0.1:53',
   ]);
 });
 

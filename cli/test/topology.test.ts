@@ -72,7 +72,8 @@ t.test('with both IP families, nodes and Services have ranges of each', async (t
 t.test('status shows the values of running components, and dashes for others', async (t) => {
   const common = {
     ...({ kind: 'etcd-raft', ready: true, restarts: 0, address: 'h:1' } as const),
-    ...{ lastError: null, certificateExpired: null },
+    lastError: null,
+    certificateExpired: null,
   };
   const lines = statusTable(terminal, [
     { ...common, name: 'a', state: 'running', role: 'leader', pid: 7, memoryBytes: 2 ** 20 },

@@ -8,8 +8,14 @@ import { Merger } from '../src/commands/trace.js';
 import { objectOfKind } from '../src/named-object.js';
 
 const record = (n: number): MessageRecord => ({
-  ...{ timeMs: n, direction: 'send', from: 'apiserver-0', to: 'etcd-raft-0', kind: 'store.txn' },
-  ...{ key: `key-${n}`, bytes: 1, trace: undefined },
+  timeMs: n,
+  direction: 'send',
+  from: 'apiserver-0',
+  to: 'etcd-raft-0',
+  kind: 'store.txn',
+  key: `key-${n}`,
+  bytes: 1,
+  trace: undefined,
 });
 
 function shown(follow: boolean, limit: number): string[] {
@@ -69,21 +75,23 @@ t.test(
     const routine = new RoutineMessages();
     for (const each of [lease, pod]) routine.observe(each);
     for (const each of [
-      ...[
-        lease,
-        message('Heartbeat', 'term 2'),
-        message('GET /readyz', ''),
-        message('watch leases MODIFIED', 'Lease/x'),
-      ],
-      ...[message('PUT', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler')],
-      ...[message('AppendEntries', 'term 2 idx 7..7', 1_020), message('Commit', 'term 2 commit 7', 1_090)],
+      lease,
+      message('Heartbeat', 'term 2'),
+      message('GET /readyz', ''),
+      message('watch leases MODIFIED', 'Lease/x'),
+      message('PUT', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler'),
+      message('AppendEntries', 'term 2 idx 7..7', 1_020),
+      message('Commit', 'term 2 commit 7', 1_090),
       message('dns AAAA', 'web.default.svc.cluster.local NODATA'),
     ])
       t.ok(routine.isRoutine(each), `${each.kind} ${each.key}`);
     for (const each of [
-      ...[pod, message('AppendEntries', 'term 2 idx 8..8', 5_010), message('PreVote', 'term 3', 1_010)],
+      pod,
+      message('AppendEntries', 'term 2 idx 8..8', 5_010),
+      message('PreVote', 'term 3', 1_010),
       message('AppendEntries', 'term 3 idx 9..9', 9_000),
-      ...[message('dns A', 'web.default.svc.cluster.local NOERROR'), message('dns AAAA', 'web NXDOMAIN')],
+      message('dns A', 'web.default.svc.cluster.local NOERROR'),
+      message('dns AAAA', 'web NXDOMAIN'),
       message('store.watch', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1 and 2 more'),
     ])
       t.notOk(routine.isRoutine(each), `${each.kind} ${each.key}`);

@@ -20,10 +20,18 @@ function span(
 ): SpanRecord {
   const spanId = (n: number) => (n === 0 ? '' : n.toString(16).padStart(16, '0'));
   return {
-    ...{ traceId, spanId: spanId(id), parentSpanId: spanId(cause), name, kind: 'internal' },
-    ...{ component: instance.replace(/-\d$/, ''), instance, startMs: at + startMs, endMs: at + endMs },
-    ...{ attributes: about === undefined ? attributes : { 'k8s.object': about, ...attributes } },
-    ...{ links: [], error: '' },
+    traceId,
+    spanId: spanId(id),
+    parentSpanId: spanId(cause),
+    name,
+    kind: 'internal',
+    component: instance.replace(/-\d$/, ''),
+    instance,
+    startMs: at + startMs,
+    endMs: at + endMs,
+    attributes: about === undefined ? attributes : { 'k8s.object': about, ...attributes },
+    links: [],
+    error: '',
   };
 }
 
@@ -78,8 +86,10 @@ t.test(
         ...original,
         ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
       })),
-      ...[raft(10, 2, 'etcd-raft-0', 'leader'), raft(11, 2, 'etcd-raft-1', 'follower')],
-      ...[raft(12, 8, 'etcd-raft-0', 'leader'), raft(13, 8, 'etcd-raft-1', 'follower')],
+      raft(10, 2, 'etcd-raft-0', 'leader'),
+      raft(11, 2, 'etcd-raft-1', 'follower'),
+      raft(12, 8, 'etcd-raft-0', 'leader'),
+      raft(13, 8, 'etcd-raft-1', 'follower'),
       { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflict },
     ].map((original) => ({
       ...original,
@@ -109,11 +119,15 @@ t.test('revisions of an object: when, who, what changed and the cause', async (t
   const entry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
   const states: StoredState[] = [
     {
-      ...{ revision: 7, version: 1, trace: write(2) },
+      revision: 7,
+      version: 1,
+      trace: write(2),
       object: { metadata: { name: 'web', managedFields: [entry('kubectl')] } },
     },
     {
-      ...{ revision: 9, version: 2, trace: write(8) },
+      revision: 9,
+      version: 2,
+      trace: write(8),
       object: {
         metadata: { name: 'web', managedFields: [entry('kubectl'), entry('kubelet')] },
         status: { phase: 'Running' },
@@ -132,7 +146,7 @@ t.test('revisions of an object: when, who, what changed and the cause', async (t
 t.test('a filter without results shows which values would have some', async (t) => {
   const passing = new PassingMessages();
   const message = (from: string, to: string, kind: string) =>
-    passing.add({ ...{ from, to, kind, key: '', bytes: 1, timeMs: 1 }, direction: 'send', trace: undefined });
+    passing.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });
   t.equal(passing.hint({}), 'no component has sent anything');
   message('etcd-raft-0', 'etcd-raft-1', 'AppendEntries');
   message('apiserver-0', 'etcd-raft-1', 'store.txn');
@@ -151,12 +165,10 @@ t.test('a filter without results shows which values would have some', async (t) 
 
 t.test('for an object, the latest revision with a known trace is explained', async (t) => {
   const state = (revision: number, spanId: string, flags: string): StoredState => ({
-    ...{
-      revision,
-      version: revision,
-      object: {},
-      trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
-    },
+    revision,
+    version: revision,
+    object: {},
+    trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
   const lines = (...states: readonly StoredState[]) => wayToRevision(terminal, states, spans).join('\n');
   t.match(lines(state(7, '8', '01')), /^How revision 7 came to be(?!.*Later revisions)/s);

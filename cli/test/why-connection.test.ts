@@ -51,8 +51,10 @@ const shop: Ingress = {
   },
 };
 const classNamed = (name: string, controller: string): IngressClass => ({
-  ...{ apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass' },
-  ...{ metadata: { name }, spec: { controller } },
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'IngressClass',
+  metadata: { name },
+  spec: { controller },
 });
 const world: ConnectionWorld = {
   ingresses: [shop],

@@ -54,7 +54,8 @@ export function webhook(lab: Lab, hook: Hook): object {
       return { apiGroups: [group], apiVersions: [version], operations, resources: [plural.join('/')] };
     }),
     namespaceSelector: { matchLabels: { lab: lab.id } },
-    ...{ sideEffects: 'None', admissionReviewVersions: ['v1'] },
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
     ...more,
   };
 }

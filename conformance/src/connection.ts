@@ -74,7 +74,9 @@ export class Connection {
     await config.applyToHTTPSOptions(options);
     const { ca, cert, key, rejectUnauthorized, servername, auth } = options;
     const tls = {
-      ...{ ca, cert, key },
+      ca,
+      cert,
+      key,
       ...(rejectUnauthorized === undefined ? {} : { rejectUnauthorized }),
       ...(servername === undefined ? {} : { servername }),
     };
@@ -92,7 +94,9 @@ export class Connection {
     const text = Buffer.concat(chunks).toString();
     const { statusCode: code = 0, headers } = answer;
     return {
-      ...{ code, headers, text },
+      code,
+      headers,
+      text,
       // Not parsed before it is used: /openapi/v2 has megabytes.
       get body() {
         return parsed(text);

@@ -33,13 +33,13 @@ export function definition(
   return {
     metadata: { name: `${plural}.${group}`, labels: { lab: lab.id } },
     spec: {
-      ...{
-        group,
-        scope: 'Namespaced',
-        names: { plural, singular: plural.slice(0, -1), kind, listKind: `${kind}List` },
-      },
+      group,
+      scope: 'Namespaced',
+      names: { plural, singular: plural.slice(0, -1), kind, listKind: `${kind}List` },
       versions: versions.map(({ schema = anything, ...version }, index) => ({
-        ...{ served: true, storage: index === 0, schema: { openAPIV3Schema: schema } },
+        served: true,
+        storage: index === 0,
+        schema: { openAPIV3Schema: schema },
         ...version,
       })),
       ...spec,

@@ -203,13 +203,21 @@ export const samples: Readonly<Record<string, Omit<Sample, 'plural'>>> = {
   'events.events.k8s.io': {
     draft: ({ id }: Lab) => ({
       eventTime: '2026-01-02T03:04:05.000006Z',
-      ...{ reportingController: 'example.com/lab', reportingInstance: 'lab-0', action: 'Do', reason: 'Done' },
-      ...{ type: 'Normal', note: 'first', regarding: { kind: 'Pod', name: 'none', namespace: id } },
+      reportingController: 'example.com/lab',
+      reportingInstance: 'lab-0',
+      action: 'Do',
+      reason: 'Done',
+      type: 'Normal',
+      note: 'first',
+      regarding: { kind: 'Pod', name: 'none', namespace: id },
     }),
   },
   events: {
     draft: ({ id }: Lab) => ({
-      ...{ type: 'Normal', reason: 'Done', message: 'first', source: { component: 'lab' } },
+      type: 'Normal',
+      reason: 'Done',
+      message: 'first',
+      source: { component: 'lab' },
       involvedObject: { kind: 'Pod', name: 'none', namespace: id },
     }),
   },

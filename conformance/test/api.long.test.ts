@@ -17,7 +17,9 @@ t.test('behaviours that need only the API agree with docs/conformance.md', async
   const chosen = behaviours.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
   const facts = await factsOf(connection, { slow: false });
   const outcomes = await runBehaviours(connection, facts, chosen, {
-    ...{ jobs: 4, runId: 'test', report: () => undefined },
+    jobs: 4,
+    runId: 'test',
+    report: () => undefined,
     isKnown: ({ area, title }) =>
       record.some((row) => row.area === area && row.title === title && row.state === 'fails'),
   });

@@ -5,7 +5,11 @@ import { countsByArea, readRecord, recordText, regressions } from '../src/record
 import { afterRetry } from '../src/run.js';
 
 const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
-  ...{ area: 'apps', title, state, note, tookMs: 0 },
+  area: 'apps',
+  title,
+  state,
+  note,
+  tookMs: 0,
 });
 
 t.test('a record is read as it was written', async (t) => {

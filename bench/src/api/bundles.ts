@@ -37,10 +37,13 @@ export const bundles: readonly Bundle[] = [
       { name: 'clusterpolicy', nodes: 3_000, versions: ['v1', 'v2beta1'] },
       { name: 'policy', nodes: 3_000, versions: ['v1', 'v2beta1'] },
       ...['cleanuppolicy', 'clustercleanuppolicy'].map((name) => ({
-        ...{ name, nodes: 450, versions: ['v2', 'v2beta1'] },
+        name,
+        nodes: 450,
+        versions: ['v2', 'v2beta1'],
       })),
       ...['exception', 'mutating', 'validating', 'generating', 'deleting', 'imagevalidating'].map((name) => ({
-        ...{ name, nodes: 500 },
+        name,
+        nodes: 500,
       })),
       ...['report', 'clusterreport', 'ephemeralreport', 'updaterequest'].map((name) => ({
         name,
@@ -84,17 +87,23 @@ function definition(size: DefinitionSize, group: string): CustomResourceDefiniti
     kind: 'CustomResourceDefinition',
     metadata: { name: `${plural}.${group}`, labels: { 'app.kubernetes.io/part-of': 'bundle' } },
     spec: {
-      ...{ group, scope: 'Namespaced' },
+      group,
+      scope: 'Namespaced',
       names: { kind: `${name[0]?.toUpperCase()}${name.slice(1)}`, plural, singular: name },
       versions: versions.map((version, at) => ({
-        ...{ name: version, served: true, storage: at === 0, subresources: { status: {} } },
+        name: version,
+        served: true,
+        storage: at === 0,
+        subresources: { status: {} },
         additionalPrinterColumns: [{ name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' }],
         schema: {
           openAPIV3Schema: {
             type: 'object',
             required: ['spec'],
             properties: {
-              ...{ apiVersion: { type: 'string' }, kind: { type: 'string' }, metadata: { type: 'object' } },
+              apiVersion: { type: 'string' },
+              kind: { type: 'string' },
+              metadata: { type: 'object' },
               spec: isDescribed ? object(nodes) : undescribed(object(nodes)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
@@ -242,7 +251,9 @@ function other(name: string, at: number, configMapBytes: number): object {
     }
     case 2:
       return {
-        ...{ apiVersion: 'v1', kind: 'Service', metadata },
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata,
         spec: { selector: labels, ports: [{ port: 80, targetPort: 8_080 }] },
       };
     default: {

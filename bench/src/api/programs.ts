@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { allocatorSettings, memoryFlags, ownAllocatorSettings } from 'kubelab/process-settings';
+import { flagArgs } from '../flags.js';
 
 const storePort = 19_510;
 /** The wire port of kubelab's apiserver, or etcd's port for other members. */
@@ -32,21 +33,37 @@ export function kubelabPrograms(options: {
   const component = (kind: 'etcd-raft' | 'apiserver', file: string, flags: readonly string[]): Program => ({
     command: process.execPath,
     args: [
-      ...['--use-openssl-ca', ...memoryFlags(kind)],
+      '--use-openssl-ca',
+      ...memoryFlags(kind),
       ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter(Boolean),
-      ...[file, '--name', `${kind}-0`, '--ca-file', pki('ca.crt')],
-      ...['--cert-file', pki(`${kind}-0.crt`), '--key-file', pki(`${kind}-0.key`), ...flags],
+      file,
+      ...flagArgs({
+        '--name': `${kind}-0`,
+        '--ca-file': pki('ca.crt'),
+        '--cert-file': pki(`${kind}-0.crt`),
+        '--key-file': pki(`${kind}-0.key`),
+      }),
+      ...flags,
     ],
     env: { ...allocatorSettings, ...ownAllocatorSettings(kind), ...process.env },
   });
   return {
-    store: component('etcd-raft', join(root, 'dist/etcd-raft.mjs'), [
-      ...['--listen', address(storePort), '--data-dir', join(directory, 'store')],
-      ...['--initial-cluster', `etcd-raft-0=${address(storePort)}`],
-    ]),
+    store: component(
+      'etcd-raft',
+      join(root, 'dist/etcd-raft.mjs'),
+      flagArgs({
+        '--listen': address(storePort),
+        '--data-dir': join(directory, 'store'),
+        '--initial-cluster': `etcd-raft-0=${address(storePort)}`,
+      }),
+    ),
     apiserver: component('apiserver', main, [
-      ...['--listen', address(sparePort), '--secure-listen', address(httpsPort)],
-      ...['--etcd-servers', address(storePort), '--advertise-address', address(httpsPort)],
+      ...flagArgs({
+        '--listen': address(sparePort),
+        '--secure-listen': address(httpsPort),
+        '--etcd-servers': address(storePort),
+        '--advertise-address': address(httpsPort),
+      }),
       ...args,
     ]),
   };
@@ -64,25 +81,40 @@ export function kubernetesPrograms(options: {
   const clientUrl = `https://${address(storePort)}`;
   const peerUrl = `http://${address(sparePort)}`;
   const storeArgs = [
-    ...['--data-dir', join(options.directory, 'store'), '--initial-cluster', `default=${peerUrl}`],
-    ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-    ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-    ...['--cert-file', pki('etcd-raft-0.crt'), '--key-file', pki('etcd-raft-0.key')],
-    ...['--trusted-ca-file', pki('ca.crt'), '--client-cert-auth'],
+    ...flagArgs({
+      '--data-dir': join(options.directory, 'store'),
+      '--initial-cluster': `default=${peerUrl}`,
+      '--listen-client-urls': clientUrl,
+      '--advertise-client-urls': clientUrl,
+      '--listen-peer-urls': peerUrl,
+      '--initial-advertise-peer-urls': peerUrl,
+      '--cert-file': pki('etcd-raft-0.crt'),
+      '--key-file': pki('etcd-raft-0.key'),
+      '--trusted-ca-file': pki('ca.crt'),
+    }),
+    '--client-cert-auth',
   ];
   const [certificate, key] = [pki('apiserver-0.crt'), pki('apiserver-0.key')];
-  const apiserverArgs = [
-    ...['--bind-address', '127.0.0.1', '--secure-port', String(httpsPort)],
+  const apiserverArgs = flagArgs({
+    '--bind-address': '127.0.0.1',
+    '--secure-port': String(httpsPort),
     // The Service `kubernetes` may not have a loopback address as its endpoint.
-    ...['--advertise-address', '127.0.0.1', '--endpoint-reconciler-type', 'none'],
-    ...['--tls-cert-file', certificate, '--tls-private-key-file', key, '--client-ca-file', pki('ca.crt')],
-    ...['--etcd-servers', clientUrl, '--etcd-cafile', pki('ca.crt')],
-    ...['--etcd-certfile', certificate, '--etcd-keyfile', key],
-    ...['--service-account-key-file', pki('sa.pub'), '--service-account-signing-key-file', pki('sa.key')],
-    ...['--service-account-issuer', 'https://kubernetes.default.svc.cluster.local'],
-    ...['--service-cluster-ip-range', '10.96.0.0/16', '--authorization-mode', 'Node,RBAC'],
-    ...['--enable-admission-plugins', 'NodeRestriction'],
-  ];
+    '--advertise-address': '127.0.0.1',
+    '--endpoint-reconciler-type': 'none',
+    '--tls-cert-file': certificate,
+    '--tls-private-key-file': key,
+    '--client-ca-file': pki('ca.crt'),
+    '--etcd-servers': clientUrl,
+    '--etcd-cafile': pki('ca.crt'),
+    '--etcd-certfile': certificate,
+    '--etcd-keyfile': key,
+    '--service-account-key-file': pki('sa.pub'),
+    '--service-account-signing-key-file': pki('sa.key'),
+    '--service-account-issuer': 'https://kubernetes.default.svc.cluster.local',
+    '--service-cluster-ip-range': '10.96.0.0/16',
+    '--authorization-mode': 'Node,RBAC',
+    '--enable-admission-plugins': 'NodeRestriction',
+  });
   return {
     store: { command: 'etcd', args: storeArgs, env: process.env },
     apiserver: { command: options.kubeApiserver, args: apiserverArgs, env: process.env },

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
+import { flagArgs } from '../flags.js';
 import { type Answer, HttpClient } from './http-client.js';
 import { httpsPort, kubelabPrograms, kubernetesPrograms, type Program } from './programs.js';
 
@@ -94,11 +95,13 @@ export class ApiCluster {
   async kubectl(...args: readonly string[]): Promise<void> {
     const { directory } = this.#options;
     const pki = (file: string) => join(directory, 'pki', file);
-    const flags = [
-      ...['--server', `https://127.0.0.1:${httpsPort}`, '--certificate-authority', pki('ca.crt')],
-      ...['--client-certificate', pki('driver.crt'), '--client-key', pki('driver.key')],
-      ...['--cache-dir', join(directory, 'kubectl')],
-    ];
+    const flags = flagArgs({
+      '--server': `https://127.0.0.1:${httpsPort}`,
+      '--certificate-authority': pki('ca.crt'),
+      '--client-certificate': pki('driver.crt'),
+      '--client-key': pki('driver.key'),
+      '--cache-dir': join(directory, 'kubectl'),
+    });
     await promisify(execFile)('kubectl', [...flags, ...args]);
   }
 

@@ -123,7 +123,10 @@ async function measure(access: Access, options: LoadOptions): Promise<Figures> {
     const [loadAverage = 0] = loadavg();
     for (const child of busy) child.kill('SIGKILL');
     return {
-      ...{ loadAverage, requests: took.length, failed: failures.length, slowestMs: Math.max(...took) },
+      loadAverage,
+      requests: took.length,
+      failed: failures.length,
+      slowestMs: Math.max(...took),
       ...(await alarms(api, before)),
       failures: failures.slice(0, 5),
     };
@@ -137,19 +140,23 @@ async function measure(access: Access, options: LoadOptions): Promise<Figures> {
 async function deploy(api: Api): Promise<string> {
   const labels = { app: 'web' };
   const container = {
-    ...{ name: 'echo', image: 'kubelab/echo', ports: [{ name: 'http', containerPort: 8080 }] },
+    name: 'echo',
+    image: 'kubelab/echo',
+    ports: [{ name: 'http', containerPort: 8080 }],
     readinessProbe: { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 5, timeoutSeconds: 10 },
   };
   await api.call('POST', '/apis/apps/v1/namespaces/default/deployments', {
     metadata: { name: 'web' },
     spec: {
-      ...{ replicas, selector: { matchLabels: labels } },
+      replicas,
+      selector: { matchLabels: labels },
       template: { metadata: { labels }, spec: { containers: [container] } },
     },
   });
   const spec = { selector: labels, ports: [{ port: 80, targetPort: 8080 }] };
   const service = await api.call('POST', '/api/v1/namespaces/default/services', {
-    ...{ metadata: { name: 'web' }, spec },
+    metadata: { name: 'web' },
+    spec,
   });
   const untilMs = performance.now() + podsTimeoutMs;
   while ((await readyPods(api)).length < replicas) {

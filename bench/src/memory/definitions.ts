@@ -26,10 +26,15 @@ function definition(index: number, bytes: number): CustomResourceDefinition {
     kind: 'CustomResourceDefinition',
     metadata: { name: `${names.plural}.${group}` },
     spec: {
-      ...{ group, names, scope: 'Namespaced' },
+      group,
+      names,
+      scope: 'Namespaced',
       versions: [
         {
-          ...{ name: 'v1', served: true, storage: true, subresources: { status: {} } },
+          name: 'v1',
+          served: true,
+          storage: true,
+          subresources: { status: {} },
           schema: {
             openAPIV3Schema: {
               type: 'object',

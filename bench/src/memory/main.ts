@@ -33,7 +33,9 @@ interface Row {
 export async function benchDefinitions({ root, json }: { root: string; json: boolean }): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const cluster = await ApiCluster.create({
-    ...{ root, directory, main: join(root, 'dist/apiserver.mjs') },
+    root,
+    directory,
+    main: join(root, 'dist/apiserver.mjs'),
     args: ['--etcd-compaction-interval', `${compactionIntervalMs}ms`],
   });
   const rows: Row[] = [];

@@ -61,7 +61,9 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
       const turns = await measureInTurns(servers.proxies, row, options.rounds * options.seconds);
       const of = (value: (turn: Turn) => number) => median(turns.map(value));
       results.push({
-        ...{ name: row.name, unit: row.unit, goal: row.goal },
+        name: row.name,
+        unit: row.unit,
+        goal: row.goal,
         haproxy: of(({ haproxy }) => haproxy.rate),
         kubeProxy: of(({ kubeProxy }) => kubeProxy.rate),
         ratio: of(({ haproxy, kubeProxy }) => kubeProxy.rate / haproxy.rate),

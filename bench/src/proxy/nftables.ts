@@ -78,7 +78,8 @@ export async function benchNftables(
           nftables: await measure(serviceIp, row),
         });
       results.push({
-        ...{ name: row.name, unit: row.unit },
+        name: row.name,
+        unit: row.unit,
         haproxy: median(samples.map(({ haproxy }) => haproxy)),
         nftables: median(samples.map(({ nftables }) => nftables)),
         ratio: median(samples.map(({ haproxy, nftables }) => nftables / haproxy)),
@@ -153,22 +154,32 @@ async function applyRules(enter: readonly string[]): Promise<void> {
   const world = { ...real, processes: { ...real.processes, run: inside } };
   const telemetry = silentTelemetry(real, 'kube-proxy', 'bench');
   const services = new NodeServices({
-    ...{ world, telemetry, network: 'interface', nodes: () => [] },
-    ...{ nodeName: 'node-1', nodeIp },
+    world,
+    telemetry,
+    network: 'interface',
+    nodes: () => [],
+    nodeName: 'node-1',
+    nodeIp,
   });
   const metadata = { name: 'web', namespace: 'default' };
   const service: Service = {
-    ...{ apiVersion: 'v1', kind: 'Service', metadata },
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata,
     spec: { clusterIP: serviceIp, ports: [{ port: 80 }] },
   };
   const slice: EndpointSlice = {
-    ...{ apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', addressType: 'IPv4' },
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    addressType: 'IPv4',
     metadata: { ...metadata, labels: { 'kubernetes.io/service-name': 'web' } },
     endpoints: [{ addresses: [serverIp], nodeName: 'node-1' }],
     ports: [{ name: '', port: 80 }],
   };
   const node: Node = {
-    ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } },
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'node-1' },
     spec: { podCIDR: '10.94.1.0/24' },
   };
   await services.apply({ services: [service], slices: [slice] }, { node, hostPorts: [] });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { allocatorSettings, memoryFlags } from 'kubelab/process-settings';
+import { flagArgs } from '../flags.js';
 
 const startTimeoutMs = 10_000;
 /** Clock ticks per second in /proc (USER_HZ): 100 on every Linux system that Node.js supports. */
@@ -134,10 +135,17 @@ async function endpointArgs({ root, directory, debug, from, to }: EndpointOption
     { name, commonName: name, organizations: [groups.operators], hosts: ['127.0.0.1'] },
   ]);
   return [
-    ...[...nodeFlags, join(root, 'dist/endpoint.mjs'), '--name', name, '--listen', `127.0.0.1:${debug}`],
-    ...['--ca-file', join(pki, 'ca.crt'), '--cert-file', join(pki, `${name}.crt`)],
-    ...['--key-file', join(pki, `${name}.key`), '--log-file', join(directory, 'endpoint.log')],
-    ...['--forward', `127.0.0.1:${from}=127.0.0.1:${to}`],
+    ...nodeFlags,
+    join(root, 'dist/endpoint.mjs'),
+    ...flagArgs({
+      '--name': name,
+      '--listen': `127.0.0.1:${debug}`,
+      '--ca-file': join(pki, 'ca.crt'),
+      '--cert-file': join(pki, `${name}.crt`),
+      '--key-file': join(pki, `${name}.key`),
+      '--log-file': join(directory, 'endpoint.log'),
+      '--forward': `127.0.0.1:${from}=127.0.0.1:${to}`,
+    }),
   ];
 }
 

@@ -2,6 +2,7 @@ import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_proces
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { flagArgs } from '../flags.js';
 import type { Job, JobReport } from './job.js';
 
 const run = promisify(execFile);
@@ -79,7 +80,9 @@ export abstract class BenchCluster {
     const file = join(this.directory, 'saved.db');
     const connection = [
       `--endpoints=https://${this.etcdEndpoint(0)}`,
-      ...[`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`],
+      `--cacert=${caFile}`,
+      `--cert=${certFile}`,
+      `--key=${keyFile}`,
     ];
     const startedMs = performance.now();
     await run('etcdctl', [...connection, 'snapshot', 'save', file], {
@@ -146,11 +149,20 @@ export class KubelabCluster extends BenchCluster {
       '--max-semi-space-size=8', // `kubelab up` uses 4, to save memory.
       ...nodeFlags(),
       join(this.#root, 'dist/etcd-raft.mjs'),
-      ...['--name', name, '--listen', this.endpoint(member), '--data-dir', join(this.directory, name)],
-      ...['--ca-file', tls.caFile, '--cert-file', tls.certFile, '--key-file', tls.keyFile],
-      ...['--initial-cluster', cluster, '--election-timeout', '1000', '--heartbeat-interval', '100'],
-      ...['--backend', this.#backend, '--quota-backend-bytes', '8000000000'],
-      ...['--listen-client', this.etcdEndpoint(member)],
+      ...flagArgs({
+        '--name': name,
+        '--listen': this.endpoint(member),
+        '--data-dir': join(this.directory, name),
+        '--ca-file': tls.caFile,
+        '--cert-file': tls.certFile,
+        '--key-file': tls.keyFile,
+        '--initial-cluster': cluster,
+        '--election-timeout': '1000',
+        '--heartbeat-interval': '100',
+        '--backend': this.#backend,
+        '--quota-backend-bytes': '8000000000',
+        '--listen-client': this.etcdEndpoint(member),
+      }),
     ];
   }
 
@@ -202,12 +214,28 @@ export class EtcdCluster extends BenchCluster {
     const cluster = members.map((other) => `m${other}=${peer(other)}`).join(',');
     return [
       'etcd',
-      ...['--name', name, '--data-dir', join(this.directory, name), '--quota-backend-bytes', '8000000000'],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...['--listen-peer-urls', peer(member), '--initial-advertise-peer-urls', peer(member)],
-      ...['--initial-cluster', cluster, '--logger', 'zap', '--log-outputs', 'stderr', '--log-level', 'info'],
-      ...['--trusted-ca-file', caFile, '--cert-file', certFile, '--key-file', keyFile, '--client-cert-auth'],
-      ...['--peer-trusted-ca-file', caFile, '--peer-cert-file', certFile, '--peer-key-file', keyFile],
+      ...flagArgs({
+        '--name': name,
+        '--data-dir': join(this.directory, name),
+        '--quota-backend-bytes': '8000000000',
+        '--listen-client-urls': client,
+        '--advertise-client-urls': client,
+        '--listen-peer-urls': peer(member),
+        '--initial-advertise-peer-urls': peer(member),
+        '--initial-cluster': cluster,
+        '--logger': 'zap',
+        '--log-outputs': 'stderr',
+        '--log-level': 'info',
+        '--trusted-ca-file': caFile,
+        '--cert-file': certFile,
+        '--key-file': keyFile,
+      }),
+      '--client-cert-auth',
+      ...flagArgs({
+        '--peer-trusted-ca-file': caFile,
+        '--peer-cert-file': certFile,
+        '--peer-key-file': keyFile,
+      }),
       '--peer-client-cert-auth',
     ];
   }

@@ -62,7 +62,12 @@ function rate(
     goal,
     measure: async (cluster, { seconds }) => {
       const job = {
-        ...{ operation, clients, connections, seconds, valueBytes, keys: keyCount },
+        operation,
+        clients,
+        connections,
+        seconds,
+        valueBytes,
+        keys: keyCount,
         warmUpSeconds: warmUpSeconds + connections * warmUpSecondsPerConnection,
       };
       const { operations, seconds: took, p50Ms, p99Ms } = await cluster.job(job);
@@ -123,8 +128,13 @@ export const failoverRow: Row = {
 /** Writes `count` keys with values of `valueBytes`. */
 export async function fill(cluster: BenchCluster, count: number): Promise<void> {
   await cluster.job({
-    ...{ operation: 'fill', clients: 20, connections: 4, warmUpSeconds: 0, seconds: 0 },
-    ...{ valueBytes, keys: count },
+    operation: 'fill',
+    clients: 20,
+    connections: 4,
+    warmUpSeconds: 0,
+    seconds: 0,
+    valueBytes,
+    keys: count,
   });
 }
 
@@ -132,8 +142,13 @@ export async function fill(cluster: BenchCluster, count: number): Promise<void> 
 async function restartMs(cluster: BenchCluster): Promise<number> {
   await cluster.stop();
   const written = cluster.job({
-    ...{ operation: 'untilWritten', clients: 1, connections: 1, warmUpSeconds: 0, seconds: 0 },
-    ...{ valueBytes: 1, keys: 1 },
+    operation: 'untilWritten',
+    clients: 1,
+    connections: 1,
+    warmUpSeconds: 0,
+    seconds: 0,
+    valueBytes: 1,
+    keys: 1,
   });
   // Wait until the driver has started, so that its own start is not measured.
   await sleep(driverStartMs);
@@ -169,7 +184,8 @@ export function sizeRows(count: number): readonly Row[] {
   };
   const puts = rate(`put with ${text} keys, 100 on 10`, 4, 'put', 100, 10);
   const put: Row = {
-    ...{ ...puts, rounds: 1 },
+    ...puts,
+    rounds: 1,
     measure: (cluster) => puts.measure(cluster, { seconds: imageSeconds }),
   };
   return [restart, memory, snapshot, put];

@@ -152,8 +152,10 @@ function report(
       all.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
     const cpuSeconds = of('cpuSeconds');
     return {
-      ...{ residentBytes: of('residentBytes'), proportionalBytes: of('proportionalBytes') },
-      ...{ ownBytes: of('ownBytes'), cpuSeconds },
+      residentBytes: of('residentBytes'),
+      proportionalBytes: of('proportionalBytes'),
+      ownBytes: of('ownBytes'),
+      cpuSeconds,
     };
   };
   const cpus = (key: 'idle' | 'loaded') =>

@@ -145,7 +145,9 @@ function linkOf(words: readonly string[], options: FaultOptions): object {
   const [from, to] = joined.map((name) => name.replace('active_', 'active '));
   const { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder } = options;
   return {
-    ...{ kind: 'link', from, to },
+    kind: 'link',
+    from,
+    to,
     ...given({ delay, jitter, bandwidth, lossRate: loss, duplicateRate: duplicate, reorderRate: reorder }),
     ...given({ messages: drop ?? messages }),
     ...(drop !== undefined || block === true ? { blocked: true } : {}),

@@ -100,7 +100,8 @@ export function nothingToDo(action: ControlAction, { name, before }: Controlled)
 /** Returns how to undo the action, or undefined if nothing has to be undone. */
 export function undoOf({ action, wholeNode }: ControlRequest, names: readonly string[]): string | undefined {
   const inverses: Partial<Record<ControlAction, ControlAction>> = {
-    ...{ pause: 'resume', stop: 'start' },
+    pause: 'resume',
+    stop: 'start',
     ...(wholeNode ? { kill: 'start' } : {}),
   };
   const inverse = inverses[action];

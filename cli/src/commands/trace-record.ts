@@ -222,8 +222,13 @@ class Recorder {
     if (isRecord(head) && typeof head.id === 'string' && typeof head.injectedAtMs === 'number') {
       const { id, fault, text, origin, state, injectedAtMs, healedAtMs, error, report } = head;
       const record = {
-        ...{ id, fault, injectedAtMs, report },
-        ...{ text: String(text), origin: String(origin), state: String(state) },
+        id,
+        fault,
+        injectedAtMs,
+        report,
+        text: String(text),
+        origin: String(origin),
+        state: String(state),
         ...(typeof healedAtMs === 'number' ? { healedAtMs } : {}),
         ...(typeof error === 'string' ? { error } : {}),
       };

@@ -80,7 +80,9 @@ function startHere(host: CommandHost, cluster: ClusterOptions, tls: TlsMaterial)
   const { world, node, root, childEnv: env } = host;
   const { log } = context.telemetry;
   return startSupervisor({
-    ...{ cluster, tls, context },
+    cluster,
+    tls,
+    context,
     host: { world, node, root, env, logDirectory: paths.logs, log },
   });
 }
@@ -138,23 +140,26 @@ export async function upDetached(
   const child = await world.processes.spawn({
     command: host.node,
     args: [
-      ...[
-        ...supervisorFlags,
-        host.cliEntry,
-        'up',
-        '--prepared',
-        '--port',
-        String(port),
-        '--data',
-        dataDirectory,
-      ],
-      ...['--hollow-nodes', String(hollowNodes), '--runtime', cluster.runtime ?? 'process'],
-      ...['--ip-families', cluster.ipFamilies ?? 'ipv4'],
+      ...supervisorFlags,
+      host.cliEntry,
+      'up',
+      '--prepared',
+      '--port',
+      String(port),
+      '--data',
+      dataDirectory,
+      '--hollow-nodes',
+      String(hollowNodes),
+      '--runtime',
+      cluster.runtime ?? 'process',
+      '--ip-families',
+      cluster.ipFamilies ?? 'ipv4',
       ...(endpoint === undefined ? [] : ['--container-runtime-endpoint', endpoint]),
       ...(schedulerConfig === undefined ? [] : ['--scheduler-config', schedulerConfig]),
       ...(dnsUpstream === undefined ? [] : ['--dns-upstream', dnsUpstream]),
       ...(proxyMode === undefined ? [] : ['--proxy-mode', proxyMode]),
-      ...['--advertise-address', cluster.advertiseAddress ?? 'none'],
+      '--advertise-address',
+      cluster.advertiseAddress ?? 'none',
       ...tuningArguments(cluster),
       ...(cluster.ociRuntime === undefined ? [] : ['--oci-runtime', cluster.ociRuntime]),
       ...(cluster.placement === undefined ? [] : ['--placement', cluster.placement]),

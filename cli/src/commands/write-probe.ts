@@ -48,8 +48,11 @@ export class WriteProbe {
     this.#isStopping = true;
     await this.#running;
     return {
-      ...{ count: this.#count, failed: this.#failed, repeated: this.#repeated },
-      ...{ longestMs: this.#longestMs, lost: await this.#isLost() },
+      count: this.#count,
+      failed: this.#failed,
+      repeated: this.#repeated,
+      longestMs: this.#longestMs,
+      lost: await this.#isLost(),
     };
   }
 

@@ -63,7 +63,12 @@ export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): 
   const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, fits));
   if (found !== undefined) return found;
   throw new ApiError({
-    ...{ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code: 404, reason: 'NotFound' },
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    code: 404,
+    reason: 'NotFound',
     message: `no matches for kind "${kind}" in version "${apiVersion}"; crds takes definitions`,
   });
 }

@@ -123,7 +123,12 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
     await prepare(started, tools, controls, objects);
     return withInternals(internals, {
-      ...{ name: options.name, url: server, kubeconfig, caPem: credentials.caPem, kubeconfigFor, stop },
+      name: options.name,
+      url: server,
+      kubeconfig,
+      caPem: credentials.caPem,
+      kubeconfigFor,
+      stop,
       setPodRules: async (rules) => whileRunning().setPodRules(rules),
       dashboardLink: async () => whileRunning().dashboardLink(),
       inject: async (fault) => whileRunning().faults.inject(fault),
@@ -169,7 +174,8 @@ async function startControlPlane(starting: Starting): Promise<Internals & { read
           credentials.named('system:kube-controller-manager'),
         ),
         ...common,
-        ...{ controllers: options.controllers, tokenKey: starting.tokenKeys.signingKey },
+        controllers: options.controllers,
+        tokenKey: starting.tokenKeys.signingKey,
         signer: credentials.authority,
         nodeMonitorGraceMs: nodeMonitorGraceMsDefault,
         localVolumeDir: `${starting.directory}/volumes`,

@@ -43,7 +43,10 @@ export function startDnsServer({
 }: NodeOptions): Promise<RunningDns> {
   return startDns(world, {
     ...componentOf('dns', 'dns-0', credentials.named('kubelab:dns')),
-    ...{ apiservers: [apiserver], clusterDomain, clusterIp: subnet.dnsService, peers: {} },
+    apiservers: [apiserver],
+    clusterDomain,
+    clusterIp: subnet.dnsService,
+    peers: {},
     dnsListen: { host: '127.0.0.1', port: 0 },
     upstreams: { resolvConf: '/etc/resolv.conf' },
   });
@@ -62,11 +65,15 @@ export async function startNode(
   const kubelet = await startKubelet(world, {
     ...componentOf('kubelet', nodeName, credentials.named(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
     ...common,
-    ...{ podCidr: subnet.podCidr(index), dataDirectory, imageDirectory, containerRestartBackoffMs },
+    podCidr: subnet.podCidr(index),
+    dataDirectory,
+    imageDirectory,
+    containerRestartBackoffMs,
     localVolumeDirectory: `${options.directory}/volumes`,
     diskDirectory: `${options.directory}/volumes/disks`,
     clusterDns: {
-      ...{ servers: [subnet.dnsService], domain: clusterDomain },
+      servers: [subnet.dnsService],
+      domain: clusterDomain,
       endpoints: [`${options.dns.dnsAddress.host}:${options.dns.dnsAddress.port}`],
     },
   });

@@ -28,7 +28,8 @@ export async function runInside(host: CommandHost, dataDirectory: string): Promi
   const { cluster: stored, tls } = known;
   const cluster = {
     ...stored,
-    ...{ egressSocket: egressSocketOf(dataDirectory), cgroupRoot: await groupOfPods() },
+    egressSocket: egressSocketOf(dataDirectory),
+    cgroupRoot: await groupOfPods(),
   };
   const paths = clusterPaths(dataDirectory);
   const context = host.wireContext('supervisor', paths.supervisorLog);

@@ -25,9 +25,18 @@ export async function scopeFor({ name, id }: User): Promise<Scope> {
   if (!(await exists(`/var/lib/systemd/linger/${name}`)))
     return { launcher: [], until: "you run 'loginctl enable-linger' and start the cluster again" };
   const launcher = [
-    ...['env', `XDG_RUNTIME_DIR=/run/user/${id}`, 'systemd-run', '--user', '--scope', '--quiet', '--collect'],
+    'env',
+    `XDG_RUNTIME_DIR=/run/user/${id}`,
+    'systemd-run',
+    '--user',
+    '--scope',
+    '--quiet',
+    '--collect',
+    '--property=Delegate=yes',
     // Each pod has a limit of its own for processes.
-    ...['--property=Delegate=yes', '--property=TasksMax=infinity', '--description=kubelab', '--'],
+    '--property=TasksMax=infinity',
+    '--description=kubelab',
+    '--',
   ];
   const [program = '', ...args] = launcher;
   try {

@@ -25,9 +25,8 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
   ],
   pasta: (pid, placement) => {
     const pasta = [
-      ...['pasta', '--foreground', '--quiet', '--config-net', '--ns-ifname', 'tap0', '--no-map-gw'],
-      ...['--address', '10.0.2.100', '--netmask', '24', '--gateway', '10.0.2.2'],
-      ...['-t', 'none', '-u', 'none', '-T', 'none', '-U', 'none'],
+      ...'pasta --foreground --quiet --config-net --ns-ifname tap0 --no-map-gw'.split(' '),
+      ...'--address 10.0.2.100 --netmask 24 --gateway 10.0.2.2 -t none -u none -T none -U none'.split(' '),
       // Otherwise root's pasta becomes the user nobody, who may not enter the namespaces.
       ...(process.getuid?.() === 0 ? ['--runas', '0'] : []),
     ];

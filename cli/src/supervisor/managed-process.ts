@@ -140,7 +140,10 @@ export class ManagedProcess {
           ? []
           : ['--import', `${root}/sim/dist/src/planted/member-main.js`]),
         ...memoryFlags(this.spec.kind),
-        ...[this.spec.entry, ...this.spec.args, '--notification-fd', '3'],
+        this.spec.entry,
+        ...this.spec.args,
+        '--notification-fd',
+        '3',
       ],
       env: environmentOf(this.spec.kind, env),
       workingDirectory: root,

@@ -131,7 +131,9 @@ export async function claimAddresses(
   const address = subnetClaimAddress(subnetOf(port));
   try {
     return await world.network.listen({
-      ...{ address, tls, messageBytesMax: 1024 },
+      address,
+      tls,
+      messageBytesMax: 1024,
       accept: (connection) => connection.close(1001, ''),
     });
   } catch (error) {
@@ -149,8 +151,12 @@ export async function claimAddresses(
 export async function requireOwnPodRange(world: World, cluster: ClusterOptions): Promise<void> {
   const { podRange } = networkOf(cluster);
   const { stdout } = await world.processes.run({
-    ...{ command: 'ip', args: ['-o', '-4', 'addr', 'show', 'to', podRange] },
-    ...{ env: { PATH: systemPath }, workingDirectory: '/', timeoutMs: 10_000, outputBytesMax: 64 * 1_024 },
+    command: 'ip',
+    args: ['-o', '-4', 'addr', 'show', 'to', podRange],
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+    timeoutMs: 10_000,
+    outputBytesMax: 64 * 1_024,
   });
   // `7: kl-1234abcd    inet 10.64.1.1/32 scope global kl-1234abcd ...`
   const devices = new TextDecoder().decode(stdout).match(/(?<=^\d+: )kl-\w+/gm) ?? [];

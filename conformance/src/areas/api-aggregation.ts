@@ -16,9 +16,9 @@ const resources = [{ name: 'flunders', singularName: 'flunder', namespaced: true
 const answers = {
   GET: (name) => name ? flunders.get(name) : { ...head, kind: 'FlunderList', metadata: {}, items: [...flunders.values()] },
   POST: (_, body, user) => {
-    const one = { ...head, ...body, user };
-    flunders.set(body.metadata.name, one);
-    return one;
+    const flunder = { ...head, ...body, user };
+    flunders.set(body.metadata.name, flunder);
+    return flunder;
   },
   DELETE: (name) => { name ? flunders.delete(name) : flunders.clear(); return { apiVersion: 'v1', kind: 'Status', status: 'Success' }; },
 };
@@ -45,7 +45,9 @@ async function startApiServer(lab: Lab, group: string): Promise<string> {
   await startPod(lab, {
     name: 'flunders',
     container: {
-      ...{ image: 'node:22-alpine', command: undefined, args: ['-e', program] },
+      image: 'node:22-alpine',
+      command: undefined,
+      args: ['-e', program],
       env: env.map(([name, value]) => ({ name, value })),
       readinessProbe: { tcpSocket: { port: 8_443 }, periodSeconds: 1 },
     },
@@ -66,7 +68,10 @@ export const aggregation: readonly Behaviour[] = [
       await lab.create('apiservices', {
         metadata: { name: `v1.${group}` },
         spec: {
-          ...{ group, version: 'v1', service, caBundle },
+          group,
+          version: 'v1',
+          service,
+          caBundle,
           groupPriorityMinimum: 2_000,
           versionPriority: 200,
         },

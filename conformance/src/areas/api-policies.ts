@@ -68,7 +68,9 @@ function webhook(lab: Lab, matchConditions: object[]): Draft {
           { apiGroups: ['example.com'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['none'] },
         ],
         namespaceSelector: { matchLabels: { lab: lab.id } },
-        ...{ sideEffects: 'None', admissionReviewVersions: ['v1'], matchConditions },
+        sideEffects: 'None',
+        admissionReviewVersions: ['v1'],
+        matchConditions,
       },
     ],
   };

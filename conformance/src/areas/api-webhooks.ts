@@ -266,7 +266,7 @@ function conversion(lab: Lab): object {
     const { uid, desiredAPIVersion, objects } = Object(Object(review).request);
     const convert = ({ size, spec, ...rest }: { size?: string; spec?: { size: string } }) => ({
       ...rest,
-      ...{ apiVersion: desiredAPIVersion },
+      apiVersion: desiredAPIVersion,
       ...(desiredAPIVersion.endsWith('/v2')
         ? { spec: { size: size ?? spec?.size } }
         : { size: size ?? spec?.size }),

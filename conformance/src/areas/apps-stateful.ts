@@ -13,7 +13,9 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, r
 const gated = {
   containers: [
     {
-      ...{ name: 'main', image: busybox, command: ['sleep', '3600'] },
+      name: 'main',
+      image: busybox,
+      command: ['sleep', '3600'],
       readinessProbe: {
         exec: { command: ['test', '-e', '/lab/ready'] },
         periodSeconds: 1,

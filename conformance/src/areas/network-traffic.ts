@@ -100,7 +100,8 @@ async function twoProtocols(lab: Lab): Promise<void> {
   await startPod(lab, {
     name: 'both',
     container: {
-      ...{ ...node, env: [{ name: 'NAME', value: 'both' }] },
+      ...node,
+      env: [{ name: 'NAME', value: 'both' }],
       args: ['-e', `${echo}require('http').createServer((_, answer) => answer.end('both')).listen(8080);`],
     },
   });
@@ -140,7 +141,9 @@ async function namedPorts(lab: Lab): Promise<void> {
 /** Asks at the node port of each node, and checks sessionAffinity there. */
 async function nodePorts(lab: Lab): Promise<void> {
   const made = await service(lab, {
-    ...{ type: 'NodePort', selector: { app: 'web' }, sessionAffinity: 'ClientIP' },
+    type: 'NodePort',
+    selector: { app: 'web' },
+    sessionAffinity: 'ClientIP',
     ports: [{ port: 80, targetPort: 8_080 }],
   });
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);

@@ -44,10 +44,14 @@ export async function startServer(
   port?: object,
 ): Promise<Thing> {
   await startPod(lab, {
-    ...{ name, spec },
+    name,
+    spec,
     metadata: { name, labels },
     container: {
-      ...{ image: 'node:22-alpine', command: undefined, args: ['-e', server], ports: portsWith(port) },
+      image: 'node:22-alpine',
+      command: undefined,
+      args: ['-e', server],
+      ports: portsWith(port),
       env: [{ name: 'NAME', value: name }],
       readinessProbe: { httpGet: { port: 8_080, path: '/' }, periodSeconds: 1 },
     },
@@ -169,8 +173,9 @@ const endpoints: readonly Behaviour[] = [
 
 const forwarded = (name: string, ip: unknown, port: number) => ({
   ports: [{ name, port }],
-  ...{ metadata: { name, labels: { [sliceLabel]: 'web' } }, addressType: 'IPv4' },
-  ...{ endpoints: [{ addresses: [ip], conditions: { ready: true } }] },
+  metadata: { name, labels: { [sliceLabel]: 'web' } },
+  addressType: 'IPv4',
+  endpoints: [{ addresses: [ip], conditions: { ready: true } }],
 });
 
 /** Two slices made by hand lead the two ports of a Service to these pods. */

@@ -85,8 +85,10 @@ function amount(name: string, resource: string): object {
 const downward: readonly Behaviour[] = [
   check("variables have the container's resources", async (lab) => {
     const env = [
-      ...[amount('CPU_LIMIT', 'limits.cpu'), amount('MEMORY_LIMIT', 'limits.memory')],
-      ...[amount('CPU_REQUEST', 'requests.cpu'), amount('MEMORY_REQUEST', 'requests.memory')],
+      amount('CPU_LIMIT', 'limits.cpu'),
+      amount('MEMORY_LIMIT', 'limits.memory'),
+      amount('CPU_REQUEST', 'requests.cpu'),
+      amount('MEMORY_REQUEST', 'requests.memory'),
     ];
     const memory = [`MEMORY_LIMIT=${64 * megabyte}`, `MEMORY_REQUEST=${32 * megabyte}`];
     await environment(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
@@ -137,13 +139,13 @@ const downward: readonly Behaviour[] = [
     // Kubelets hear of a Service a little later than clients.
     await lab.sleep(1_000);
     await environment(lab, {}, [
-      ...[
-        `FOOSERVICE_SERVICE_HOST=${ip}`,
-        'FOOSERVICE_SERVICE_PORT=8765',
-        `FOOSERVICE_PORT=tcp://${ip}:8765`,
-      ],
-      ...[`FOOSERVICE_PORT_8765_TCP=tcp://${ip}:8765`, 'FOOSERVICE_PORT_8765_TCP_PROTO=tcp'],
-      ...['FOOSERVICE_PORT_8765_TCP_PORT=8765', `FOOSERVICE_PORT_8765_TCP_ADDR=${ip}`],
+      `FOOSERVICE_SERVICE_HOST=${ip}`,
+      'FOOSERVICE_SERVICE_PORT=8765',
+      `FOOSERVICE_PORT=tcp://${ip}:8765`,
+      `FOOSERVICE_PORT_8765_TCP=tcp://${ip}:8765`,
+      'FOOSERVICE_PORT_8765_TCP_PROTO=tcp',
+      'FOOSERVICE_PORT_8765_TCP_PORT=8765',
+      `FOOSERVICE_PORT_8765_TCP_ADDR=${ip}`,
     ]);
   }),
 ];

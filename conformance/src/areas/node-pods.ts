@@ -198,11 +198,9 @@ function restarted(lab: Lab, container: object, count = 1): Promise<Thing> {
 }
 
 const web = (probe: object, script: string) => ({
-  ...{
-    image: 'node:22-alpine',
-    command: undefined,
-    args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
-  },
+  image: 'node:22-alpine',
+  command: undefined,
+  args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
   livenessProbe: { ...quick, initialDelaySeconds: 1, ...probe },
 });
 /** The probe starts when the server is up, however long that takes. */

@@ -134,7 +134,9 @@ export const faultDefinition = {
     },
     versions: [
       {
-        ...{ name: faultVersion, served: true, storage: true },
+        name: faultVersion,
+        served: true,
+        storage: true,
         subresources: { status: {} },
         additionalPrinterColumns: [
           column('Kind', '.spec.kind'),

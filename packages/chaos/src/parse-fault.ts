@@ -154,7 +154,9 @@ function parseDns(fields: Fields): Fault {
       `must be one of ${dnsAnswers.join(', ')}, unless there is a delay`,
     );
   return {
-    ...{ kind: 'dns', target, ...delay },
+    kind: 'dns',
+    target,
+    ...delay,
     ...(answer === undefined ? {} : { answer }),
     ...(names === undefined ? {} : { names: names.map((name) => name.toLowerCase().replace(/\.$/, '')) }),
   };

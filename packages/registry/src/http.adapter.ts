@@ -79,7 +79,10 @@ export function createHttp(options: HttpOptions): Http {
       return responseOf(
         requestHttp({
           ...common,
-          ...{ agent: plain, host: proxy.hostname, port: portOf(proxy), path: url.href },
+          agent: plain,
+          host: proxy.hostname,
+          port: portOf(proxy),
+          path: url.href,
           headers: { ...headers, host: url.host, ...proxyAuthorization(proxy) },
         }),
       );
@@ -274,7 +277,9 @@ function tunnel(socket: Duplex, { host, port }: Target, headers: Record<string, 
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return new Promise((resolve, reject) => {
     const request = requestHttp({
-      ...{ method: 'CONNECT', path: authority, headers: { ...headers, host: authority } },
+      method: 'CONNECT',
+      path: authority,
+      headers: { ...headers, host: authority },
       createConnection: () => socket,
     });
     request.setTimeout(idleMsMax, () => request.destroy(new Error('the proxy does not answer')));

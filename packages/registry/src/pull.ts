@@ -86,7 +86,10 @@ async function fetchImage(
   wanted.blobs(blobs);
   await fetchBlobs(options, client, blobs);
   const image: StoredImage = {
-    ...{ name, digest: top.digest, manifest, source: 'registry' },
+    name,
+    digest: top.digest,
+    manifest,
+    source: 'registry',
     createdAtMs: world.clock.nowMs(),
   };
   await store.put(image);

@@ -33,8 +33,15 @@ const pathBytesMax = 4096;
 export const shown = (name: string) => JSON.stringify(Buffer.from(name, 'latin1').toString('utf8'));
 
 const typesByFlag: Readonly<Record<string, TarEntryType>> = {
-  ...{ '\0': 'file', '0': 'file', '7': 'file' },
-  ...{ '1': 'link', '2': 'symlink', '3': 'device', '4': 'device', '5': 'directory', '6': 'fifo' },
+  '\0': 'file',
+  '0': 'file',
+  '7': 'file',
+  '1': 'link',
+  '2': 'symlink',
+  '3': 'device',
+  '4': 'device',
+  '5': 'directory',
+  '6': 'fifo',
 };
 
 /**

@@ -110,7 +110,9 @@ export class MockRegistry {
     const { bytes, type } = found;
     const part = bytes.subarray(Number(from ?? 0));
     response.writeHead(from === undefined ? 200 : 206, {
-      ...{ 'content-type': type, 'content-length': part.length, 'docker-content-digest': digestOf(bytes) },
+      'content-type': type,
+      'content-length': part.length,
+      'docker-content-digest': digestOf(bytes),
       ...(from === undefined ? {} : { 'content-range': `bytes ${from}-${bytes.length - 1}/${bytes.length}` }),
     });
     response.end(request.method === 'HEAD' ? undefined : part);

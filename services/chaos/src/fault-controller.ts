@@ -111,7 +111,10 @@ export class FaultController {
       if (!defined) return undefined;
       this.#informer.start();
       return runWorkers(this.#queue, (name) => this.#reconcile(name), {
-        ...{ workers, log: telemetry.log, name: 'faults', tracer: telemetry.tracer },
+        workers,
+        log: telemetry.log,
+        name: 'faults',
+        tracer: telemetry.tracer,
       });
     });
   }
@@ -204,7 +207,9 @@ export class FaultController {
     const { record, phase, message } = status;
     const target = targetText(intent.fault);
     await this.#tell(object, {
-      ...{ phase, message, target },
+      phase,
+      message,
+      target,
       ...(record === undefined ? {} : this.#statusOf(record)),
     });
     if (stillDue !== undefined) return { requeueAfterMs: 0 };

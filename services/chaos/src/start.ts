@@ -50,7 +50,12 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   await world.disk.makeDirectory(dataDirectory, { private: true });
   const file = new StateFile(world, dataDirectory);
   const engine = await ChaosEngine.start({
-    ...{ world, log, name, calls, processes, file },
+    world,
+    log,
+    name,
+    calls,
+    processes,
+    file,
     killPods: (fault) => killPods(world, client, fault),
   });
   engine.follow(faultSteps(telemetry.tracer));

@@ -24,7 +24,9 @@ import { StateFile } from '../src/state-file.js';
 
 const port = 1;
 const tls: TlsMaterial = {
-  ...{ caPem: '', certPem: '', keyPem: '' },
+  caPem: '',
+  certPem: '',
+  keyPem: '',
   identity: { commonName: 'kubelab:chaos-0', organizations: ['kubelab:operators'] },
 };
 
@@ -110,7 +112,12 @@ export class SimulatedCluster {
     const links = createLinks();
     const component = { world, links, faults, role, hits: new Map<string, number>() };
     const debug = debugService({
-      ...{ world, name, component: 'test', telemetry, links, worldFaults: faults },
+      world,
+      name,
+      component: 'test',
+      telemetry,
+      links,
+      worldFaults: faults,
       running: () => ({ role: () => component.role, ready: () => true }),
       processInfo: () => ({ pid: 1, memoryBytes: 0 }),
     });
@@ -135,7 +142,12 @@ export class SimulatedCluster {
     const file = new StateFile(world, '/data');
     this.#calls = calls;
     this.#engine = await ChaosEngine.start({
-      ...{ world, log: telemetry.log, name: 'chaos-0', calls, file, processes: this.#processes() },
+      world,
+      log: telemetry.log,
+      name: 'chaos-0',
+      calls,
+      file,
+      processes: this.#processes(),
       killPods: async ({ namespace, name = '' }) => {
         if (name === 'absent') throw new WireError('notFound', 'there is no such pod');
         this.killedPods.push(`${namespace}/${name}`);

@@ -21,27 +21,36 @@ const pod = (ready: boolean): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
-    ...{ name: 'web-1-a', namespace: 'default', labels: { app: 'web' } },
+    name: 'web-1-a',
+    namespace: 'default',
+    labels: { app: 'web' },
     ownerReferences: [
       { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'rs', controller: true },
     ],
   },
   status: {
-    ...{ phase: 'Running', podIP: '127.64.1.9' },
+    phase: 'Running',
+    podIP: '127.64.1.9',
     conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
   },
 });
 const slice = (addresses: string[], addressType = 'IPv4') => ({
-  ...{ apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', addressType },
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  addressType,
   metadata: { name: 'web-x', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
   endpoints: [{ addresses, conditions: { ready: true } }],
 });
 const endpoints = (ips: string[]) => ({
-  ...{ apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'web', namespace: 'default' } },
+  apiVersion: 'v1',
+  kind: 'Endpoints',
+  metadata: { name: 'web', namespace: 'default' },
   subsets: [{ addresses: ips.map((ip) => ({ ip })) }],
 });
 const service = {
-  ...{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'default' } },
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web', namespace: 'default' },
   spec: { selector: { app: 'web' } },
 };
 const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
@@ -70,7 +79,8 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     {
       deployments: [
         deployment({
-          ...{ ...whole, replicas: 2 },
+          ...whole,
+          replicas: 2,
           conditions: [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }],
         }),
       ],

@@ -9,7 +9,9 @@ import { LiveVerdict } from '../src/verdict/live-verdict.js';
 const name = 'etcd-raft-0';
 const address = { host: name, port: 2_380 };
 const tls: TlsMaterial = {
-  ...{ caPem: '', certPem: '', keyPem: '' },
+  caPem: '',
+  certPem: '',
+  keyPem: '',
   identity: { commonName: name, organizations: ['kubelab:etcd-members'] },
 };
 const chaosTls: TlsMaterial = {
@@ -23,12 +25,23 @@ async function startMember(simulation: Simulation): Promise<void> {
   const links = createLinks();
   const processInfo = () => ({ pid: 0, memoryBytes: 0 });
   const debug = debugService({
-    ...{ world, name, component: 'etcd-raft', telemetry, links, processInfo },
+    world,
+    name,
+    component: 'etcd-raft',
+    telemetry,
+    links,
+    processInfo,
     running: () => undefined,
   });
   await startEtcdRaft(world, {
-    ...{ name, telemetry, links, debug, tls, listen: address },
-    ...{ dataDirectory: '/data', initialCluster: { [name]: address } },
+    name,
+    telemetry,
+    links,
+    debug,
+    tls,
+    listen: address,
+    dataDirectory: '/data',
+    initialCluster: { [name]: address },
   });
 }
 
@@ -60,7 +73,10 @@ async function besideStore(
 }
 
 const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
-  ...{ id: 'f1', text: 'kill leader', injectedAtMs, healedAtMs },
+  id: 'f1',
+  text: 'kill leader',
+  injectedAtMs,
+  healedAtMs,
 });
 
 t.test('a write counts as kept only after the store was checked beyond the end of the fault', async (t) => {

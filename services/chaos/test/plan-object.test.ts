@@ -4,14 +4,12 @@ import { type ObjectSituation, planObject } from '../src/plan-object.js';
 
 const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
 const record = (number: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
-  ...{
-    id: `f${number + 1}`,
-    text: 'kill leader',
-    origin: 'object',
-    state,
-    targets: ['etcd-raft-0'],
-    injectedAtMs,
-  },
+  id: `f${number + 1}`,
+  text: 'kill leader',
+  origin: 'object',
+  state,
+  targets: ['etcd-raft-0'],
+  injectedAtMs,
   fault: { kind: 'kill', target: 'leader' },
   object: `u/${number}`,
 });

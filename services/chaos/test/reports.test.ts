@@ -11,8 +11,14 @@ import { ReadinessLog } from '../src/report/readiness-log.js';
 import { reportMeets } from '../src/scenario/evaluate.js';
 
 const healed: FaultRecord = {
-  ...{ id: 'f1', fault: { kind: 'kill', target: 'node-1' }, text: 'kill node-1', targets: ['node-1'] },
-  ...{ origin: 'command', state: 'healed', injectedAtMs: 10, healedAtMs: 50 },
+  id: 'f1',
+  fault: { kind: 'kill', target: 'node-1' },
+  text: 'kill node-1',
+  targets: ['node-1'],
+  origin: 'command',
+  state: 'healed',
+  injectedAtMs: 10,
+  healedAtMs: 50,
 };
 const member = (name: string, role: string, term: number, leader: string) => ({ name, role, term, leader });
 
@@ -138,8 +144,11 @@ t.test('a report contains the measurements between injection and recovery', (t) 
 
 t.test('absent measurements are 0, and running ones have no value and meet no expectation', (t) => {
   const none = {
-    ...{ operations: new OperationLog(), raft: new RaftLog(), watches: new GapLog() },
-    ...{ readiness: new ReadinessLog(), failures: new FailureLog() },
+    operations: new OperationLog(),
+    raft: new RaftLog(),
+    watches: new GapLog(),
+    readiness: new ReadinessLog(),
+    failures: new FailureLog(),
   };
   const wanted = new Map([['ReplicaSet default/web', 2]]);
   const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, wanted };
@@ -184,8 +193,12 @@ t.test(
     for (const revision of [5, 6, 8]) {
       recorder.writes.push({ key: 'k', value: 'v', revision });
       recorder.revisions.push({
-        ...{ client: 'c', what: 'put', calledAtMs: revision * 10, returnedAtMs: revision * 10 + 1 },
-        ...{ revision, changed: true },
+        client: 'c',
+        what: 'put',
+        calledAtMs: revision * 10,
+        returnedAtMs: revision * 10 + 1,
+        revision,
+        changed: true,
       });
     }
     const fates = fatesOfWrites(recorder);

@@ -143,17 +143,13 @@ t.test('steps keep their order and their lines, with the defaults of kubectl', (
   t.same(
     steps.map((step) => [step.do, step.line]),
     [
-      ...[
-        ['apply', 3],
-        ['fault', 4],
-        ['expect', 6],
-        ['expect', 7],
-      ],
-      ...[
-        ['heal', 8],
-        ['delete', 9],
-        ['sleep', 10],
-      ],
+      ['apply', 3],
+      ['fault', 4],
+      ['expect', 6],
+      ['expect', 7],
+      ['heal', 8],
+      ['delete', 9],
+      ['sleep', 10],
     ],
   );
   t.match(steps[0], { objects: [{ metadata: { name: 'a', namespace: 'default' } }] });

@@ -20,7 +20,9 @@ const faultWithHits: FaultRecord = {
 function report(state: VerdictState): VerdictReport {
   const example = 'an event came twice';
   return {
-    ...{ state, sinceMs: 0, controllers: { kinds: 1, converged: true, waitingFor: [] } },
+    state,
+    sinceMs: 0,
+    controllers: { kinds: 1, converged: true, waitingFor: [] },
     store: { operations: 9, unknown: 0, checkedTo: 0, linearizable: true },
     watch: {
       watches: 1,
@@ -64,15 +66,13 @@ async function play(text: string, during: VerdictState, atEnd: VerdictState, ste
   const scenario = parseScenario(text, {});
   const run = new ScenarioRun(
     {
-      ...{
-        world,
-        client,
-        verdict,
-        notReady: async () => [],
-        writeThrough: async () => undefined,
-        get: async () => undefined,
-        silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
-      },
+      world,
+      client,
+      verdict,
+      notReady: async () => [],
+      writeThrough: async () => undefined,
+      get: async () => undefined,
+      silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
       engine: {
         inject: async () => faultWithHits,
         heal: async () => ({ healed: [], notHealed: [] }),

@@ -6,7 +6,9 @@ import { FailureLog } from '../src/report/failure-log.js';
 import { ServiceVerdict, type ServiceVerdictParts } from '../src/verdict/service-verdict.js';
 
 const service: Service = {
-  ...{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'verdict-echo' } },
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'verdict-echo' },
   spec: { ports: [{ port: 80, nodePort: 30_080 }] },
 };
 
@@ -15,7 +17,10 @@ function begin(more: Partial<ServiceVerdictParts> = {}) {
   const nodes = new Set<string>();
   const failures = new FailureLog();
   const verdict = new ServiceVerdict({
-    ...{ world: simulation.world('chaos-0'), namespace: 'verdict', failures, service: () => service },
+    world: simulation.world('chaos-0'),
+    namespace: 'verdict',
+    failures,
+    service: () => service,
     client: new Client({
       // All objects are created successfully.
       request: async ({ body = new TextEncoder().encode('{}') }) => ({ code: 200, headers: {}, body }),

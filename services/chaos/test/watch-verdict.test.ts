@@ -44,7 +44,9 @@ t.test(
     const between = (fromMs: number, toMs: number) => simulation.nowMs >= fromMs && simulation.nowMs < toMs;
     const gaps = new GapLog();
     const verdict = new WatchVerdict({
-      ...{ world: simulation.world('chaos-0'), namespace: 'verdict', gaps },
+      world: simulation.world('chaos-0'),
+      namespace: 'verdict',
+      gaps,
       // The other apiserver responds half a second later.
       transport: apiserver(simulation, () => !between(2_000, 2_500)),
       apiservers: { 'apiserver-0': { host: 'apiserver-0', port: 1 } },

@@ -10,7 +10,9 @@ import { MessageFeed } from '../src/live/message-feed.js';
 import { Viewers } from '../src/live/viewers.js';
 
 const tls: TlsMaterial = {
-  ...{ caPem: '', certPem: '', keyPem: '' },
+  caPem: '',
+  certPem: '',
+  keyPem: '',
   identity: { commonName: 'kubelab:dashboard-0', organizations: ['kubelab:operators'] },
 };
 
@@ -24,7 +26,9 @@ t.test('an apiserver that is silent for a while is reported once; a short delay 
   const address = { host: 'apiserver-0', port: 1 };
   const served = contextOn(simulation, 'apiserver-0');
   const debug = debugService({
-    ...{ ...served, name: 'apiserver-0', component: 'apiserver' },
+    ...served,
+    name: 'apiserver-0',
+    component: 'apiserver',
     running: () => ({ role: () => '', ready: () => true }),
     processInfo: () => ({ pid: 1, memoryBytes: 0 }),
   });

@@ -217,10 +217,15 @@ t.test('the form creates the fault that it shows', async (t) => {
     },
   );
   t.same(faultOf('dns', { ...initial('dns'), names: 'db, web' }), {
-    ...{ kind: 'dns', target: 'dns', answer: 'none', names: ['db', 'web'] },
+    kind: 'dns',
+    target: 'dns',
+    answer: 'none',
+    names: ['db', 'web'],
   });
   t.same(faultOf('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
-    ...{ kind: 'dns', target: 'dns', delayMs: 2_000 },
+    kind: 'dns',
+    target: 'dns',
+    delayMs: 2_000,
   });
   t.same(faultOf('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
   t.same(faultOf('disk', { ...initial('disk'), full: 'true' }), {
@@ -238,8 +243,16 @@ t.test('the form creates the fault that it shows', async (t) => {
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
   const status = (name: string, state: string) => ({
-    ...{ name, state, kind: 'etcd-raft', role: '', ready: true, pid: null, address: name },
-    ...{ restarts: 0, memoryBytes: null, lastError: null },
+    name,
+    state,
+    kind: 'etcd-raft',
+    role: '',
+    ready: true,
+    pid: null,
+    address: name,
+    restarts: 0,
+    memoryBytes: null,
+    lastError: null,
   });
   const playback = new Playback({
     header: {

@@ -31,7 +31,9 @@ async function start() {
   const issued = await issueCertificate(authority, subject, options);
   const sessions = createSessions(world, issued.keyPem);
   const page: Asset = {
-    ...{ type: 'text/html', etag: '"1"', immutable: false },
+    type: 'text/html',
+    etag: '"1"',
+    immutable: false,
     bytes: { identity: Buffer.from('<title>kubelab</title>') },
   };
   const [secure, plain] = [await freePort(), await freePort()];

@@ -39,7 +39,7 @@ import type { ContainerRuntime } from './runtime/cri.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
 import type { OciRuntimeName } from './runtime/namespace/oci-runtimes.js';
 import type { PodNetwork } from './runtime/namespace/pod-network.js';
-import { openRuntime, type RuntimeName } from './runtime/open.js';
+import { type OpenRuntime, openRuntime, type RuntimeName } from './runtime/open.js';
 import type { DnsServers } from './runtime/process/names.js';
 import type { NetworkMode } from './runtime/process/network.js';
 import { readResolvConf } from './runtime/resolv-conf.js';
@@ -111,6 +111,7 @@ export interface KubeletConfig extends ComponentConfig {
   readonly resolvConf?: string;
 }
 
+const noClusterDns = { servers: [], endpoints: [], domain: 'cluster.local' };
 const podsStay: ShutdownPeriods = { shutdownGracePeriodMs: 0, shutdownGracePeriodCriticalPodsMs: 0 };
 /** Time for the rest of stop(), after the shutdown's grace period. */
 const stopMarginMs = 5_000;
@@ -129,13 +130,8 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const { log, tracer } = telemetry;
   const context = { world, telemetry, links };
   const machine = readMachine();
-  const { runtime: name = 'process', serviceCidr = '', resolvConf = '/etc/resolv.conf' } = config;
-  const { clusterDns = { servers: [], endpoints: [], domain: 'cluster.local' } } = config;
-  const dns = { service: clusterDns.servers, endpoints: clusterDns.endpoints };
-  const { runtime, podNetwork, ...runtimeInfo } = await openRuntime({
-    ...{ ...config, world, log, machine, runtime: name, serviceCidr, dns },
-    separateNode: config.network === 'interface' ? nodeName : undefined,
-  });
+  const { resolvConf = '/etc/resolv.conf', clusterDns = noClusterDns } = config;
+  const { runtime, podNetwork, ...runtimeInfo } = await openNodeRuntime(world, config, machine);
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
@@ -213,6 +209,20 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   };
 }
 
+function openNodeRuntime(world: World, config: KubeletConfig, machine: Machine): Promise<OpenRuntime> {
+  const { runtime = 'process', serviceCidr = '', clusterDns = noClusterDns } = config;
+  return openRuntime({
+    ...config,
+    world,
+    log: config.telemetry.log,
+    machine,
+    runtime,
+    serviceCidr,
+    dns: { service: clusterDns.servers, endpoints: clusterDns.endpoints },
+    separateNode: config.network === 'interface' ? config.nodeName : undefined,
+  });
+}
+
 /** Apiservers connect to a kubelet at its node's InternalIP, which may differ from its own address. */
 async function serveAtNodeIp(
   context: WireContext,
@@ -275,7 +285,9 @@ function shutdownOf(parts: {
 }): NodeShutdown {
   const { world, log, runtime, pods, heartbeat, periods } = parts;
   return new NodeShutdown({
-    ...{ world, log, ...periods },
+    world,
+    log,
+    ...periods,
     pods: () => pods.pods(),
     end: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
     running: async (pod) =>

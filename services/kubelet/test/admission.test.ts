@@ -88,7 +88,9 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   t.teardown(() => kubelet.stop());
   const label = (disk: string) =>
     kubelet.api.put('nodes', {
-      ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', labels: { disk } } },
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: 'node-1', labels: { disk } },
     });
   label('slow');
   kubelet.add('one', { nodeSelector: { disk: 'fast' } });
@@ -107,10 +109,16 @@ t.test('running pods stay on their node after a restart of the kubelet', async (
   const kubelet = virtualKubelet(node);
   t.teardown(() => kubelet.stop());
   await kubelet.runtime.RunPodSandbox({
-    ...{ name: 'old', namespace: 'default', uid: 'uid-old', hostNetwork: false, annotations: {} },
+    name: 'old',
+    namespace: 'default',
+    uid: 'uid-old',
+    hostNetwork: false,
+    annotations: {},
   });
   const pod = (name: string): Pod => ({
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', uid: `uid-${name}` } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace: 'default', uid: `uid-${name}` },
     spec: listens({}),
   });
   const admission = new Admission({

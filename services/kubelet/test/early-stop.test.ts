@@ -19,15 +19,18 @@ t.test(
     const { id: sandbox } = await runtime.RunPodSandbox(pod);
     for (let attempt = 0; attempt < 5; attempt += 1) {
       const id = await runtime.CreateContainer(sandbox, {
-        ...{
-          name: 'main',
-          attempt,
-          image: 'busybox',
-          command: ['sleep', '300'],
-          args: [],
-          workingDir: undefined,
-        },
-        ...{ envs: {}, mounts: [], annotations: {}, stdin: false, stdinOnce: false, tty: false },
+        name: 'main',
+        attempt,
+        image: 'busybox',
+        command: ['sleep', '300'],
+        args: [],
+        workingDir: undefined,
+        envs: {},
+        mounts: [],
+        annotations: {},
+        stdin: false,
+        stdinOnce: false,
+        tty: false,
       });
       await runtime.StartContainer(id);
       const startedMs = world.clock.monotonicMs();

@@ -93,7 +93,9 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   });
   for (const name of ['old', 'new'])
     kubelet.api.put('secrets', {
-      ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'default' } },
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace: 'default' },
       data: secret(name),
     });
   const of = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });

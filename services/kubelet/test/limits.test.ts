@@ -48,7 +48,8 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const measured: string[] = [];
   const evicted: string[] = [];
   const manager = new LocalStorageManager({
-    ...{ world, log },
+    world,
+    log,
     pods: () => [free, critical, greedy],
     measure: async ({ metadata }) => {
       measured.push(metadata.name);

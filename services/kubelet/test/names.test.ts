@@ -21,8 +21,15 @@ const servers = { service: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
 function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
   const namespaceOptions = { pid: 'CONTAINER', ipc: 'POD', userns: 'NODE' } as const;
   return {
-    ...{ id: 'u', uid: 'u', name: 'p', namespace: 'shop', hostNetwork: false, annotations: {} },
-    ...{ ip: '127.0.0.1', directory, createdAtMs: 0 },
+    id: 'u',
+    uid: 'u',
+    name: 'p',
+    namespace: 'shop',
+    hostNetwork: false,
+    annotations: {},
+    ip: '127.0.0.1',
+    directory,
+    createdAtMs: 0,
     linux: { hostname: 'p', dnsConfig: config, hostAliases: [], namespaceOptions, sysctls: {} },
   };
 }

@@ -40,7 +40,8 @@ t.test('the privileges of a container have precedence over those of the pod', as
 t.test('references select a manifest of an OCI layout', async (t) => {
   const name = 'org.opencontainers.image.ref.name';
   const of = (digest: string, ref?: string, architecture = 'amd64') => ({
-    ...{ digest, size: 1 },
+    digest,
+    size: 1,
     platform: { os: 'linux', architecture },
     ...(ref === undefined ? {} : { annotations: { [name]: ref } }),
   });
@@ -109,11 +110,17 @@ t.test('a user namespace with a single id is recognised', async (t) => {
 
 t.test('a user namespace needs 65,536 ids for each pod, which follow from its address', async (t) => {
   const pod = (more: object): Pod => ({
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a' },
     spec: { hostUsers: false, containers: [], ...more },
   });
   const config = (more: object, hostNetwork = false) => ({
-    ...{ name: 'a', namespace: 'default', uid: 'a', annotations: {}, hostNetwork },
+    name: 'a',
+    namespace: 'default',
+    uid: 'a',
+    annotations: {},
+    hostNetwork,
     linux: linuxSandbox(pod(more)),
   });
   const all = 2 ** 32 - 1;

@@ -5,7 +5,10 @@ import { world } from './cluster.js';
 
 const shell = (script: string, notices: Notices) =>
   world.processes.spawn({
-    ...{ command: '/bin/sh', args: ['-c', script], env: { PATH: '/usr/bin:/bin' }, workingDirectory: '/' },
+    command: '/bin/sh',
+    args: ['-c', script],
+    env: { PATH: '/usr/bin:/bin' },
+    workingDirectory: '/',
     notice: notices.take,
   });
 

@@ -15,16 +15,19 @@ type Run = `${string} ${number} ${keyof typeof states}` | `${string} ${number} e
 function runOf(text: Run): ContainerStatus {
   const [name = '', attempt = '', state = '', exitCode = '0'] = text.split(' ');
   return {
-    ...{
-      id: text,
-      podSandboxId: 'u',
-      name,
-      attempt: Number(attempt),
-      image: 'x',
-      exitCode: Number(exitCode),
-    },
+    id: text,
+    podSandboxId: 'u',
+    name,
+    attempt: Number(attempt),
+    image: 'x',
+    exitCode: Number(exitCode),
     state: Object.entries(states).find(([word]) => word === state)?.[1] ?? 'CONTAINER_CREATED',
-    ...{ createdAtMs: 0, startedAtMs: 0, finishedAtMs: 0, reason: '', message: '', logPath: '' },
+    createdAtMs: 0,
+    startedAtMs: 0,
+    finishedAtMs: 0,
+    reason: '',
+    message: '',
+    logPath: '',
   };
 }
 const sidecar = (name: string): Container => ({ name, restartPolicy: 'Always' });

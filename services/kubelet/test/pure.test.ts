@@ -40,7 +40,9 @@ t.test('a request for a path below a mount goes to its directory', async (t) => 
 
 t.test('a change that the kubelet itself made causes no further work', async (t) => {
   const pod = (metadata: object, phase = 'Running') => ({
-    ...{ apiVersion: 'v1', kind: 'Pod', status: { phase } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    status: { phase },
     metadata: { name: 'web', resourceVersion: '7', generation: 1, labels: { a: '1' }, ...metadata },
   });
   const old = pod({ resourceVersion: '6' }, 'Pending');

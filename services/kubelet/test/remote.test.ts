@@ -15,17 +15,18 @@ import { serveCri } from './fake-cri.js';
 
 const pod = { uid: 'u', name: 'p', namespace: 'n', hostNetwork: false, annotations: {} };
 const container = {
-  ...{
-    name: 'c',
-    attempt: 0,
-    image: 'i',
-    command: [],
-    args: [],
-    workingDir: undefined,
-    envs: {},
-    mounts: [],
-  },
-  ...{ annotations: {}, stdin: false, stdinOnce: false, tty: false },
+  name: 'c',
+  attempt: 0,
+  image: 'i',
+  command: [],
+  args: [],
+  workingDir: undefined,
+  envs: {},
+  mounts: [],
+  annotations: {},
+  stdin: false,
+  stdinOnce: false,
+  tty: false,
 };
 
 const world = createRealWorld({ host: 'remote-test' });
@@ -60,7 +61,8 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     return;
   }
   const mounts = Object.keys(volume).map((path) => ({
-    ...{ containerPath: `/${path}`, hostPath: `${directory}/volume/${path}` },
+    containerPath: `/${path}`,
+    hostPath: `${directory}/volume/${path}`,
     subPath: { volume: `${directory}/volume`, path },
   }));
   const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Paths of sockets are limited.
@@ -280,8 +282,12 @@ t.test('a full disk loses the images that no container uses, the longest unused 
   const stop = await serveCri(socket, {
     listImages: () => ({
       images: [
-        ...[image('pause', true), image('registry.k8s.io/pause')],
-        ...[image('a'), image('b'), image('c'), image('d')],
+        image('pause', true),
+        image('registry.k8s.io/pause'),
+        image('a'),
+        image('b'),
+        image('c'),
+        image('d'),
       ],
     }),
     // A container of another client of the runtime names its image by a tag.

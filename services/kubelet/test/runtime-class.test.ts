@@ -41,8 +41,10 @@ function apiWith(...names: readonly string[]): PodApi {
   const api = new PodApi();
   for (const name of names)
     api.put('runtimeclasses', {
-      ...{ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass' },
-      ...{ metadata: { name }, handler: name },
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name },
+      handler: name,
     });
   return api;
 }

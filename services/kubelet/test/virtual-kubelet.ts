@@ -101,7 +101,10 @@ export function virtualKubelet(allocatable: Readonly<Record<string, string>> = {
     name: 'test',
   });
   const shutdown = new NodeShutdown({
-    ...{ world, log, shutdownGracePeriodMs: 30_000, shutdownGracePeriodCriticalPodsMs: 10_000 },
+    world,
+    log,
+    shutdownGracePeriodMs: 30_000,
+    shutdownGracePeriodCriticalPodsMs: 10_000,
     pods: () => pods.list(),
     end: (pod, graceMs) => manager.shutDown(pod, graceMs),
     running: async (pod) =>

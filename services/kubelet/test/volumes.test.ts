@@ -121,7 +121,8 @@ t.test('a link that a container left in a volume does not cause deletions elsewh
 t.test('volumes can be mounted inside a ConfigMap volume, also after it has changed', async (t) => {
   const { directory, sources, sandbox } = await setUp(t);
   const at = (name: string, mountPath: string, subPath?: string) => ({
-    ...{ name, mountPath },
+    name,
+    mountPath,
     ...(subPath === undefined ? {} : { subPath }),
   });
   const volumeMounts = [
@@ -132,7 +133,9 @@ t.test('volumes can be mounted inside a ConfigMap volume, also after it has chan
     at('cache', '/etc/application'),
   ];
   const pod: Pod = {
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'default', uid: 'u' } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'default', uid: 'u' },
     spec: {
       containers: [{ name: 'main', volumeMounts }],
       volumes: [

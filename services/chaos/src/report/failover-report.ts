@@ -87,8 +87,12 @@ function electionMs(
 type Seen = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
 
 const unmeasured: Seen = {
-  ...{ lostWrites: null, ambiguousWrites: null, longestSilenceMs: null },
-  ...{ watchResumeGapMs: null, rescheduleMs: null, failedRequests: null },
+  lostWrites: null,
+  ambiguousWrites: null,
+  longestSilenceMs: null,
+  watchResumeGapMs: null,
+  rescheduleMs: null,
+  failedRequests: null,
   text: ['the verdict was off: writes, watches and requests were not measured'],
 };
 

@@ -248,7 +248,13 @@ export class ScenarioRun {
     const { client, verdict, engine, notReady, writeThrough, get, silence, world } = this.#parts;
     const lastId = [...this.#faults.keys()].at(-1);
     return {
-      ...{ client, notReady, writeThrough, get, silence, sinceMs, leaderBefore: this.#leaderBefore },
+      client,
+      notReady,
+      writeThrough,
+      get,
+      silence,
+      sinceMs,
+      leaderBefore: this.#leaderBefore,
       nowMs: () => world.clock.monotonicMs(),
       leader: () => verdict.raft.leader,
       verdict: () => verdict.status(),
@@ -276,7 +282,8 @@ export class ScenarioRun {
     this.#applied.push(object);
     await this.#patiently(() =>
       this.#parts.client.for<KubeObject>(info).patch({ namespace, name }, 'apply', object, {
-        ...{ fieldManager, force: true },
+        fieldManager,
+        force: true,
       }),
     );
   }

@@ -113,7 +113,9 @@ export class LiveVerdict {
     this.#measured = { ...measurements(), raft: this.#measured.raft };
     const { operations, watches, readiness, failures } = this.#measured;
     const store = new StoreVerdict({
-      ...{ world, clients: Math.min(clients, clientsMax), log: operations },
+      world,
+      clients: Math.min(clients, clientsMax),
+      log: operations,
       members: this.#members,
       connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberList, tls }),
     });
@@ -121,7 +123,11 @@ export class LiveVerdict {
     const client = new Client(transport);
     const controllers = new ControllersVerdict({ world, log: telemetry.log, client, readiness });
     const services = new ServiceVerdict({
-      ...{ world, client, failures, namespace: verdictNamespace, request: httpFailure },
+      world,
+      client,
+      failures,
+      namespace: verdictNamespace,
+      request: httpFailure,
       // Other nodes, such as one that joined by kubeadm, need not have a kube-proxy.
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
       service: (key) => controllers.service(key),
@@ -130,7 +136,10 @@ export class LiveVerdict {
       missingKinds: () => this.#missing(neededForServices),
     });
     const watch = new WatchVerdict({
-      ...{ world, transport, gaps: watches, namespace: verdictNamespace },
+      world,
+      transport,
+      gaps: watches,
+      namespace: verdictNamespace,
       apiservers: this.#apiservers,
       connect: (address) => connectApiserver(context, { addresses: [address], tls }),
     });

@@ -122,7 +122,9 @@ export class ServiceVerdict {
         skipped: `this cluster has no ${missing.join(' and no ')}`,
       };
     return {
-      ...{ requests: this.#requests, failed: this.#failed, isWell: this.#isWell },
+      requests: this.#requests,
+      failed: this.#failed,
+      isWell: this.#isWell,
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),
       ...(violationMs === undefined ? {} : { outageMs: Math.round(violationMs) }),
     };
@@ -203,7 +205,10 @@ function namespaceObject(namespace: string): KubeObject {
 /** The pods are spread over nodes, and leave a lost node after seconds instead of minutes. */
 function deployment(namespace: string): Deployment {
   const soon = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map((key) => ({
-    ...{ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 3 },
+    key,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    tolerationSeconds: 3,
   }));
   return {
     apiVersion: 'apps/v1',

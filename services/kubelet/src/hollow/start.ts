@@ -64,7 +64,12 @@ export async function startHollowKubelet(
   const { startDelayMs, capacity, tainted } = config;
   const podsClient = new Client(boundedTransport(transport, podCallsMax));
   const pods = new HollowPods({
-    ...{ ...shared, client: podsClient, events, backoff, nodeIp, startDelayMs },
+    ...shared,
+    client: podsClient,
+    events,
+    backoff,
+    nodeIp,
+    startDelayMs,
     allocatable: { ...capacity },
     tracer: telemetry.tracer,
     onInvalidRules: (configMap, message) => {

@@ -47,7 +47,8 @@ export class Housekeeping {
     this.#eviction = evictionOf(parts);
     this.#images = new ImageCollector(parts);
     this.#localStorage = new LocalStorageManager({
-      ...{ world, log },
+      world,
+      log,
       pods: () => pods.pods(),
       measure: (pod) => localUse(world, runtime, pod),
       evict: (pod, { message, signal }) => {
@@ -106,7 +107,9 @@ async function localUse(world: World, runtime: ContainerRuntime, pod: Pod): Prom
 function evictionOf(parts: HousekeepingParts): EvictionManager {
   const { world, log, thresholds, dataDirectory, pods, stats, metrics } = parts;
   return new EvictionManager({
-    ...{ world, log, thresholds },
+    world,
+    log,
+    thresholds,
     available: async (signal) =>
       signal === 'memory.available' ? readUse().availableMemoryBytes : freeDisk(world, dataDirectory),
     candidates: async () => candidatesOf(pods.pods(), (await stats.snapshot()).pods),

@@ -83,7 +83,11 @@ export class PodManager {
     this.#stopper = new PodStopper({ ...options, event });
     this.#admission = new Admission({ ...options, allocations: this.#allocations });
     this.#containers = new ContainerManager({
-      ...{ ...options, event, starts: this.#starts, stopper: this.#stopper, reporter: this.#reporter },
+      ...options,
+      event,
+      starts: this.#starts,
+      stopper: this.#stopper,
+      reporter: this.#reporter,
       sources: (pod, memory, sandbox) => this.#sources(pod, memory, sandbox),
     });
   }

@@ -45,8 +45,15 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
   const { config, podSandboxId, createdAtMs, startedAtMs, finishedAtMs, exitCode } = file;
   const begun = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
   return {
-    ...{ id, podSandboxId, name: config.name, attempt: config.attempt, image: config.image },
-    ...{ createdAtMs, startedAtMs, finishedAtMs, annotations: config.annotations },
+    id,
+    podSandboxId,
+    name: config.name,
+    attempt: config.attempt,
+    image: config.image,
+    createdAtMs,
+    startedAtMs,
+    finishedAtMs,
+    annotations: config.annotations,
     state: exitCode === undefined ? begun : 'CONTAINER_EXITED',
     exitCode: exitCode ?? 0,
     reason: endReason(file),

@@ -172,8 +172,13 @@ export class Inventory<Sandbox extends KnownSandbox> {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     await world.disk.makeDirectory(this.directory(id));
     await this.save(id, {
-      ...{ config, podSandboxId, createdAtMs: world.clock.nowMs(), startedAtMs: 0, finishedAtMs: 0 },
-      ...{ exitCode: undefined, process: undefined },
+      config,
+      podSandboxId,
+      createdAtMs: world.clock.nowMs(),
+      startedAtMs: 0,
+      finishedAtMs: 0,
+      exitCode: undefined,
+      process: undefined,
     });
     return id;
   }

@@ -161,7 +161,11 @@ async function openBoth(
   const node = { addresses: new PodAddresses(podCidr), logs: new LogWriterProcess({ ...options, nodePath }) };
   const isProcess = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
   const namespace = await NamespaceRuntime.open({
-    ...{ ...options, architecture, nodePath, imageStore, registries },
+    ...options,
+    architecture,
+    nodePath,
+    imageStore,
+    registries,
     shared: { ...node, owns: (sandbox) => !isProcess(sandbox) },
   });
   const processes = await openProcesses({
@@ -193,7 +197,9 @@ function policiesCondition(problem: string | undefined, log: Logger): RuntimeCon
     };
   log.warn({ problem }, 'NetworkPolicies only apply to connections to Services on this node');
   return {
-    ...{ type, status: 'False', reason: 'NoPacketFilter' },
+    type,
+    status: 'False',
+    reason: 'NoPacketFilter',
     message: `NetworkPolicies only apply to connections to Services: ${problem}`,
   };
 }
@@ -202,12 +208,16 @@ function policiesCondition(problem: string | undefined, log: Logger): RuntimeCon
 function limitsCondition(unlimited: string | undefined, log: Logger): RuntimeCondition {
   if (unlimited === undefined)
     return {
-      ...{ type: 'ResourceLimits', status: 'True', reason: 'CgroupsWritable' },
+      type: 'ResourceLimits',
+      status: 'True',
+      reason: 'CgroupsWritable',
       message: "containers' limits of cpu, memory and pids hold",
     };
   log.warn({ unlimited }, 'not all limits of containers have an effect on this node');
   return {
-    ...{ type: 'ResourceLimits', status: 'False', reason: 'CgroupsNotWritable' },
+    type: 'ResourceLimits',
+    status: 'False',
+    reason: 'CgroupsNotWritable',
     message: `not all limits of containers have an effect: ${unlimited}`,
   };
 }

@@ -254,7 +254,9 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
     case 'dns': {
       const answer = dnsAnswers.find((known) => known === textOf('answer'));
       return {
-        ...{ kind, target: textOf('target'), ...numbers({ delayMs: 1 }) },
+        kind,
+        target: textOf('target'),
+        ...numbers({ delayMs: 1 }),
         ...(answer === undefined ? {} : { answer }),
         ...(textOf('names') === '' ? {} : { names: names(textOf('names')) }),
         ...lasting,

@@ -21,7 +21,8 @@ export async function endNamespaceNode(world: World, dataDirectory: string): Pro
   const uids = (await disk.exists(pods)) ? await disk.list(pods) : [];
   await Promise.all(uids.map((uid) => endPod(world, `${pods}/${uid}`)));
   const cgroups = await Cgroups.open({
-    ...{ name: node.cgroup, parent: node.cgroupRoot },
+    name: node.cgroup,
+    parent: node.cgroupRoot,
     sleep: (ms) => world.timers.sleep(ms),
   });
   if (typeof cgroups !== 'string') await cgroups.removeAll();

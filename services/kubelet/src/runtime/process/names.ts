@@ -20,7 +20,14 @@ const probeTimeoutMs = 5_000;
  */
 const script = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
 const privately = (file: string) => [
-  ...['/usr/bin/unshare', '--mount', '--propagation', 'slave', '/bin/sh', '-c', script, file],
+  '/usr/bin/unshare',
+  '--mount',
+  '--propagation',
+  'slave',
+  '/bin/sh',
+  '-c',
+  script,
+  file,
 ];
 
 /**

@@ -108,7 +108,13 @@ export function toContainerConfig(
   return {
     metadata: { name, attempt },
     image: { image },
-    ...{ command, args, workingDir, stdin, stdinOnce, tty, logPath: own.logPath },
+    command,
+    args,
+    workingDir,
+    stdin,
+    stdinOnce,
+    tty,
+    logPath: own.logPath,
     envs: toPairs(envs),
     mounts: own.mounts.map(({ subPath: _subPath, ...mount }) => mount),
     labels: toPairs({

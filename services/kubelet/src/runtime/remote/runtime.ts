@@ -313,11 +313,21 @@ export class RemoteRuntime implements ContainerRuntime {
     if (hasEnded && !isInterrupted && !(await disk.exists(`${directory}/exit`)))
       await writeScratch(this.#options.world, `${directory}/exit`, String(exitCode));
     return {
-      ...{ id, podSandboxId: id.slice(0, id.indexOf('_')), image: container.image?.image ?? '' },
-      ...{ name: container.metadata?.name ?? '', attempt: container.metadata?.attempt ?? 0 },
+      id,
+      podSandboxId: id.slice(0, id.indexOf('_')),
+      image: container.image?.image ?? '',
+      name: container.metadata?.name ?? '',
+      attempt: container.metadata?.attempt ?? 0,
       state: hasEnded ? 'CONTAINER_EXITED' : state,
-      ...{ createdAtMs: toMs(createdAt), startedAtMs: toMs(startedAt), finishedAtMs: toMs(finishedAt) },
-      ...{ exitCode, reason, message, annotations, imageRef, logPath: `${directory}/log` },
+      createdAtMs: toMs(createdAt),
+      startedAtMs: toMs(startedAt),
+      finishedAtMs: toMs(finishedAt),
+      exitCode,
+      reason,
+      message,
+      annotations,
+      imageRef,
+      logPath: `${directory}/log`,
       ...(isInterrupted ? { interrupted: true } : {}),
     };
   }

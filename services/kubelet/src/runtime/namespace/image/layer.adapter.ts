@@ -43,10 +43,17 @@ const reserved = toolsMountPoint.slice(1);
 const extractCommand = [
   ...toolCommand('tar'),
   // Create absolute links unchanged and immediately, because later entries may be located behind them.
-  ...['--extract', '--file=-', '--directory=/', '--absolute-names', '--numeric-owner', '--same-permissions'],
+  '--extract',
+  '--file=-',
+  '--directory=/',
+  '--absolute-names',
+  '--numeric-owner',
+  '--same-permissions',
   // Keep file capabilities, but not trusted.overlay.* and user.overlay.*, which would
   // control the kernel's overlayfs.
-  ...['--xattrs', '--xattrs-include=security.capability', '--xattrs-include=user.*'],
+  '--xattrs',
+  '--xattrs-include=security.capability',
+  '--xattrs-include=user.*',
   '--xattrs-exclude=user.overlay.*',
 ];
 

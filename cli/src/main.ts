@@ -9,7 +9,7 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, DiskError, NetworkError, UserFileError } from '@kubelab/world';
 import type { CommandHost } from './command-host.js';
-import { keepOwner } from './commands/owner.adapter.js';
+import { keepOwner } from './commands/compose/owner.adapter.js';
 import { defaultDataDirectory } from './data-directory.js';
 import { terminalLine, UsageError } from './output.js';
 import { createProgram } from './program.js';

@@ -5,20 +5,20 @@ import { addByHand } from './by-hand/command.js';
 import { type FaultKind, faultKinds } from './check/plan.js';
 import { clusterPaths } from './cluster-file.js';
 import type { CommandHost } from './command-host.js';
-import { addChaos } from './commands/chaos-command.js';
-import { addComposeFile } from './commands/compose-file-command.js';
-import { addCommandsInContainers } from './commands/container-commands.js';
-import type { DashboardOptions } from './commands/dashboard.js';
-import { addHistory } from './commands/history-command.js';
-import { addImages } from './commands/image-command.js';
-import { addIncidents } from './commands/incidents-command.js';
-import { addLogs } from './commands/logs-command.js';
-import { addRoles } from './commands/roles-command.js';
-import { addServices } from './commands/services-command.js';
-import { addTrace } from './commands/trace-command.js';
-import { addUp } from './commands/up-command.js';
-import { addVerdict } from './commands/verdict-command.js';
-import type { WhyOptions } from './commands/why.js';
+import type { DashboardOptions } from './commands/access/dashboard.js';
+import { addServices } from './commands/access/services-command.js';
+import { addUp } from './commands/cluster/up-command.js';
+import { addComposeFile } from './commands/compose/compose-file-command.js';
+import { addCommandsInContainers } from './commands/compose/container-commands.js';
+import { addChaos } from './commands/faults/chaos-command.js';
+import { addVerdict } from './commands/faults/verdict-command.js';
+import { addImages } from './commands/images/image-command.js';
+import { addHistory } from './commands/observe/history-command.js';
+import { addIncidents } from './commands/observe/incidents-command.js';
+import { addLogs } from './commands/observe/logs-command.js';
+import { addRoles } from './commands/observe/roles-command.js';
+import { addTrace } from './commands/trace/trace-command.js';
+import type { WhyOptions } from './commands/why/why.js';
 import {
   clusterOptionsFirst,
   isClusterName,
@@ -71,7 +71,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
     .description('stop the cluster and keep its state')
     .option('--wipe', 'delete its state, too', false)
     .action(async (options: { wipe: boolean }) => {
-      const { down } = await import('./commands/down.js');
+      const { down } = await import('./commands/cluster/down.js');
       await down(host, data(), options);
     });
   program
@@ -79,7 +79,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
     .description('list the clusters of this installation, and which of them run')
     .addOption(outputOption('table'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { listClusters } = await import('./commands/clusters.js');
+      const { listClusters } = await import('./commands/cluster/clusters.js');
       await listClusters(host, data(), output);
     });
   program
@@ -87,7 +87,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
     .description('list all components; exits with 1 while the cluster is not ready')
     .addOption(outputOption('table'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { status } = await import('./commands/status.js');
+      const { status } = await import('./commands/cluster/status.js');
       await withCode(status(host, data(), output));
     });
   addWhich(program, host, data);
@@ -98,7 +98,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
     )
     .addOption(outputOption('text'))
     .action(async ({ output }: { output: 'text' | 'json' }) => {
-      const { doctor } = await import('./commands/doctor.js');
+      const { doctor } = await import('./commands/cluster/doctor.js');
       await withCode(doctor(host, data(), output));
     });
   addControl(program, host, data);
@@ -138,7 +138,7 @@ function addMetrics(program: Command, host: CommandHost, data: () => string): vo
     .description("print a component's metrics in Prometheus' text format")
     .argument('<component>', 'scheduler-0, controller-manager-1, apiserver-0, node-1')
     .action(async (name: string) => {
-      const { metrics } = await import('./commands/metrics.js');
+      const { metrics } = await import('./commands/observe/metrics.js');
       await metrics(host, data(), name);
     });
 }
@@ -167,7 +167,7 @@ async function explained(host: CommandHost, choice: ClusterChoice, cause: unknow
   const isAboutArguments = cause instanceof UsageError && cause.exitCode === 2;
   let error = cause;
   if (hasContainers && !isAboutArguments) {
-    const { withDockerRemedy } = await import('./commands/docker-remedy.js');
+    const { withDockerRemedy } = await import('./commands/compose/docker-remedy.js');
     error = await withDockerRemedy(host, directory, cause);
   }
   if (!(error instanceof UsageError)) return error;
@@ -207,10 +207,10 @@ function addClients(
     )
     .action(async (which: 'kubectl' | 'etcdctl' | 'prometheus') => {
       if (which === 'prometheus') {
-        const { envPrometheus } = await import('./commands/env-prometheus.js');
+        const { envPrometheus } = await import('./commands/access/env-prometheus.js');
         return envPrometheus(host, data());
       }
-      const { env } = await import('./commands/env.js');
+      const { env } = await import('./commands/access/env.js');
       return env(host, data(), which);
     });
   program
@@ -221,7 +221,7 @@ function addClients(
     .passThroughOptions()
     .allowUnknownOption()
     .action(async (args: string[]) => {
-      const { kubectl } = await import('./commands/kubectl.js');
+      const { kubectl } = await import('./commands/access/kubectl.js');
       await withCode(kubectl(host, data(), args));
     });
   program
@@ -231,7 +231,7 @@ function addClients(
     .option('--kubeconfig <file>', 'of a cluster that runs elsewhere')
     .option('--port <port>', 'where its page listens for HTTPS; HTTP is the next', wholeNumber)
     .action(async (options: DashboardOptions) => {
-      const { dashboard } = await import('./commands/dashboard.js');
+      const { dashboard } = await import('./commands/access/dashboard.js');
       await dashboard(host, data(), options);
     });
 }
@@ -263,7 +263,7 @@ function addWhich(program: Command, host: CommandHost, data: () => string): void
     .argument('<target...>', 'leader, active scheduler, active controller-manager, or a kind')
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (words: string[]) => {
-      const { which } = await import('./commands/which.js');
+      const { which } = await import('./commands/faults/which.js');
       await which(host, data(), words.join(' '));
     });
 }
@@ -295,7 +295,7 @@ function addControl(program: Command, host: CommandHost, data: () => string): vo
       .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
       .action(async (words: string[], options: { wholeNode: boolean; wait?: boolean }) => {
         if (words.length === 0) throw new UsageError(withoutComponent(action), 2);
-        const { control } = await import('./commands/control.js');
+        const { control } = await import('./commands/faults/control.js');
         await control(host, data(), { action, name: words.join(' '), ...options });
       });
     if (action === 'kill')
@@ -350,18 +350,18 @@ function addWhy(
       const { to, toNamespace, ...rest } = options;
       const isAboutIngress = pod !== undefined && /^ing(ress(es)?)?\//i.test(pod);
       if (to === undefined && !isAboutIngress) {
-        const { why } = await import('./commands/why.js');
+        const { why } = await import('./commands/why/why.js');
         await withCode(why(host, data(), { ...rest, pod }));
         return;
       }
       if (pod === undefined)
         throw new UsageError('name the pod that connects: kubelab why POD --to TARGET', 2);
-      const { whyConnection } = await import('./commands/why-connection.js');
+      const { whyConnection } = await import('./commands/why/why-connection.js');
       const { namespace, output } = rest;
       const explain = async () => {
         const code = await whyConnection(host, data(), { from: pod, to, toNamespace, namespace, output });
         if (code !== undefined) return code;
-        const { why } = await import('./commands/why.js');
+        const { why } = await import('./commands/why/why.js');
         return why(host, data(), { ...rest, pod });
       };
       await withCode(explain());

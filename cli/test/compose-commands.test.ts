@@ -10,7 +10,7 @@ import t from 'tap';
 import { parse } from 'yaml';
 import { writeCluster } from '../src/cluster-file.js';
 import { chosenCluster, type KnownCluster, knownCluster, preparePki } from '../src/cluster-pki.js';
-import { pathOnMachine } from '../src/commands/env.js';
+import { pathOnMachine } from '../src/commands/access/env.js';
 import { publishedPort } from '../src/containers/published-ports.js';
 import { withOwnCommands, withWrapper } from '../src/data-directory.js';
 import type { TargetGroup } from '../src/prometheus-config.js';

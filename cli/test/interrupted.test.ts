@@ -4,8 +4,8 @@ import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import type { CommandHost } from '../src/command-host.js';
-import { runScenario } from '../src/commands/scenario.js';
-import { verdict } from '../src/commands/verdict.js';
+import { runScenario } from '../src/commands/faults/scenario.js';
+import { verdict } from '../src/commands/faults/verdict.js';
 
 const clean: VerdictReport = {
   state: 'clean',

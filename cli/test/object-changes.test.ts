@@ -1,5 +1,5 @@
 import t from 'tap';
-import { changesOf } from '../src/commands/object-changes.js';
+import { changesOf } from '../src/commands/trace/object-changes.js';
 
 t.test('changes between two states are listed by field, without those of every write', async (t) => {
   const before = {

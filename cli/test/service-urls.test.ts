@@ -1,7 +1,7 @@
 import type { Ingress, Service } from '@kubelab/api';
 import t from 'tap';
-import { serviceUrls } from '../src/commands/service-urls.js';
-import { urlLines } from '../src/commands/services.js';
+import { serviceUrls } from '../src/commands/access/service-urls.js';
+import { urlLines } from '../src/commands/access/services.js';
 
 const service = (name: string, spec: Service['spec'], ip = '', published = ''): Service => ({
   apiVersion: 'v1',

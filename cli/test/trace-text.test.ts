@@ -1,11 +1,11 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { historyLines, historyOf } from '../src/commands/object-history.js';
-import type { StoredState } from '../src/commands/object-states.js';
-import { PassingMessages } from '../src/commands/passing-messages.js';
-import { wayToRevision } from '../src/commands/trace-object.js';
-import { treeLines } from '../src/commands/trace-spans.js';
-import { lastEffect, wayLines, wayTo } from '../src/commands/trace-way.js';
+import { historyLines, historyOf } from '../src/commands/trace/object-history.js';
+import type { StoredState } from '../src/commands/trace/object-states.js';
+import { PassingMessages } from '../src/commands/trace/passing-messages.js';
+import { wayToRevision } from '../src/commands/trace/trace-object.js';
+import { treeLines } from '../src/commands/trace/trace-spans.js';
+import { lastEffect, wayLines, wayTo } from '../src/commands/trace/trace-way.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = '0af7651916cd43dd8448eb211c80319c';

@@ -1,6 +1,10 @@
 import type { EndpointSlice, Ingress, IngressClass, Pod, Service } from '@kubelab/api';
 import t from 'tap';
-import { type ConnectionWorld, connectionLines, explainConnection } from '../src/commands/why-connection.js';
+import {
+  type ConnectionWorld,
+  connectionLines,
+  explainConnection,
+} from '../src/commands/why/why-connection.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 

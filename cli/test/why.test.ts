@@ -1,6 +1,6 @@
 import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
-import { noDecision, podOf, whyLines } from '../src/commands/why.js';
+import { noDecision, podOf, whyLines } from '../src/commands/why/why.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const record: DecisionRecord = {

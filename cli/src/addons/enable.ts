@@ -9,8 +9,8 @@ import {
 import type { Client } from '@kubelab/client';
 import { createHttp, proxySettings } from '@kubelab/registry';
 import type { CommandHost } from '../command-host.js';
+import { serviceUrls } from '../commands/access/service-urls.js';
 import { readManifestFile } from '../commands/manifest-file.js';
-import { serviceUrls } from '../commands/service-urls.js';
 import { tellingWait } from '../commands/telling-wait.js';
 import { applyAll } from '../library/apply.js';
 import { UsageError } from '../output.js';

@@ -3,7 +3,7 @@ import { DiskError } from '@kubelab/world';
 import { clusterPaths, writeCluster } from '../cluster-file.js';
 import { certificatesOf } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
-import { portForNewCluster } from '../commands/clusters.js';
+import { portForNewCluster } from '../commands/cluster/clusters.js';
 import { hasNodeAddresses } from '../machine/system.js';
 import { columns, UsageError } from '../output.js';
 import { isPortInUse } from '../supervisor/port.adapter.js';

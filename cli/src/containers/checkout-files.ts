@@ -1,5 +1,5 @@
 import type { CommandHost } from '../command-host.js';
-import { giveToOwnerOf } from '../commands/owner.adapter.js';
+import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
 import { shellQuote } from '../output.js';
 import {
   envAddition,

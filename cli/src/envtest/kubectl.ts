@@ -1,5 +1,5 @@
 import type { CommandHost } from '../command-host.js';
-import { runBuiltInKubectl } from '../commands/kubectl.js';
+import { runBuiltInKubectl } from '../commands/access/kubectl.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
 import { UsageError } from '../output.js';
 

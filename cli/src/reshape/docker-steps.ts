@@ -15,7 +15,7 @@ import { clusterPaths, readCluster, writeCluster } from '../cluster-file.js';
 import type { ClusterOptions } from '../cluster-options.js';
 import { isRunning, type KnownCluster } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
-import { giveToOwnerOf } from '../commands/owner.adapter.js';
+import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
 import { CheckoutFiles } from '../containers/checkout-files.js';
 import { supervisorContainer } from '../containers/deployment.js';
 import {

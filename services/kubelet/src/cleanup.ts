@@ -1,7 +1,7 @@
 import { DiskError, type ProcessReference, type World } from '@kubelab/world';
 import { releaseGuards } from './csi/disk-guard.adapter.js';
 import { csiPaths } from './csi/paths.js';
-import { removeMemoryVolumes } from './pod/empty-dir.adapter.js';
+import { removeMemoryVolumes } from './pod/volumes/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
 import { endLogWriter } from './runtime/log-writer.js';

@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
 import { Client } from '@kubelab/client';
 import t from 'tap';
-import { Admission } from '../src/pod/admission.js';
+import { Admission } from '../src/pod/admission/admission.js';
+import { Allocations } from '../src/pod/admission/resize.js';
 import type { PodMemory } from '../src/pod/memory.js';
-import { Allocations } from '../src/pod/resize.js';
 import { type VirtualKubelet, virtualKubelet } from './virtual-kubelet.js';
 
 /** Pods that were created with a spec.nodeName, although the node cannot run them. */

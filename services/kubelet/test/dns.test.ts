@@ -1,6 +1,6 @@
 import type { PodSpec } from '@kubelab/api';
 import t from 'tap';
-import { podDns } from '../src/pod/dns.js';
+import { podDns } from '../src/pod/sources/dns.js';
 import { resolvConfText } from '../src/runtime/resolv-conf.js';
 
 const host = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';

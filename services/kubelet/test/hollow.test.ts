@@ -7,7 +7,7 @@ import { boundedTransport } from '../src/hollow/bounded-transport.js';
 import { HollowNodes, hollowNodeSpecs } from '../src/hollow/hollow-nodes.js';
 import { HollowPods } from '../src/hollow/hollow-pods.js';
 import { podRulesConfigMap } from '../src/hollow/rule-source.js';
-import { Backoff } from '../src/pod/backoff.js';
+import { Backoff } from '../src/pod/containers/backoff.js';
 import { lifeOf, parseDuration } from '../src/runtime/hollow/life.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
 import { PodApi } from './pod-api.js';

@@ -7,7 +7,7 @@ import type { Container } from '@kubelab/api';
 import { ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { runHook } from '../src/pod/hooks.js';
+import { runHook } from '../src/pod/containers/hooks.js';
 import { httpGetOnce } from '../src/probes/http-get.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-probe-'));

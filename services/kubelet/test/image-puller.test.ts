@@ -1,5 +1,5 @@
 import t from 'tap';
-import { duration } from '../src/pod/image-puller.js';
+import { duration } from '../src/pod/containers/image-puller.js';
 import { type AuthConfig, RuntimeError } from '../src/runtime/cri.js';
 import { main } from './cluster.js';
 import { type VirtualKubelet, virtualKubelet } from './virtual-kubelet.js';

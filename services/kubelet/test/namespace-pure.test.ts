@@ -3,7 +3,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } fro
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { isSingle } from '../src/machine/user-ids.adapter.js';
-import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
+import { linuxContainer, linuxSandbox } from '../src/pod/containers/linux-config.js';
 import { privateFiles } from '../src/runtime/namespace/host-layout.js';
 import { chooseManifest, imageTag } from '../src/runtime/namespace/image/oci.js';
 import { nodeNames } from '../src/runtime/namespace/records.js';

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import type { Container } from '@kubelab/api';
 import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
-import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
+import { linuxContainer, linuxSandbox } from '../src/pod/containers/linux-config.js';
 import { Launcher } from '../src/runtime/namespace/launcher.js';
 import { errorOfLog, runCommand } from '../src/runtime/namespace/monitor.js';
 import { capabilitiesOf, ociSpec, type SpecInput } from '../src/runtime/namespace/spec.js';

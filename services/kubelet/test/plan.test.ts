@@ -1,7 +1,7 @@
 import type { Container, PodSpec } from '@kubelab/api';
 import t from 'tap';
 import { type PodAction, planPod } from '../src/pod/plan.js';
-import type { ContainerView } from '../src/pod/status.js';
+import type { ContainerView } from '../src/pod/status/status.js';
 import type { ContainerStatus } from '../src/runtime/cri.js';
 
 const states = {

@@ -4,9 +4,9 @@ import { type Container, type FieldType, objectType, type Pod, type PodSpec } fr
 import { Client, WorkQueue } from '@kubelab/client';
 import t, { type Test } from 'tap';
 import { stopAllPods } from '../src/cleanup.js';
-import { Backoff } from '../src/pod/backoff.js';
-import { podDns } from '../src/pod/dns.js';
+import { Backoff } from '../src/pod/containers/backoff.js';
 import { PodManager } from '../src/pod/manager.js';
+import { podDns } from '../src/pod/sources/dns.js';
 import { NamespaceImages } from '../src/runtime/namespace/image/images.js';
 import { catalogue, freshDirectory, log, openProcessRuntime, PodApi, world } from './cluster.js';
 import { writeOciLayout } from './conformance/oci-layout.js';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { GrpcError, grpcCode, timeoutText } from '@kubelab/wire/grpc';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { linuxContainer, linuxSandbox } from '../src/pod/linux-config.js';
+import { linuxContainer, linuxSandbox } from '../src/pod/containers/linux-config.js';
 import { writeRecord } from '../src/runtime/process/files.js';
 import { toSandboxConfig } from '../src/runtime/remote/convert.js';
 import { rotateLog } from '../src/runtime/remote/logs.js';

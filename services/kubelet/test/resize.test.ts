@@ -1,7 +1,7 @@
 import type { Container, Pod } from '@kubelab/api';
 import t from 'tap';
-import { linuxResources } from '../src/pod/linux-config.js';
-import { resizeProblem, resizeStep } from '../src/pod/resize.js';
+import { resizeProblem, resizeStep } from '../src/pod/admission/resize.js';
+import { linuxResources } from '../src/pod/containers/linux-config.js';
 import { virtualKubelet } from './virtual-kubelet.js';
 
 /** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported amounts. */

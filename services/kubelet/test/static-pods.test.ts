@@ -3,8 +3,8 @@ import { Client, Informer } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { StatusReporter } from '../src/pod/report.js';
-import { StaticPods } from '../src/pod/static-pods.js';
+import { StaticPods } from '../src/pod/static/static-pods.js';
+import { StatusReporter } from '../src/pod/status/report.js';
 import { PodApi } from './pod-api.js';
 
 const manifest = (image: string) => `apiVersion: v1

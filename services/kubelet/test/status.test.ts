@@ -1,7 +1,7 @@
 import { type Container, type Pod, type PodStatus, podKind, strategicMergePatch } from '@kubelab/api';
 import t from 'tap';
 import { goDuration } from '../src/pod/spec.js';
-import { type ContainerView, podStatus, statusPatch } from '../src/pod/status.js';
+import { type ContainerView, podStatus, statusPatch } from '../src/pod/status/status.js';
 import type { ContainerStatus } from '../src/runtime/cri.js';
 import { secondAddress } from '../src/runtime/second-family.js';
 

@@ -1,7 +1,7 @@
 import { ApiError, type Pod, statusErrors } from '@kubelab/api';
 import { type ApiRequest, type ApiTransport, Client } from '@kubelab/client';
 import t from 'tap';
-import { ServiceAccountTokens } from '../src/pod/service-account-tokens.js';
+import { ServiceAccountTokens } from '../src/pod/sources/service-account-tokens.js';
 
 const pod: Pod = {
   apiVersion: 'v1',

@@ -3,7 +3,7 @@ import { Client, EventRecorder, Informer, keyOf, runWorkers, WorkQueue } from '@
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation, type Simulation, type World } from '@kubelab/world';
 import { NodeShutdown } from '../src/node/shutdown.js';
-import { Backoff } from '../src/pod/backoff.js';
+import { Backoff } from '../src/pod/containers/backoff.js';
 import { PodManager } from '../src/pod/manager.js';
 import { type ExecResult, type LinuxContainerResources, RuntimeError } from '../src/runtime/cri.js';
 import { HollowRuntime } from '../src/runtime/hollow/runtime.js';

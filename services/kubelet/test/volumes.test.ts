@@ -15,10 +15,10 @@ import { tmpdir } from 'node:os';
 import type { Container, Pod, Volume } from '@kubelab/api';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import type { EnvSources } from '../src/pod/env.js';
-import { NodeLogs } from '../src/pod/node-logs.adapter.js';
+import type { EnvSources } from '../src/pod/sources/env.js';
 import { mountsOf } from '../src/pod/spec.js';
-import { setUpVolumes } from '../src/pod/volumes.js';
+import { NodeLogs } from '../src/pod/volumes/node-logs.adapter.js';
+import { setUpVolumes } from '../src/pod/volumes/volumes.js';
 import { grpcProbe } from '../src/probes/grpc.adapter.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from './cluster.js';
 

@@ -2,9 +2,9 @@ import { compareQuantities, type PersistentVolumeClaim, quantityValue } from '@k
 import type { Client, EventRecorder } from '@kubelab/client';
 import { nodeCapability } from '@kubelab/wire/csi';
 import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
-import type { CsiRequest } from '../pod/csi-contract.js';
-import { ConfigError } from '../pod/env.js';
-import { claimKind } from '../pod/volumes.js';
+import { ConfigError } from '../pod/sources/env.js';
+import type { CsiRequest } from '../pod/volumes/csi-contract.js';
+import { claimKind } from '../pod/volumes/volumes.js';
 import type { Driver } from './drivers.js';
 import { capabilityOf, secretsOf } from './requests.js';
 

@@ -1,6 +1,6 @@
 import type { Timer } from '@kubelab/world';
 import { watchOnce } from '../log/watch.adapter.js';
-import type { CsiRequest, CsiVolumes } from '../pod/csi-contract.js';
+import type { CsiRequest, CsiVolumes } from '../pod/volumes/csi-contract.js';
 import type { CsiOptions, OpenVolumes } from './open.js';
 import { csiPaths } from './paths.js';
 

@@ -1,7 +1,7 @@
 import { diskDriver } from '@kubelab/api/machine-disks';
 import { nodeCalls } from '@kubelab/wire/csi';
 import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
-import type { CsiVolumes } from '../pod/csi-contract.js';
+import type { CsiVolumes } from '../pod/volumes/csi-contract.js';
 import { diskPlugin } from './disk-plugin.adapter.js';
 import { csiPaths } from './paths.js';
 import { pluginSockets } from './sockets.adapter.js';

@@ -2,8 +2,8 @@ import { type CSIDriverSpec, type Secret, type SecretReference, secretKind, time
 import type { CsiVolumeId } from '@kubelab/api/csi-volumes';
 import { type Client, isNotFound } from '@kubelab/client';
 import { type AccessMode, accessModeOf, nodeCapability, type VolumeCapabilityInput } from '@kubelab/wire/csi';
-import type { CsiRequest } from '../pod/csi-contract.js';
-import { ConfigError } from '../pod/env.js';
+import { ConfigError } from '../pod/sources/env.js';
+import type { CsiRequest } from '../pod/volumes/csi-contract.js';
 import type { Driver } from './drivers.js';
 import { sha256 } from './paths.js';
 

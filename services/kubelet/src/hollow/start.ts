@@ -9,7 +9,7 @@ import {
   type WireService,
 } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
-import { Backoff } from '../pod/backoff.js';
+import { Backoff } from '../pod/containers/backoff.js';
 import { RuntimeError } from '../runtime/cri.js';
 import { noProcess } from '../runtime/hollow/runtime.js';
 import { TimingWheel } from '../runtime/hollow/timing-wheel.js';

@@ -1,7 +1,7 @@
 import { type Pod, quantityValue } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { isCritical } from '../pod/priority.js';
+import { isCritical } from '../pod/admission/priority.js';
 import type { PodUse } from '../stats/snapshot.js';
 import { total } from '../stats/snapshot.js';
 

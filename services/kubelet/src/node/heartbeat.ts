@@ -4,7 +4,7 @@ import { type CallContext, type Client, Informer, isNotFound, renewNodeLease } f
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Machine, readDiskSize, readUse } from '../machine/machine.adapter.js';
-import { shutdownMessages } from '../pod/shutdown-messages.js';
+import { shutdownMessages } from '../pod/status/shutdown-messages.js';
 import type { OpenRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';

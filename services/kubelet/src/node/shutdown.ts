@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { criticalPriority } from '../pod/priority.js';
+import { criticalPriority } from '../pod/admission/priority.js';
 
 const lookEveryMs = 100;
 

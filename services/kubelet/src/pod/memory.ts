@@ -2,8 +2,8 @@ import type { Pod, ResourceRequirements } from '@kubelab/api';
 import type { StepCause } from '@kubelab/telemetry';
 import type { ProbeRun } from '../probes/prober.js';
 import type { Image } from '../runtime/process/images.js';
-import type { PodDns } from './dns.js';
 import type { PodTrace } from './pod-spans.js';
+import type { PodDns } from './sources/dns.js';
 import { isFromFile } from './spec.js';
 
 /** State that the kubelet keeps about a pod between reconciliations. It is lost when the kubelet restarts. */

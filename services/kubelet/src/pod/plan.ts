@@ -1,7 +1,7 @@
 import type { Container, Pod } from '@kubelab/api';
 import { type ContainerStatus, sandboxAttemptAnnotation } from '../runtime/cri.js';
-import { isSidecar, restarts } from './restart-policy.js';
-import { type ContainerView, unfinishedInitContainer } from './status.js';
+import { isSidecar, restarts } from './containers/restart-policy.js';
+import { type ContainerView, unfinishedInitContainer } from './status/status.js';
 
 /**
  * The number of ended runs kept per container: the latest, and the one before it

@@ -1,6 +1,6 @@
 import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@kubelab/api';
 import type { Mount } from '../runtime/cri.js';
-import { ConfigError, expandVariables, variablesIn } from './env.js';
+import { ConfigError, expandVariables, variablesIn } from './sources/env.js';
 
 export function isFromFile({ metadata }: Pick<Pod, 'metadata'>): boolean {
   return metadata.annotations?.['kubernetes.io/config.source'] === 'file';

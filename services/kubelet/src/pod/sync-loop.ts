@@ -12,13 +12,13 @@ import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import type { Backoff } from './backoff.js';
-import type { CsiVolumes } from './csi-contract.js';
-import type { PodDns } from './dns.js';
-import type { Allocatable } from './env.js';
+import type { Backoff } from './containers/backoff.js';
 import { PodManager } from './manager.js';
-import { NodeLogs } from './node-logs.adapter.js';
-import { StaticPods } from './static-pods.js';
+import type { PodDns } from './sources/dns.js';
+import type { Allocatable } from './sources/env.js';
+import { StaticPods } from './static/static-pods.js';
+import type { CsiVolumes } from './volumes/csi-contract.js';
+import { NodeLogs } from './volumes/node-logs.adapter.js';
 
 /**
  * A pod that is ending occupies its worker for its grace period, so there are more

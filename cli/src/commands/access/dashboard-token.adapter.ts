@@ -1,0 +1,66 @@
+import { request } from 'node:https';
+import type { TlsMaterial } from '@kubelab/world';
+import { UsageError } from '../../output.js';
+
+const timeoutMs = 15_000;
+const plainTimeoutMs = 2_000;
+const answerBytesMax = 64 * 1024;
+
+/** Requests a one-time token for the web page. Its user is the one that the certificate names. */
+export function dashboardToken(
+  tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>,
+  host: string,
+  port: number,
+): Promise<string> {
+  const { caPem: ca, certPem: cert, keyPem: key } = tls;
+  return new Promise((resolve, reject) => {
+    const failed = (why: string) =>
+      reject(new UsageError(`dashboard-0 does not answer at https://${host}:${port}: ${why}`));
+    const post = request({
+      host,
+      port,
+      method: 'POST',
+      path: '/dashboard/token',
+      ca,
+      cert,
+      key,
+      agent: false,
+    });
+    post.setTimeout(timeoutMs, () => post.destroy(new Error(`nothing within ${timeoutMs} ms`)));
+    post.on('error', (error) => failed(error.message));
+    post.on('response', (answer) => {
+      let text = '';
+      answer.on('data', (chunk: Buffer) => {
+        text = (text + chunk.toString()).slice(0, answerBytesMax);
+      });
+      answer.on('end', () => {
+        const token = tokenOf(text);
+        if (token === undefined) failed(`${answer.statusCode} ${text}`);
+        else resolve(token);
+      });
+    });
+    post.end();
+  });
+}
+
+/**
+ * Reports whether the page is also available over HTTP. Browsers on this machine
+ * then show no certificate warning.
+ */
+export async function hasPlainPage(origin: string): Promise<boolean> {
+  try {
+    const answer = await fetch(origin, { signal: AbortSignal.timeout(plainTimeoutMs) });
+    return (await answer.text()).includes('<title>kubelab</title>');
+  } catch {
+    return false; // The port is not published, or belongs to another program.
+  }
+}
+
+function tokenOf(text: string): string | undefined {
+  try {
+    const { token }: { token?: unknown } = JSON.parse(text);
+    return typeof token === 'string' ? token : undefined;
+  } catch {
+    return undefined; // The body is not JSON. The caller prints it as text.
+  }
+}

@@ -1,0 +1,72 @@
+import { descriptionOf } from '@kubelab/topology';
+import { clusterPaths } from '../../cluster-file.js';
+import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { findOnPath } from '../../find-on-path.js';
+import type { Server } from '../../kubectl/https.adapter.js';
+import { builtInKubectl, overHttps, userFiles } from '../../kubectl/index.js';
+import { connectFailure } from '../../supervisor/connect-failure.js';
+import { kubectlAddress, reachableAddress } from '../../topology.js';
+
+/**
+ * Runs the installed kubectl with this cluster's kubeconfig, or the built-in client if there is no
+ * kubectl. Returns the exit code.
+ */
+export async function kubectl(
+  host: CommandHost,
+  dataDirectory: string,
+  args: readonly string[],
+): Promise<number> {
+  const known = await requireCluster(host.world, dataDirectory);
+  const code = await runKubectl(host, known, args);
+  if (code !== 0 && known.cluster.containers === true) await explainSilence(host, known);
+  return code;
+}
+
+const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptionOf('endpoint') };
+
+/** Prints Docker's command if kubectl has failed because the endpoint's container does not run. */
+async function explainSilence(host: CommandHost, known: KnownCluster): Promise<void> {
+  const address = reachableAddress(known.cluster, endpointInstance, 'wire');
+  if ((await connectFailure(host.world, address, known.tls)) === undefined) return;
+  const { dockerRemedies } = await import('../compose/docker-remedy.js');
+  for (const line of await dockerRemedies(host, known, ({ kind }) => kind === 'endpoint'))
+    host.terminal.progress(line);
+}
+
+async function runKubectl(
+  host: CommandHost,
+  { cluster, tls }: KnownCluster,
+  args: readonly string[],
+): Promise<number> {
+  const stock = await findOnPath(host, 'kubectl');
+  if (stock !== undefined) {
+    const environment = Object.entries(host.env).filter(
+      (entry): entry is [string, string] => entry[1] !== undefined,
+    );
+    return host.runForeground(stock, args, {
+      ...Object.fromEntries(environment),
+      KUBECONFIG: clusterPaths(cluster.dataDirectory).kubeconfig,
+    });
+  }
+  const endpoint = kubectlAddress(cluster);
+  return runBuiltInKubectl(host, { url: `https://${endpoint.host}:${endpoint.port}`, tls }, args);
+}
+
+export function runBuiltInKubectl(
+  host: CommandHost,
+  server: Server,
+  args: readonly string[],
+): Promise<number> {
+  const context = {
+    reach: (url = server.url) => overHttps({ ...server, url }),
+    version: host.version,
+    command: host.env.KUBELAB_COMMAND ?? 'kubelab',
+    terminal: host.terminal,
+    clock: host.world.clock,
+    timers: host.world.timers,
+    readFiles: (path: string) => userFiles(host.world.disk, host.resolvePath(path), path),
+    readStdin: host.readStdin,
+  };
+  return builtInKubectl(context, args);
+}

@@ -1,0 +1,86 @@
+import type { Ingress, Service, ServicePort } from '@kubelab/api';
+import { publishedAddress } from '@kubelab/kube-proxy';
+import { publishedAddresses } from '../../rootless/published-services.js';
+
+/** A way from this machine to a port of a Service, or to a host and path of an Ingress. */
+export interface ServiceUrl {
+  readonly namespace: string;
+  readonly name: string;
+  /** `NodePort`, `LoadBalancer` or `Ingress`. */
+  readonly type: string;
+  /** The port in the cluster: `80/TCP`. */
+  readonly port: string;
+  /** Absent if this machine does not reach it. */
+  readonly url?: string | undefined;
+  /** The name that requests to an Ingress must have in the header Host. */
+  readonly host?: string | undefined;
+}
+
+export interface UrlsInput {
+  readonly services: readonly Service[];
+  readonly ingresses: readonly Ingress[];
+  /** The Service in front of the built-in ingress controller. */
+  readonly ingressService: Service | undefined;
+  readonly inContainers: boolean;
+}
+
+/** Returns the URLs of Services and of the Ingresses that the built-in controller serves. Pure. */
+export function serviceUrls(input: UrlsInput): ServiceUrl[] {
+  return [
+    ...input.services.flatMap((service) => ofService(service, input.inContainers)),
+    ...input.ingresses.flatMap((ingress) => ofIngress(ingress, input)),
+  ];
+}
+
+function ofService(service: Service, inContainers: boolean): ServiceUrl[] {
+  const { namespace = '', name } = service.metadata;
+  const { type, ports = [] } = service.spec ?? {};
+  if (type !== 'NodePort' && type !== 'LoadBalancer') return [];
+  const hasNodePorts = ports.some(({ nodePort }) => nodePort !== undefined);
+  return ports.flatMap((port) => {
+    // The owner of the Service has chosen other ports for the way in.
+    if (inContainers && hasNodePorts && port.nodePort === undefined) return [];
+    const row = { namespace, name, type, port: `${port.port}/${port.protocol ?? 'TCP'}` };
+    const urls = addressesOf(service, port, inContainers).map((address) => `${schemeOf(port)}://${address}`);
+    return urls.length === 0 ? [row] : urls.map((url) => ({ ...row, url }));
+  });
+}
+
+function ofIngress(
+  { metadata, spec, status }: Ingress,
+  { ingressService, inContainers }: UrlsInput,
+): ServiceUrl[] {
+  const address = ingressService?.status?.loadBalancer?.ingress?.[0]?.ip;
+  const isServed = address !== undefined && status?.loadBalancer?.ingress?.[0]?.ip === address;
+  if (ingressService === undefined || !isServed) return [];
+  const targets = (spec?.rules ?? []).flatMap(({ host, http }) =>
+    (http?.paths ?? []).map(({ path = '/' }) => ({ host, path })),
+  );
+  if (spec?.defaultBackend !== undefined) targets.push({ host: undefined, path: '/' });
+  const schemes = (spec?.tls ?? []).length === 0 ? ['http'] : ['http', 'https'];
+  const { namespace = '', name } = metadata;
+  return schemes.flatMap((scheme) => {
+    // A process needs root for the ports 80 and 443.
+    const portName = inContainers ? scheme : `${scheme}-alt`;
+    const port = ingressService.spec?.ports?.find((candidate) => candidate.name === portName);
+    if (port === undefined) return [];
+    const [at] = addressesOf(ingressService, port, inContainers);
+    const row = { namespace, name, type: 'Ingress', port: `${port.port}/TCP` };
+    return targets.map(({ host, path }) => ({ ...row, url: at && `${scheme}://${at}${path}`, host }));
+  });
+}
+
+/** Returns each HOST:PORT of this machine that leads to a port. */
+function addressesOf(service: Service, port: ServicePort, inContainers: boolean): string[] {
+  if (inContainers) return [publishedAddress(service, port) ?? []].flat();
+  const all = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });
+  return all.map(({ host, port: number }) => `${host}:${number}`);
+}
+
+/** A Service need not tell its protocol. Most of those that people open speak HTTP. */
+function schemeOf({ protocol = 'TCP', appProtocol, name = '', port }: ServicePort): string {
+  if (protocol !== 'TCP') return protocol.toLowerCase();
+  if (appProtocol !== undefined)
+    return appProtocol === 'http' || appProtocol === 'https' ? appProtocol : 'tcp';
+  return name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http';
+}

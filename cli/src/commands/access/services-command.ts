@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import type { CommandHost } from '../../command-host.js';
+import { examples, outputOption } from '../../help.js';
+import type { ServicesOptions } from './services.js';
+
+export function addServices(
+  program: Command,
+  host: CommandHost,
+  data: () => string,
+  withCode: (work: Promise<number>) => Promise<void>,
+): void {
+  program
+    .command('services')
+    .description('list the URLs at which this machine reaches NodePorts, load balancers and Ingresses')
+    .argument('[name]', 'only this Service or Ingress; exits with 1 if it has no URL')
+    .option('-n, --namespace <namespace>', 'namespace to list', 'default')
+    .option('-A, --all-namespaces', 'list all namespaces', false)
+    .addOption(outputOption('table'))
+    .addHelpText('after', examples('kubelab services', 'kubelab services web -o json', 'kubelab services -A'))
+    .action(async (name: string | undefined, options: Omit<ServicesOptions, 'name'>) => {
+      const { services } = await import('./services.js');
+      await withCode(services(host, data(), { ...options, name }));
+    });
+}

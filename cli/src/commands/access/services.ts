@@ -1,0 +1,80 @@
+import { ApiError, type Ingress, type KubeObject, type Service, serviceKind } from '@kubelab/api';
+import { Client, connectApiserver, keyOf } from '@kubelab/client';
+import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manager';
+import { requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { columns, UsageError } from '../../output.js';
+import { addressesOf } from '../../topology.js';
+import { type ServiceUrl, serviceUrls } from './service-urls.js';
+
+export interface ServicesOptions {
+  readonly name: string | undefined;
+  readonly namespace: string;
+  readonly allNamespaces: boolean;
+  readonly output: 'table' | 'json';
+}
+
+/** Prints the URLs of Services and Ingresses. Returns 1 if a named one has none. */
+export async function services(
+  host: CommandHost,
+  dataDirectory: string,
+  options: ServicesOptions,
+): Promise<number> {
+  const { name, namespace, allNamespaces } = options;
+  const all = await readObjects(host, dataDirectory);
+  const isAsked = ({ metadata }: KubeObject) =>
+    (allNamespaces || metadata.namespace === namespace) && (name === undefined || metadata.name === name);
+  const asked = { services: all.services.filter(isAsked), ingresses: all.ingresses.filter(isAsked) };
+  const ingressService = all.services.find((service) => keyOf(service) === ingressServiceKey);
+  const urls = serviceUrls({ ...asked, ingressService, inContainers: all.inContainers });
+  const place = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
+  if (name !== undefined && urls.length === 0) {
+    if (asked.services.length > 0)
+      throw new UsageError(
+        `the Service ${name} is only for pods; give it the type NodePort, or use 'kubectl port-forward'`,
+      );
+    if (asked.ingresses.length > 0)
+      throw new UsageError(
+        `the Ingress ${name} has no address of the class kubelab: 'kubectl describe ingress ${name}'`,
+      );
+    throw new UsageError(`there is no Service or Ingress ${name} in ${place}`);
+  }
+  if (options.output === 'json') host.terminal.print(JSON.stringify(urls, undefined, 2));
+  else if (urls.length === 0) host.terminal.print(`No NodePorts, load balancers or Ingresses in ${place}.`);
+  else for (const line of urlLines(urls, allNamespaces)) host.terminal.print(line);
+  return name !== undefined && urls.every(({ url }) => url === undefined) ? 1 : 0;
+}
+
+async function readObjects(host: CommandHost, dataDirectory: string) {
+  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const addresses = addressesOf(cluster, 'apiserver');
+  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
+  const client = new Client(transport);
+  try {
+    const [{ items: services }, { items: ingresses }] = await Promise.all([
+      client.for<Service>(serviceKind).list(),
+      client.for<Ingress>(ingressKind).list(),
+    ]);
+    return { services, ingresses, inContainers: cluster.containers === true };
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    throw new UsageError(`cannot read the Services: ${error.message}; see 'kubelab status'`);
+  } finally {
+    await transport.close();
+  }
+}
+
+export function urlLines(urls: readonly ServiceUrl[], withNamespace: boolean): string[] {
+  const rows = urls.map(({ namespace, name, type, port, url, host }) => {
+    const way = url === undefined ? '<none>' : `${url}${host === undefined ? '' : ` (Host: ${host})`}`;
+    return [namespace, name, type, port, way];
+  });
+  const table = [['NAMESPACE', 'NAME', 'TYPE', 'PORT', 'URL'], ...rows];
+  const lines = columns(table.map((row) => row.slice(withNamespace ? 0 : 1)));
+  if (urls.every(({ url }) => url !== undefined)) return lines;
+  return [
+    ...lines,
+    '',
+    "<none>: the port needs a published NodePort. See the Events in 'kubectl describe service'.",
+  ];
+}

@@ -1,0 +1,125 @@
+import { basename, dirname, join } from 'node:path';
+import { componentProcesses } from '../../by-hand/processes.adapter.js';
+import { clusterPaths, readCluster } from '../../cluster-file.js';
+import { isRunning, loadOperatorTls } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { clusterFlag, clusterNameOf } from '../../data-directory.js';
+import { columns, styled, UsageError } from '../../output.js';
+import { apiUrl, type ClusterOptions, defaultPort, isAmongContainers } from '../../topology.js';
+
+/** Distance between the ports of named clusters. A cluster uses fewer than 200. */
+const portStep = 1_000;
+const portsMax = 50;
+
+interface ListedCluster {
+  /** `default` for the cluster without a name. */
+  readonly name: string;
+  readonly state: 'running' | 'stopped' | 'damaged';
+  readonly port?: number;
+  readonly nodes?: number;
+  readonly dataDirectory: string;
+  /** Set for a cluster of docker compose. */
+  readonly containers?: true;
+  readonly api?: string;
+}
+
+/** Lists the default cluster, the named clusters and the one of `--data`. */
+export async function listClusters(
+  host: CommandHost,
+  dataDirectory: string,
+  output: 'table' | 'json',
+): Promise<void> {
+  const directories = new Set([...(await clusterDirectories(host)), dataDirectory]);
+  const found = await Promise.all(
+    [...directories].flatMap((directory) =>
+      [directory, clusterPaths(directory).compose].map((folder) =>
+        describe(host, folder, nameOf(host, directory)),
+      ),
+    ),
+  );
+  const clusters = found.filter((cluster) => cluster !== undefined);
+  if (output === 'json') return host.terminal.print(JSON.stringify(clusters, null, 2));
+  if (clusters.length === 0)
+    return host.terminal.progress(
+      "there is no cluster yet; 'kubelab up' starts one, 'kubelab up --name a' another",
+    );
+  const rows = clusters.map(({ name, state, api = '-', nodes, containers, dataDirectory: folder }) => [
+    containers ? `${name} (compose)` : name,
+    state,
+    api,
+    String(nodes ?? '-'),
+    folder,
+  ]);
+  const [head = '', ...lines] = columns([['NAME', 'STATE', 'API', 'NODES', 'FOLDER'], ...rows]);
+  host.terminal.print(styled(host.terminal, 'bold', head));
+  for (const line of lines) host.terminal.print(line);
+}
+
+/** Returns a port for a new named cluster, with a block of ports that no other cluster in this place uses. */
+export async function portForNewCluster(host: CommandHost): Promise<number> {
+  const taken = new Set<number>();
+  for (const directory of await clusterDirectories(host)) {
+    const cluster = await clusterIn(host, directory);
+    if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
+  }
+  // The first block belongs to the default cluster, also before it is started.
+  for (let step = 1; step <= portsMax; step += 1)
+    if (!taken.has(defaultPort + step * portStep)) return defaultPort + step * portStep;
+  throw new UsageError(`there are ${portsMax} clusters already; choose a port with --port`);
+}
+
+async function clusterDirectories({ world, dataDirectory }: CommandHost): Promise<string[]> {
+  const parent = dirname(dataDirectory);
+  const names = (await world.disk.exists(parent)) ? await world.disk.list(parent) : [];
+  return names
+    .filter(
+      (name) =>
+        name === basename(dataDirectory) || clusterNameOf(dataDirectory, join(parent, name)) !== undefined,
+    )
+    .map((name) => join(parent, name));
+}
+
+async function clusterIn(
+  { world }: CommandHost,
+  directory: string,
+): Promise<ClusterOptions | 'damaged' | undefined> {
+  try {
+    return await readCluster(world, directory);
+  } catch (error) {
+    if (error instanceof UsageError) return 'damaged';
+    throw error;
+  }
+}
+
+function nameOf(host: CommandHost, dataDirectory: string): string {
+  const isDefault = clusterFlag(host.dataDirectory, dataDirectory) === '';
+  return isDefault ? 'default' : (clusterNameOf(host.dataDirectory, dataDirectory) ?? '-');
+}
+
+async function describe(
+  host: CommandHost,
+  dataDirectory: string,
+  name: string,
+): Promise<ListedCluster | undefined> {
+  const cluster = await clusterIn(host, dataDirectory);
+  if (cluster === undefined) return undefined;
+  if (cluster === 'damaged') return { name, state: 'damaged', dataDirectory };
+  const tls = await loadOperatorTls(host.world, dataDirectory);
+  const runs = cluster.byHand
+    ? (await componentProcesses(dataDirectory)).length > 0
+    : tls !== undefined && (await isRunning(host.world, { cluster, tls }));
+  const state = runs ? 'running' : 'stopped';
+  const listed: ListedCluster = {
+    name,
+    state,
+    port: cluster.port,
+    nodes: cluster.nodes,
+    dataDirectory,
+    api: apiUrl(cluster),
+  };
+  if (cluster.containers !== true) return listed;
+  const folder = isAmongContainers(cluster)
+    ? clusterPaths(cluster.published?.folder ?? '.kubelab').compose
+    : dataDirectory;
+  return { ...listed, dataDirectory: folder, containers: true };
+}

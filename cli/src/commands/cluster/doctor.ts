@@ -1,0 +1,35 @@
+import type { CommandHost } from '../../command-host.js';
+import { stateDirectory } from '../../data-directory.js';
+import { examine } from '../../machine/facts.js';
+import { findingsOf } from '../../machine/findings.js';
+import { styled } from '../../output.js';
+import { examineContainers } from './doctor-containers.js';
+
+/**
+ * Prints what this machine allows, and what to do about the rest. Returns 1 if containers do not work. A
+ * container cannot examine the machine, so there it examines the cluster.
+ */
+export async function doctor(
+  host: CommandHost,
+  dataDirectory: string,
+  output: 'text' | 'json',
+): Promise<number> {
+  const { terminal } = host;
+  // The first Ctrl-C lets the checks end, so that they remove their files.
+  host.onInterrupt(async () => terminal.progress('stopping ...'));
+  const findings =
+    dataDirectory === stateDirectory
+      ? await examineContainers(host, dataDirectory)
+      : findingsOf(await examine(host, dataDirectory));
+  const containers = findings[0]?.ok === true;
+  if (output === 'json') terminal.print(JSON.stringify({ containers, findings }, null, 2));
+  else {
+    const width = Math.max(...findings.map(({ subject }) => subject.length));
+    for (const { subject, ok, text, advice } of findings) {
+      const mark = ok ? styled(terminal, 'green', 'ok') : styled(terminal, 'yellow', 'no');
+      terminal.print(`${mark}  ${subject.padEnd(width)}  ${text}`);
+      for (const line of advice) terminal.print(`${' '.repeat(width + 6)}-> ${line}`);
+    }
+  }
+  return containers ? 0 : 1;
+}

@@ -1,0 +1,34 @@
+import type { ProcessReference, World } from '@kubelab/world';
+import type { RunningCluster } from '../../supervisor/supervisor.js';
+
+const lookMs = 500;
+
+/** Conditions that end a cluster, in addition to commands. */
+export interface Lifetime {
+  /**
+   * The pid of a process. When that process ends, even if it is killed, the
+   * cluster stops as with `kubelab down`.
+   */
+  readonly untilExitOf?: number | undefined;
+}
+
+/**
+ * Stops the cluster when the process of `untilExitOf` ends. A pipe to that process would be faster, but it
+ * would close when `up --detach` ends. The process is identified by its pid and start time, so a later
+ * process with the same pid is not mistaken for it.
+ */
+export function endWith(world: World, { untilExitOf }: Lifetime, cluster: RunningCluster): void {
+  if (untilExitOf === undefined) return;
+  let over = false;
+  const end = () => {
+    over = true;
+  };
+  cluster.done.then(end, end);
+  const watch = async () => {
+    const reference: ProcessReference | undefined = await world.processes.reference(untilExitOf);
+    while (!over && reference !== undefined && (await world.processes.isAlive(reference)))
+      await world.timers.sleep(lookMs);
+    await cluster.shutdown();
+  };
+  void watch();
+}

@@ -1,0 +1,84 @@
+import type { World } from '@kubelab/world';
+import { styled, type Terminal, UsageError } from '../../output.js';
+import type { ClusterStatus, ComponentStatus } from '../../supervisor/contract.js';
+import type { RunningCluster } from '../../supervisor/supervisor.js';
+
+const readyDeadlineMs = 120_000;
+/** Delay before the next question if nothing has changed, or if the supervisor does not answer yet. */
+const pollMs = 100;
+/** A component that has ended this many times in a row cannot start, so `up` stops waiting. */
+const exitsMax = 3;
+/** The time for dispensable components after all others are ready. */
+const stragglerMs = 20_000;
+
+const isDone = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';
+const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
+
+/**
+ * Reports whether the cluster should run without this component. The user needs a running cluster to remove
+ * a program that fails, or to replace a member whose disk is damaged.
+ */
+function isDispensable(component: ComponentStatus, all: readonly ComponentStatus[]): boolean {
+  if (component.change !== undefined || component.program !== undefined) return true;
+  if (component.kind !== 'etcd-raft') return false;
+  const members = all.filter(({ kind }) => kind === 'etcd-raft');
+  return members.filter(isBroken).length < members.length / 2;
+}
+
+/** Prints each component when it becomes ready. Throws the reason if one cannot start. */
+export async function untilReady(
+  world: Pick<World, 'clock' | 'timers'>,
+  terminal: Terminal,
+  progress: RunningCluster['progress'],
+  startedMs: number,
+): Promise<void> {
+  const shown = new Set<string>();
+  const elapsed = () => world.clock.monotonicMs() - startedMs;
+  let [ready, neededAtMs] = [0, 0];
+  for (;;) {
+    const now = await progress(ready);
+    const all = now?.components ?? [];
+    const before = ready;
+    ready = all.filter((component) => component.ready).length;
+    for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
+      shown.add(component.name);
+      const seconds = (elapsed() / 1000).toFixed(1).padStart(5);
+      const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
+      terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
+    }
+    if (now?.ready === true) return;
+    const missing = all.filter((component) => !isDone(component));
+    const needed = missing.filter((component) => !isDispensable(component, all));
+    const broken = needed.find(isBroken);
+    if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
+    if (needed.length > 0 || missing.length === 0) neededAtMs = elapsed();
+    else if (missing.every(isBroken) || elapsed() - neededAtMs > stragglerMs) {
+      for (const component of missing) terminal.progress(warningAbout(component));
+      return;
+    }
+    if (elapsed() > readyDeadlineMs) throw notReady(now);
+    if (now === undefined || ready === before) await world.timers.sleep(pollMs);
+  }
+}
+
+const lastErrorOf = ({ lastError }: ComponentStatus) => lastError ?? 'it printed no error';
+
+function warningAbout(component: ComponentStatus): string {
+  const { name, kind, change } = component;
+  if (change !== undefined)
+    return `warning: ${name} is still ${change.phase}; 'kubelab status' shows its step`;
+  const remedy =
+    kind === 'etcd-raft'
+      ? `'kubelab replace ${name}' gives it an empty disk`
+      : `'kubelab remove ${name}' removes it`;
+  const reason = isBroken(component) ? ` (${lastErrorOf(component)})` : '';
+  return `warning: the cluster runs without ${name}, which is not ready${reason}. ${remedy}`;
+}
+
+function notReady(status: ClusterStatus | undefined): UsageError {
+  const waiting = status?.components.filter((component) => !component.ready) ?? [];
+  const names = waiting.map((component) => `${component.name} (${component.state})`).join(', ');
+  return new UsageError(
+    `not ready after ${readyDeadlineMs / 1000} s; still waiting for: ${names}. The logs say more`,
+  );
+}

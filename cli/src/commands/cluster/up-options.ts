@@ -1,0 +1,106 @@
+import { missingForNamespaces } from '@kubelab/kubelet';
+import { readCluster } from '../../cluster-file.js';
+import type { CommandHost } from '../../command-host.js';
+import { clusterNameOf } from '../../data-directory.js';
+import { chooseIpFamilies } from '../../family-choice.js';
+import type { IpFamilies } from '../../ip-families.js';
+import { chooseAdvertiseAddress, requireAdvertisable } from '../../join/advertise.js';
+import { chooseContainers } from '../../machine/containers.js';
+import { requireNodeAddresses, requireSystem } from '../../machine/system.js';
+import type { Placement } from '../../placement.js';
+import { checkProgram } from '../../reshape/program.js';
+import { chooseShape, type ShapeFlags } from '../../reshape/up-shape.js';
+import { type Containers, runtimeFor } from '../../runtime-choice.js';
+import { NoSupervisor } from '../../supervisor/control.js';
+import { requireFittingRuntime, requireUsableOptions } from '../../supervisor/preflight.js';
+import {
+  type ClusterOptions,
+  defaultPort,
+  type OciRuntimeName,
+  type ProxyMode,
+  type RuntimeName,
+} from '../../topology.js';
+import { chooseTuning, type TuningFlags } from '../../tuning.js';
+
+export interface UpFlags extends TuningFlags, ShapeFlags {
+  /** `up --detach` has checked the machine for this process, and passes on all that it chose. */
+  readonly prepared?: boolean;
+  readonly placement?: Placement;
+  readonly config?: string;
+  readonly hollowNodes?: number;
+  readonly runtime?: RuntimeName;
+  readonly ociRuntime?: OciRuntimeName;
+  readonly ipFamilies?: IpFamilies;
+  readonly containerRuntimeEndpoint?: string;
+  readonly proxyMode?: ProxyMode;
+  readonly port?: number;
+  readonly schedulerConfig?: string;
+  readonly dnsUpstream?: string;
+  readonly advertiseAddress?: string;
+  readonly untilExitOf?: number;
+  readonly mergeKubeconfig: boolean;
+  readonly detach: boolean;
+}
+
+/**
+ * Returns the options of this start: from the flags, the last start, and what this machine allows. Rejects
+ * with UsageError if the cluster cannot start with them.
+ */
+export async function clusterOf(
+  host: CommandHost,
+  dataDirectory: string,
+  flags: UpFlags,
+): Promise<ClusterOptions> {
+  const { world, terminal } = host;
+  requireSystem(host);
+  const before = await readCluster(world, dataDirectory);
+  if (before?.byHand) throw new NoSupervisor(before);
+  const asked = {
+    port: flags.port ?? before?.port ?? (await firstPort(host, dataDirectory)),
+    ...(await chooseShape(host, before, flags)),
+    hollowNodes: flags.hollowNodes ?? before?.hollowNodes ?? 0,
+    schedulerConfig:
+      flags.schedulerConfig === undefined ? before?.schedulerConfig : host.resolvePath(flags.schedulerConfig),
+    dnsUpstream: flags.dnsUpstream ?? before?.dnsUpstream,
+    advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, before?.advertiseAddress),
+    proxyMode: flags.proxyMode ?? before?.proxyMode,
+    dataDirectory,
+    ...chooseTuning(flags, before),
+    ...chooseIpFamilies(flags, before),
+  };
+  if (!flags.prepared) {
+    if (asked.nodes > 0) await requireNodeAddresses();
+    await requireUsableOptions(world, asked);
+  }
+  const { placement, ociRuntime } = flags;
+  const containers = async ({ containerRuntimeEndpoint }: Partial<ClusterOptions>): Promise<Containers> => {
+    if (flags.prepared) return { placement, ociRuntime };
+    if (containerRuntimeEndpoint === undefined)
+      return chooseContainers(host, {
+        dataDirectory,
+        before,
+        ociRuntime,
+        ipv6: asked.ipFamilies === 'ipv4,ipv6',
+      });
+    // containerd runs the containers, but the cluster connects them.
+    const missing = await missingForNamespaces(world);
+    return missing.length === 0 ? {} : { missing };
+  };
+  const tell = (line: string) => terminal.progress(line);
+  const cluster = {
+    ...asked,
+    ...(await runtimeFor(flags, { before, nodes: asked.nodes }, { containers, tell })),
+  };
+  if (!flags.prepared) await requireFittingRuntime(world, cluster);
+  for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
+    for (const { program } of instances)
+      if (program !== undefined) await checkProgram(cluster, kind, program);
+  if (!flags.prepared) await requireAdvertisable(host, cluster);
+  return cluster;
+}
+
+async function firstPort(host: CommandHost, dataDirectory: string): Promise<number> {
+  if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
+  const { portForNewCluster } = await import('./clusters.js');
+  return portForNewCluster(host);
+}

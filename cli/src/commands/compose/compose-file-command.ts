@@ -1,0 +1,71 @@
+import { defaultNodePorts, type PortRange, parsePortRange, rangeText } from '@kubelab/topology';
+import type { Command } from 'commander';
+import type { CommandHost } from '../../command-host.js';
+import { examples } from '../../help.js';
+import { wholeNumber } from '../../option-values.js';
+import { UsageError } from '../../output.js';
+import { defaultMembers, defaultNodes, membersMax, nodesMax } from '../../topology.js';
+import type { ShapeChoices } from './compose-file-shape.js';
+
+/** The ports that an apiserver allows as NodePorts. */
+const allNodePorts: PortRange = { first: 30_000, last: 32_767 };
+
+interface ComposeFileOptions extends ShapeChoices {
+  readonly nodePorts: string;
+}
+
+const repeated = (text: string, before: readonly string[] = []) => [...before, text];
+
+export function addComposeFile(program: Command, host: CommandHost): void {
+  program
+    .command('compose-file')
+    .description('write a file for docker compose with other nodes, members and components')
+    .argument('[file]', 'a file beside docker-compose.yml (default: standard output)')
+    .option('--nodes <n>', `nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, wholeNumber)
+    .option(
+      '--members <n>',
+      `members of the store, 1 to ${membersMax} (default: ${defaultMembers})`,
+      wholeNumber,
+    )
+    .option('--without <kind>', 'leave a kind of component out, such as scheduler; can be repeated', repeated)
+    .option('--config <file>', 'a YAML file that describes the components (docs/reshape.md)')
+    .option('--node-ports <from-to>', 'NodePorts to publish on 127.0.0.1', rangeText(defaultNodePorts))
+    .addHelpText(
+      'after',
+      examples(
+        'kubelab compose-file --nodes 3 --members 5 large.yml',
+        'kubelab compose-file --config cluster.yaml --without dashboard mine.yml',
+        'echo COMPOSE_FILE=large.yml >>.env',
+      ),
+    )
+    .action(async (file: string | undefined, options: ComposeFileOptions) => {
+      requireRange('--nodes', options.nodes, nodesMax);
+      requireRange('--members', options.members, membersMax);
+      const nodePorts = rangeText(nodePortRange(options.nodePorts));
+      const { chosenInstances } = await import('./compose-file-shape.js');
+      const instances = await chosenInstances(host, options);
+      const { composeFile, isComposeFile } = await import('../../containers/compose-file.js');
+      const text = composeFile({ ...instances, nodePorts });
+      if (file === undefined) return host.terminal.write(new TextEncoder().encode(text));
+      const { disk } = host.world;
+      const path = host.resolvePath(file);
+      if ((await disk.exists(path)) && !isComposeFile(new TextDecoder().decode(await disk.readFile(path))))
+        throw new UsageError(`${file} exists, and this command has not written it; choose another name`);
+      await disk.writeFileAtomic(path, text, { mode: 0o644 });
+      host.terminal.progress(
+        `wrote ${file}. To use it, write the line COMPOSE_FILE=${file} to .env, and run 'docker compose up --remove-orphans'`,
+      );
+    });
+}
+
+function nodePortRange(text: string): PortRange {
+  const range = parsePortRange(text);
+  if (range !== undefined && range.first >= allNodePorts.first && range.last <= allNodePorts.last)
+    return range;
+  throw new UsageError(`--node-ports must be FROM-TO within ${rangeText(allNodePorts)}, not '${text}'`, 2);
+}
+
+function requireRange(option: string, value: number | undefined, max: number): void {
+  if (value !== undefined && (value < 1 || value > max))
+    throw new UsageError(`${option} must be from 1 to ${max}, not ${value}`, 2);
+}

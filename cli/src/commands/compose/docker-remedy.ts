@@ -1,0 +1,45 @@
+import { ApiError } from '@kubelab/api';
+import { StoreError } from '@kubelab/store';
+import { WireError } from '@kubelab/wire';
+import { chosenCluster, type KnownCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { UsageError } from '../../output.js';
+import type { ComponentStatus } from '../../supervisor/contract.js';
+import { components } from '../../topology.js';
+import { clusterStatus } from '../cluster/status.js';
+
+/**
+ * Adds Docker's command to the error of a command that failed because containers do not run. Returns other
+ * errors unchanged.
+ */
+export async function withDockerRemedy(
+  host: CommandHost,
+  dataDirectory: string,
+  error: unknown,
+): Promise<unknown> {
+  const isOfCall = error instanceof ApiError || error instanceof StoreError || error instanceof WireError;
+  if (!isOfCall && !(error instanceof UsageError)) return error;
+  const { message } = error;
+  // Other messages name the component that failed. Those of calls may only name its address.
+  const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isOfCall || message.includes(name);
+  const known = await chosenCluster(host.world, dataDirectory);
+  if (known?.cluster.containers !== true || message.includes('docker compose')) return error;
+  if (!components(known.cluster).some(mayBeCause)) return error;
+  const remedies = await dockerRemedies(host, known, mayBeCause);
+  return remedies.length === 0 ? error : new UsageError([message, ...remedies].join('; '));
+}
+
+/** Returns the commands that bring back those of the chosen components that need Docker. */
+export async function dockerRemedies(
+  host: CommandHost,
+  known: KnownCluster,
+  isChosen: (component: ComponentStatus) => boolean,
+): Promise<string[]> {
+  try {
+    const { components: all } = await clusterStatus(host, known);
+    return [...new Set(all.filter(isChosen).flatMap(({ needsDocker }) => needsDocker ?? []))];
+  } catch (error) {
+    if (error instanceof UsageError) return [error.message];
+    throw error;
+  }
+}

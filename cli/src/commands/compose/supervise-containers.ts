@@ -1,0 +1,120 @@
+import { keepHealthFiles } from '@kubelab/component';
+import { clusterPaths } from '../../cluster-file.js';
+import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { renewContainerCertificate } from '../../containers/certificates.js';
+import { supervisorContainer } from '../../containers/deployment.js';
+import { joiningServices } from '../../containers/docker-plan.js';
+import { copyKeys } from '../../containers/identities.js';
+import { isReshaped } from '../../containers/set-up-shape.js';
+import { type Reshaper, startReshaper } from '../../reshape/reshaper.js';
+import { containerMachinery } from '../../supervisor/container-machinery.js';
+import { startContainerSupervisor } from '../../supervisor/container-supervisor.js';
+import type { ClusterStatus } from '../../supervisor/contract.js';
+import { hasMoved } from '../../supervisor/moved.adapter.js';
+import { apiUrl, components } from '../../topology.js';
+import { pathOnMachine } from '../access/env.js';
+import { type Attempt, printWelcome, storeAttempts } from '../cluster/welcome.js';
+
+/** After this time, the supervisor names the components that it still waits for. */
+const patienceMs = 60_000;
+
+const unknownToCompose =
+  "Compose does not know all components that were added to this cluster; './kubelab finish' creates their containers";
+
+export interface SuperviseOptions {
+  /** See ContainerOptions in set-up-containers.ts. */
+  readonly net: string;
+  readonly identities: string;
+  /** Compose files of version 0.8 do not set it. */
+  readonly reshapes: boolean;
+}
+
+/** Runs in the container `supervisor` of docker-compose.yml, until a signal ends it. */
+export async function superviseContainers(
+  host: CommandHost,
+  dataDirectory: string,
+  { net, identities, reshapes }: SuperviseOptions,
+): Promise<void> {
+  const { world, terminal } = host;
+  const startedMs = world.clock.monotonicMs();
+  const known = await requireCluster(world, dataDirectory);
+  const { cluster, tls } = known;
+  const context = host.wireContext('supervisor');
+  const mounted = await world.disk.list(identities);
+  let reshaper: Reshaper | undefined;
+  const current = () => reshaper?.cluster ?? cluster;
+  const reissue = async (name: string) => {
+    await renewContainerCertificate(world, current(), { name, net });
+    const folders = { from: clusterPaths(dataDirectory).pki, to: `${identities}/${name}` };
+    await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
+  };
+  const lacksContainer = (name: string) =>
+    !mounted.includes(name) || joiningServices(current()).includes(name);
+  const supervisor = await startContainerSupervisor({
+    context,
+    tls,
+    specs: components(cluster),
+    address: { host: '0.0.0.0', port: supervisorContainer.port },
+    api: apiUrl(cluster),
+    hasMoved: (name) => hasMoved(net, name),
+    lacksContainer,
+    reissue,
+    startReshaper: async (containers) => {
+      if (!reshapes) return undefined;
+      const machinery = containerMachinery({ context, tls, reissue, containers, net, identities });
+      // This container may be the first that has the key volume of a new instance.
+      if (await isReshaped(world, dataDirectory)) await machinery.apply(cluster);
+      reshaper = startReshaper({ context, tls, cluster, machinery });
+      return reshaper;
+    },
+  });
+  if (components(cluster).some(({ name }) => !mounted.includes(name))) terminal.print(unknownToCompose);
+  const interrupted = new Promise<'interrupted'>((resolve) =>
+    host.onInterrupt(async () => resolve('interrupted')),
+  );
+  const late = world.timers.setTimeout(async () => {
+    for (const line of waitingLines(await supervisor.status())) terminal.print(line);
+  }, patienceMs);
+  if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
+    late.cancel();
+    await greet(host, known, world.clock.monotonicMs() - startedMs);
+    const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
+    const { log } = context.telemetry;
+    if (directory !== undefined)
+      keepHealthFiles({ directory, name: supervisorContainer.host, running: { ready: () => true }, log });
+    await interrupted;
+  }
+  await supervisor.close();
+}
+
+/** Names the components that are not ready, and the logs to read. */
+export function waitingLines({ components: all }: ClusterStatus): string[] {
+  const waiting = all.filter(({ ready }) => !ready);
+  // Components are listed after those that they wait for.
+  const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
+  if (cause === undefined) return [];
+  const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
+  return [
+    `kubelab is not ready after ${patienceMs / 1_000} s; still waiting for: ${names}`,
+    ...new Set(waiting.flatMap(({ needsDocker }) => needsDocker ?? [])),
+    `Read this first: docker compose logs ${cause.name}`,
+  ];
+}
+
+function greet(host: CommandHost, known: KnownCluster, tookMs: number): Promise<void> {
+  const kubelab = './kubelab';
+  const attempts: Attempt[] = [
+    [`${kubelab} kubectl create deployment nginx --image=nginx`, 'a pod; this needs no kubectl of your own'],
+    [`${kubelab} kubectl get pods -o wide`, 'its name, node and address'],
+    ...storeAttempts(kubelab),
+    ['docker compose kill etcd-raft-0', `a member stays down; '${kubelab} status' says how to start it`],
+    [`${kubelab} dashboard`, 'a new link; each works for five minutes'],
+  ];
+  return printWelcome(host.terminal, known, {
+    tookMs,
+    access: `export KUBECONFIG=${pathOnMachine(host, known.cluster, 'kubeconfig')}`,
+    attempts,
+    ending: `Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' ends the cluster and keeps its state.`,
+  });
+}

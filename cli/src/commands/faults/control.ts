@@ -1,0 +1,130 @@
+import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { withOwnCommands } from '../../data-directory.js';
+import type { ControlAction } from '../../supervisor/contract.js';
+import {
+  type Controlled,
+  type ControlRequest,
+  connectSupervisor,
+  type SupervisorClient,
+} from '../../supervisor/control.js';
+import type { ProcessState } from '../../supervisor/managed-process.js';
+import { instancesOf } from '../../supervisor/targets.js';
+import { tellingWait } from '../telling-wait.js';
+import { prepareReport } from './after-kill.js';
+
+const past: Readonly<Record<ControlAction, string>> = {
+  kill: 'killed',
+  pause: 'paused',
+  resume: 'resumed',
+  restart: 'restarted',
+  stop: 'stopped',
+  start: 'started',
+  renew: 'restarted with a new certificate',
+  expire: 'restarted with an expired certificate',
+};
+
+/** States of a process in which an action changes nothing. */
+const idle: Readonly<Partial<Record<ControlAction, readonly ProcessState[]>>> = {
+  start: ['running', 'paused'],
+  resume: ['running', 'restarting', 'stopped'],
+  stop: ['stopped'],
+  pause: ['paused', 'restarting', 'stopped'],
+  kill: ['restarting', 'stopped'],
+};
+
+export interface ControlOptions extends ControlRequest {
+  /** Waits until the cluster has recovered from a kill, and tells how. */
+  readonly wait?: boolean;
+}
+
+/**
+ * Runs kill, pause, resume, restart, stop or start on components. With `wholeNode`, on a node's kubelet,
+ * kube-proxy and pods. Prints what happened next and how to undo it.
+ */
+export async function control(
+  host: CommandHost,
+  dataDirectory: string,
+  { wait = false, ...request }: ControlOptions,
+): Promise<void> {
+  const known = await requireCluster(host.world, dataDirectory);
+  const client = connectSupervisor(host.wireContext('kubelab'), known.cluster, known.tls);
+  try {
+    const report =
+      request.action === 'kill' && wait
+        ? await tellingWait(
+            host,
+            'the state before the kill',
+            reportOfKill(host, dataDirectory, known, client, request),
+          )
+        : undefined;
+    const subject = request.wholeNode ? `${request.name}, its kube-proxy and its pods` : request.name;
+    const all = await tellingWait(
+      host,
+      `the supervisor to ${request.action} ${subject}`,
+      client.control(report?.request ?? request),
+    );
+    const unchanged = all.filter(({ before }) => isIdle(request, before));
+    const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
+    if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${past[request.action]}`);
+    for (const target of unchanged)
+      host.terminal.print(withOwnCommands(host, dataDirectory, nothingToDo(request.action, target)));
+    if (changed.length === 0) return;
+    const lines =
+      report === undefined ? [] : await tellingWait(host, 'the cluster to recover', report.lines());
+    for (const line of lines) host.terminal.progress(line);
+    if (request.action === 'kill' && wait && report === undefined)
+      host.terminal.progress("'kubelab incidents last --follow' shows what the cluster does about it");
+    const undo = undoOf(request, changed);
+    if (undo !== undefined) host.terminal.progress(undo);
+  } finally {
+    await client.close();
+  }
+}
+
+function isIdle({ action, wholeNode }: ControlRequest, before: string): boolean {
+  // A killed node stays down, also if it was about to be restarted.
+  if (action === 'kill' && wholeNode) return before === 'stopped';
+  return idle[action]?.some((state) => state === before) === true;
+}
+
+export function nothingToDo(action: ControlAction, { name, before }: Controlled): string {
+  if (action === 'start' && before === 'paused')
+    return `${name} is paused, not stopped; 'kubelab resume ${name}' continues it`;
+  if (action === 'resume' && before === 'stopped')
+    return `${name} is stopped, not paused; 'kubelab start ${name}' starts it`;
+  const state = before === 'restarting' ? 'being restarted' : before;
+  return `${name} is ${action === 'start' || action === 'resume' ? 'already ' : ''}${state}: nothing to do`;
+}
+
+/** Returns how to undo the action, or undefined if nothing has to be undone. */
+export function undoOf({ action, wholeNode }: ControlRequest, names: readonly string[]): string | undefined {
+  const inverses: Partial<Record<ControlAction, ControlAction>> = {
+    pause: 'resume',
+    stop: 'start',
+    ...(wholeNode ? { kill: 'start' } : {}),
+  };
+  const inverse = inverses[action];
+  if (inverse === undefined) return undefined;
+  const targets = wholeNode ? names.filter((name) => name.startsWith('node-')) : names;
+  const commands = targets.map((name) => `'kubelab ${inverse} ${name}${wholeNode ? ' --whole-node' : ''}'`);
+  return `to undo: ${commands.join(', ')}`;
+}
+
+/** Only the kill of a single component that is started again has such a report. */
+async function reportOfKill(
+  host: CommandHost,
+  dataDirectory: string,
+  known: KnownCluster,
+  client: SupervisorClient,
+  request: ControlRequest,
+): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
+  if (request.wholeNode) return undefined;
+  const { components: all } = await client.status();
+  const [name, ...more] = instancesOf(request.name, all);
+  const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
+  if (victim === undefined || victim.pid === null) return undefined;
+  // The leader may change in the meantime, so the request names the instance.
+  const lines = await prepareReport(host, dataDirectory, { known, supervisor: client }, victim);
+  return { request: { ...request, name: victim.name }, lines };
+}

@@ -1,0 +1,33 @@
+import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
+import { requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { UsageError } from '../../output.js';
+import { connectSupervisor } from '../../supervisor/control.js';
+import { instancesOf } from '../../supervisor/targets.js';
+
+/**
+ * Prints the names of the instances that a target stands for. If it fails, a pipe still gets a name,
+ * which no service has: without one, `docker compose kill $(kubelab which leader)` would kill all containers.
+ */
+export async function which(host: CommandHost, dataDirectory: string, target: string): Promise<void> {
+  try {
+    for (const name of await namesOf(host, dataDirectory, target)) host.terminal.print(name);
+  } catch (error) {
+    if (host.terminal.columns === undefined) host.terminal.print('no-such-component');
+    throw error;
+  }
+}
+
+async function namesOf(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
+  if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
+  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  const { components } = await supervisor.status().finally(() => supervisor.close());
+  const names = instancesOf(target, components);
+  if (names.length > 0) return names;
+  throw new UsageError(
+    roleOf(target) === undefined
+      ? `this cluster has no ${target}; 'kubelab status' lists its components`
+      : `there is no ${target} at this moment; 'kubelab status' shows the state of the components`,
+  );
+}

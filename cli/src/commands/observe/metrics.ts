@@ -1,0 +1,38 @@
+import { connectApiserver } from '@kubelab/client';
+import { dialWire, noBytes, WireError } from '@kubelab/wire';
+import { requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { UsageError } from '../../output.js';
+import { components } from '../../topology.js';
+
+/** Prints a component's metrics in the Prometheus text format. */
+export async function metrics(host: CommandHost, dataDirectory: string, name: string): Promise<void> {
+  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const all = components(cluster);
+  const spec = all.find((component) => component.name === name);
+  if (spec === undefined)
+    throw new UsageError(
+      `no component is called '${name}'; there are: ${all.map((component) => component.name).join(', ')}`,
+    );
+  const context = host.wireContext('kubelab');
+  if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {
+    const addresses = all.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
+    const own = spec.kind === 'apiserver' ? [spec.listen] : addresses;
+    const transport = connectApiserver(context, { addresses: own, tls });
+    const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;
+    const { body } = await transport.request({ method: 'GET', path });
+    await transport.close();
+    host.terminal.write(body);
+    return;
+  }
+  const client = dialWire(context, { addresses: [spec.listen], tls, to: name });
+  try {
+    const { payload } = await client.request('debug.metrics', { head: {}, payload: noBytes });
+    host.terminal.write(payload);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    throw new UsageError(`${name}: ${error.message}`);
+  } finally {
+    await client.close();
+  }
+}

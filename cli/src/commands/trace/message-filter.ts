@@ -1,0 +1,85 @@
+import type { MessageRecord } from '@kubelab/telemetry';
+import type { NamedObject } from '../../named-object.js';
+import { UsageError } from '../../output.js';
+
+export interface TraceFilter {
+  /** The name of a component or of its kind: `etcd-raft-0`, `etcd-raft`. */
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly kind?: string | undefined;
+  /** Only messages that name this object in a request, a key of the store or a watch event. */
+  readonly about?: NamedObject | undefined;
+  /** Includes routine messages (routine-messages.ts). They are also included if `kind` or `about` is set. */
+  readonly all: boolean;
+  /** Shows new messages as they are sent. Otherwise, prints the stored messages once. */
+  readonly follow: boolean;
+  readonly output: 'text' | 'json';
+  /** With `follow`, stops after this number of messages. Otherwise, prints this number of the latest ones. */
+  readonly limit?: number | undefined;
+}
+
+/** Compares everything except `all`. */
+export function matches(
+  record: MessageRecord,
+  { from, to, kind, about }: Pick<TraceFilter, 'from' | 'to' | 'kind' | 'about'>,
+): boolean {
+  return (
+    isNamed(record.from, from) &&
+    isNamed(record.to, to) &&
+    (kind === undefined || isOfKind(record.kind, kind)) &&
+    (about === undefined || isAbout(record, about))
+  );
+}
+
+/**
+ * Returns the object of a message: a path of the API, a key of the store, or `Pod/web-0`. Requests over HTTPS
+ * have their path in the kind: `GET /api/v1/pods`.
+ */
+export function subjectOf({ kind, key }: Pick<MessageRecord, 'kind' | 'key'>): string {
+  return key === '' ? (/^[A-Z]+ (\/\S*)/.exec(kind)?.[1] ?? '') : key;
+}
+
+/** Watch events are labelled KIND/NAME, without a namespace, so those of other namespaces match too. */
+function isAbout(record: MessageRecord, { kind, name, namespace, key: storeKey }: NamedObject): boolean {
+  const key = subjectOf(record);
+  if (key === storeKey || key === `${kind.kind}/${name}`) return true;
+  const group = kind.group === '' ? '/api/' : `/apis/${kind.group}/`;
+  const path = `${namespace === '' ? '' : `/namespaces/${namespace}`}/${kind.resource}/${name}`;
+  return key.startsWith(group) && `${key}/`.includes(`${path}/`);
+}
+
+/** Reports whether routine messages are hidden. */
+export function hidesRoutine({ all, kind, about }: Pick<TraceFilter, 'all' | 'kind' | 'about'>): boolean {
+  return !all && kind === undefined && about === undefined;
+}
+
+/** Reports whether the kind contains the text, ignoring case. */
+export function isOfKind(kind: string, wanted: string): boolean {
+  return kind.toLowerCase().includes(wanted.toLowerCase());
+}
+
+/**
+ * Senders that are not components: kubectl and browsers, kubelab's own commands, and the
+ * process that starts the components.
+ */
+const otherSenders = ['client', 'kubectl', 'supervisor'];
+
+/** Throws if `wanted` cannot name a sender or receiver. Pods and their clients are named by address. */
+export function requireKnown(
+  wanted: string | undefined,
+  components: readonly { readonly name: string }[],
+): void {
+  if (wanted === undefined || /^kubelab|[.:/]/.test(wanted)) return;
+  const names = components.map(({ name }) => name);
+  const kinds = [...new Set(names.map((name) => name.replace(/-\d+$/, '')))];
+  if ([...names, ...kinds, ...otherSenders].includes(wanted)) return;
+  const known = [...kinds, ...otherSenders].join(', ');
+  throw new UsageError(
+    `no component is called '${wanted}'. Known names: ${known}; with a number, such as etcd-raft-0, one instance`,
+    2,
+  );
+}
+
+function isNamed(name: string, wanted: string | undefined): boolean {
+  return wanted === undefined || name === wanted || name.replace(/-\d+$/, '') === wanted;
+}

@@ -1,0 +1,231 @@
+import {
+  ApiError,
+  type Endpoints,
+  endpointsKind,
+  findKind,
+  isObject,
+  type KindInfo,
+  type KubeObject,
+  objectPath,
+  type Service,
+  serviceKind,
+} from '@kubelab/api';
+import { Client, connectApiserver } from '@kubelab/client';
+import { rootTraceparent, type Traceparent, type Tracer } from '@kubelab/telemetry';
+import { requireCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { findCustomKind } from '../../custom-kinds.js';
+import { type Terminal, UsageError } from '../../output.js';
+import { addressesOf, type ClusterOptions, nodePortAddress } from '../../topology.js';
+import { readManifestFile } from '../manifest-file.js';
+import { firstByte } from './first-byte.adapter.js';
+import { type Collected, collectSpans, treeLines } from './trace-spans.js';
+import { lastEffect, wayLines, wayTo } from './trace-way.js';
+
+const pollMs = 100;
+const firstByteMs = 1_000;
+/**
+ * The time for spans that end after all objects are ready: the last watch events, status updates and Events.
+ */
+const settleMs = 1_000;
+
+export interface TraceApplyOptions {
+  readonly file: string;
+  readonly namespace: string;
+  readonly timeoutMs: number;
+  /** Prints all spans, not only those that lead from a cause to an effect. */
+  readonly all: boolean;
+  readonly output: 'text' | 'json';
+}
+
+interface Applying {
+  readonly host: CommandHost;
+  readonly cluster: ClusterOptions;
+  readonly client: Client;
+  readonly tracer: Tracer;
+  readonly root: Traceparent;
+  readonly untilMs: number;
+}
+
+/**
+ * Applies manifests in one sampled trace and waits until they are ready and every Service has returned a
+ * byte. Then prints what the components did. The exit code is 1 if the objects were not ready in time;
+ * the trace is printed in any case.
+ */
+export async function traceApply(
+  host: CommandHost,
+  dataDirectory: string,
+  options: TraceApplyOptions,
+): Promise<number> {
+  const cluster = await requireCluster(host.world, dataDirectory);
+  const objects = await readManifestFile(host, options.file);
+  const context = host.wireContext('kubelab-trace');
+  const { tracer } = context.telemetry;
+  const addresses = addressesOf(cluster.cluster, 'apiserver');
+  const transport = connectApiserver(context, { addresses, tls: cluster.tls });
+  const root = rootTraceparent(host.world.random, 1);
+  const span = tracer.adopt('kubelab trace apply', 'internal', root, undefined);
+  const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;
+  const applying: Applying = {
+    host,
+    cluster: cluster.cluster,
+    client: new Client(transport),
+    tracer,
+    root,
+    untilMs,
+  };
+  let waiting: readonly string[] = [];
+  try {
+    const targets: Target[] = [];
+    for (const object of objects) {
+      const target = await targetOf(applying.client, object, options.namespace);
+      await applyOne(applying, target);
+      targets.push(target);
+    }
+    waiting = await untilServed(applying, targets);
+    span?.end(waiting.length === 0 ? undefined : `not ready: ${waiting.join(', ')}`);
+  } finally {
+    span?.end('failed');
+    await transport.close();
+  }
+  await host.world.timers.sleep(settleMs);
+  const traceId = root.slice(3, 35);
+  const collected = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
+  printTrace(host, collected, options);
+  for (const what of waiting) host.terminal.progress(`${what} was not ready within ${options.timeoutMs} ms`);
+  return waiting.length === 0 ? 0 : 1;
+}
+
+function printTrace(host: CommandHost, collected: Collected, { output, all }: TraceApplyOptions): void {
+  if (output === 'json') host.terminal.print(JSON.stringify(collected.spans, null, 2));
+  else for (const line of textOf(host.terminal, collected, all)) host.terminal.print(line);
+}
+
+/** Prints a summary of what the user waited for, then the tree of spans. */
+function textOf(terminal: Terminal, collected: Collected, all: boolean): string[] {
+  const { spans } = collected;
+  const effect = lastEffect(spans);
+  const what = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
+  const way =
+    effect === undefined ? [] : wayLines(terminal, `From the apply to ${what}`, wayTo(spans, effect));
+  return [...way, ...(way.length === 0 ? [] : ['']), ...treeLines(terminal, collected, all)];
+}
+
+interface Target {
+  readonly kind: KindInfo;
+  readonly object: KubeObject;
+  readonly namespace: string | undefined;
+  readonly label: string;
+}
+
+async function targetOf(client: Client, object: KubeObject, fallback: string): Promise<Target> {
+  const [version = '', group = ''] = (object.apiVersion ?? '').split('/').reverse();
+  const wanted = { group, version, kind: object.kind ?? '' };
+  const isWanted = (kind: KindInfo) =>
+    kind.group === group && kind.version === version && kind.kind === wanted.kind;
+  const kind = findKind(wanted) ?? (await findCustomKind(client, isWanted));
+  if (kind === undefined)
+    throw new UsageError(
+      `no kind ${object.kind} of ${object.apiVersion} is known; a CustomResourceDefinition has to be there before`,
+    );
+  const namespace = kind.namespaced ? (object.metadata.namespace ?? fallback) : undefined;
+  const label = `${kind.singular}/${object.metadata.name}`;
+  return { kind, namespace, object: { ...object, metadata: { ...object.metadata, namespace } }, label };
+}
+
+/**
+ * Applies an object server-side. Retries while the apiserver or the store's leader is unavailable, which is
+ * safe because applying is idempotent.
+ */
+async function applyOne({ host, client, tracer, root, untilMs }: Applying, target: Target): Promise<void> {
+  const span = tracer.start('apply', 'client', root);
+  span?.rename(`apply ${target.label}`);
+  span?.set('url.path', objectPath(target.kind, target.namespace, target.object.metadata.name));
+  const trace = span?.traceparent;
+  const where = { namespace: target.namespace, name: target.object.metadata.name };
+  for (;;) {
+    try {
+      const how = { trace, fieldManager: 'kubelab-trace', force: true };
+      await client.for<KubeObject>(target.kind).patch(where, 'apply', target.object, how);
+      span?.end();
+      return;
+    } catch (error) {
+      const passing = error instanceof ApiError && error.code >= 500;
+      if (!passing || host.world.clock.monotonicMs() >= untilMs) {
+        span?.end(error);
+        throw error instanceof ApiError ? new UsageError(`${target.label}: ${error.message}`) : error;
+      }
+    }
+    await host.world.timers.sleep(pollMs);
+  }
+}
+
+/** Waits until all objects are ready. Returns those that are not ready when the time is over. */
+async function untilServed(applying: Applying, targets: readonly Target[]): Promise<string[]> {
+  const { host, untilMs } = applying;
+  let left = [...targets];
+  for (;;) {
+    const still: Target[] = [];
+    // Checks workloads first, because a Service answers only when it has endpoints.
+    for (const target of left) if (!(await served(applying, target, left.length === 1))) still.push(target);
+    left = still;
+    if (left.length === 0 || host.world.clock.monotonicMs() >= untilMs) return left.map(({ label }) => label);
+    await host.world.timers.sleep(pollMs);
+  }
+}
+
+async function served(
+  { client, cluster }: Applying,
+  { kind, namespace, object }: Target,
+  alone: boolean,
+): Promise<boolean> {
+  try {
+    const now = await client.for<KubeObject>(kind).get(namespace, object.metadata.name);
+    if (kind !== serviceKind) return isReady(now);
+    const { spec } = await client.for<Service>(serviceKind).get(namespace, object.metadata.name);
+    const [port] = (spec?.ports ?? []).filter(({ protocol }) => (protocol ?? 'TCP') === 'TCP');
+    const ip = spec?.clusterIP ?? 'None';
+    if (port === undefined || ip === 'None' || ip === '') return true;
+    const address =
+      cluster.containers === true ? nodePortAddress(cluster, port.nodePort) : { host: ip, port: port.port };
+    if (address !== undefined) return firstByte(address, alone ? firstByteMs : firstByteMs / 2);
+    // Only the nodes reach the Service's own address, so a ready endpoint has to do.
+    const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
+    return subsets.some(({ addresses = [] }) => addresses.length > 0);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return false; // The apiserver or the store's leader is changing. The caller asks again.
+  }
+}
+
+/**
+ * Reports whether an object is ready, by the same rules as `kubectl rollout status` and `kubectl wait`. Kinds
+ * without such a rule are ready when they exist.
+ */
+export function isReady({ kind, metadata, spec, status }: KubeObject): boolean {
+  const wanted = isObject(spec) ? spec : {};
+  const seen = isObject(status) ? status : {};
+  const number = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
+  const observed = number(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
+  switch (kind) {
+    case 'Deployment':
+    case 'StatefulSet': {
+      const replicas = number(wanted.replicas, 1);
+      return (
+        observed && number(seen.readyReplicas, 0) >= replicas && number(seen.updatedReplicas, 0) >= replicas
+      );
+    }
+    case 'ReplicaSet':
+      return observed && number(seen.readyReplicas, 0) >= number(wanted.replicas, 1);
+    case 'DaemonSet':
+      return observed && number(seen.numberReady, 0) >= number(seen.desiredNumberScheduled, 0);
+    case 'Pod': {
+      const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
+      return conditions.some(
+        (condition) => isObject(condition) && condition.type === 'Ready' && condition.status === 'True',
+      );
+    }
+    default:
+      return true;
+  }
+}

@@ -1,0 +1,153 @@
+import type { SpanRecord } from '@kubelab/telemetry';
+import { componentName, styled, type Terminal } from '../../output.js';
+
+/** The smallest share of the total time at which an activity within a step becomes a step of its own. */
+const worthShare = 0.02;
+const barWidth = 10;
+
+/**
+ * A step on the path from the first cause to an effect, with the time until the next step began. For
+ * the last step, its own duration.
+ */
+export interface Step {
+  readonly span: SpanRecord;
+  readonly tookMs: number;
+}
+
+/**
+ * Returns the span that an apply waits for: the last first byte from a Service. If there is
+ * none, the last write of an object.
+ */
+export function lastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
+  const bytes = spans.filter(({ name }) => name === 'first proxied byte');
+  const effects = bytes.length > 0 ? bytes : spans.filter(isWrite);
+  return effects.toSorted((a, b) => a.endMs - b.endMs).at(-1);
+}
+
+/**
+ * Reports whether the span is the write of an object. Events do not count, because
+ * they only describe other objects.
+ */
+function isWrite({ name, attributes }: SpanRecord): boolean {
+  return name === 'store txn' && !/\/events\//.test(String(attributes['kubelab.store.key'] ?? ''));
+}
+
+/**
+ * Returns the path from the first known cause to `effect`. Each step's parent is the step before it. If a
+ * step did something else long before the next step began, such as starting a container before reporting its
+ * status, that becomes a step between them.
+ */
+export function wayTo(spans: readonly SpanRecord[], effect: SpanRecord): Step[] {
+  const byId = new Map(spans.map((span) => [span.spanId, span]));
+  const causes: SpanRecord[] = [];
+  for (let at: SpanRecord | undefined = effect; at !== undefined && !causes.includes(at); ) {
+    causes.unshift(at);
+    at = byId.get(at.parentSpanId);
+  }
+  const startMs = causes[0]?.startMs ?? 0;
+  const worthMs = (effect.endMs - startMs) * worthShare;
+  const way = causes.flatMap((span, at) => {
+    const next = causes[at + 1];
+    if (next === undefined) return [span];
+    return isContinued(next)
+      ? [span, foreignStep(span, next)]
+      : [span, ...between(spans, span, next, worthMs)];
+  });
+  return way.map((span, at) => {
+    const untilMs = way[at + 1]?.startMs ?? span.endMs;
+    return { span, tookMs: Math.max(0, untilMs - span.startMs) };
+  });
+}
+
+/** Reports whether the apiserver has added the request to this trace, because it came without a context. */
+export function isContinued({ attributes }: SpanRecord): boolean {
+  return attributes['kubelab.trace.continued'] === true;
+}
+
+/** Stands for the time of a client that reports no spans, such as a user's scheduler. */
+function foreignStep(cause: SpanRecord, request: SpanRecord): SpanRecord {
+  const user = String(request.attributes['enduser.id']);
+  const startMs = Math.min(cause.endMs, request.startMs);
+  return { ...request, name: 'choosing a node (inferred)', component: user, instance: user, startMs };
+}
+
+/** Spans that are not on the path: Raft is part of the store's step, and nothing waits for an Event. */
+const isAside = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
+
+/**
+ * Returns what `cause` did in sequence before `next` began. Searches from the end, so
+ * that the spans do not overlap.
+ */
+function between(
+  spans: readonly SpanRecord[],
+  cause: SpanRecord,
+  next: SpanRecord,
+  worthMs: number,
+): SpanRecord[] {
+  const found: SpanRecord[] = [];
+  const done = spans
+    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= next.startMs && !isAside(span))
+    .toSorted((a, b) => b.endMs - a.endMs);
+  let untilMs = next.startMs;
+  for (const span of done) {
+    if (span.endMs > untilMs || span.endMs - span.startMs < worthMs) continue;
+    found.unshift(span);
+    untilMs = span.startMs;
+  }
+  return found;
+}
+
+/** Formats each step with its share of the time, then the total time of each component. */
+export function wayLines(terminal: Terminal, title: string, way: readonly Step[]): string[] {
+  const [first] = way;
+  if (first === undefined) return [];
+  const totalMs = way.reduce((sum, { tookMs }) => sum + tookMs, 0);
+  const width = Math.max(...way.map(({ span }) => span.instance.length));
+  const most = Math.max(...way.map(({ tookMs }) => tookMs), 1);
+  const lines = way.map(({ span, tookMs }) => {
+    const at = (span.startMs - first.span.startMs).toFixed(1).padStart(9);
+    const bar = '█'.repeat(Math.round((tookMs / most) * barWidth)).padEnd(barWidth);
+    const times = `${styled(terminal, 'dim', at)} ${tookMs.toFixed(1).padStart(8)} ms`;
+    const name = styled(terminal, 'bold', span.name);
+    const about = styled(terminal, 'dim', aboutOf(span));
+    return `${times}  ${bar}  ${componentName(terminal, span.instance, width)}  ${name} ${about}`.trimEnd();
+  });
+  const head = `${title}: ${totalMs.toFixed(0)} ms in ${way.length} steps`;
+  return [styled(terminal, 'bold', head), '', ...lines, '', `The time went to ${sharesOf(way, totalMs)}`];
+}
+
+function sharesOf(way: readonly Step[], totalMs: number): string {
+  const byWhom = new Map<string, number>();
+  for (const { span, tookMs } of way) {
+    const who = whoseTime(span);
+    byWhom.set(who, (byWhom.get(who) ?? 0) + tookMs);
+  }
+  const shares = [...byWhom]
+    .map(([who, ms]) => ({ who, percent: Math.round((100 * ms) / Math.max(totalMs, 1)) }))
+    .filter(({ percent }) => percent > 0)
+    .toSorted((a, b) => b.percent - a.percent);
+  return shares.map(({ who, percent }) => `${who} ${percent} %`).join(', ');
+}
+
+/**
+ * Returns the component to which a span's time belongs. Waiting for a transaction belongs to the store, and
+ * the time between an event and the reaction to it belongs to the watch.
+ */
+function whoseTime({ name, component }: SpanRecord): string {
+  if (name === 'store txn') return 'the store';
+  if (name.startsWith('watch ')) return 'watches';
+  return component === 'cli' ? 'the command itself' : component;
+}
+
+/** Returns the subject of a span as users name it: `default/web`, not the API path or the store's key. */
+export function aboutOf({ name, attributes }: SpanRecord): string {
+  const text = (key: string) => (attributes[key] === undefined ? '' : String(attributes[key]));
+  const object = text('k8s.object') || text('k8s.pod.name') || text('kubelab.service');
+  if (object !== '') return object.replace(/^\//, '');
+  const key = text('kubelab.store.key');
+  if (key.startsWith('/registry/')) return key.split('/').slice(4).join('/');
+  const path = text('url.path');
+  if (name.startsWith('apply ')) return '';
+  const [, namespace, object_] = /\/namespaces\/([^/]+)\/[^/]+\/([^/]+)/.exec(path) ?? [];
+  return object_ === undefined ? key : `${namespace}/${object_}`;
+}

@@ -1,0 +1,109 @@
+import {
+  findResourceByName,
+  type Ingress,
+  type IngressBackend,
+  type IngressClass,
+  type KubeObject,
+  type Pod,
+} from '@kubelab/api';
+import { ingressClassAnnotation, ingressControllerName } from '@kubelab/cloud-controller-manager';
+import { ingressControllerAt, type PolicyIndex } from '@kubelab/network-policy';
+import { UsageError } from '../../output.js';
+import type { Target } from './why-target.js';
+
+/** The side that opens the connection. */
+export interface Source {
+  /** The name in messages: `prod/web-0`. */
+  readonly name: string;
+  readonly pod: Pod;
+  readonly namespace: string;
+  /** The reason why it opens no connections. Undefined: there is none. */
+  readonly problem: string | undefined;
+  /** The targets if the user names none, with a name for all of them. */
+  readonly usual?: { readonly name: string; readonly targets: readonly Target[] };
+}
+
+export interface SourceWorld {
+  readonly pods: readonly Pod[];
+  readonly ingresses: readonly Ingress[];
+  readonly ingressClasses: readonly IngressClass[];
+}
+
+/** Tells whether a question is about an Ingress, which needs no target: `ingress/shop`. */
+export function isIngress(from: string): boolean {
+  const [word = '', name] = from.split('/');
+  return name !== undefined && findResourceByName(word)?.kind === 'Ingress';
+}
+
+/** Tells whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */
+export function isPodNamed(pods: readonly Pod[], text: string): boolean {
+  return pods.some(({ metadata }) => `${metadata.namespace}/${metadata.name}` === text);
+}
+
+/**
+ * Finds the source: NAME, pod/NAME, NAMESPACE/NAME, or ingress/NAME, which stands for the ingress controller.
+ * Throws UsageError if it does not exist.
+ */
+export function findSource(
+  world: SourceWorld,
+  index: PolicyIndex,
+  { from, namespace }: { readonly from: string; readonly namespace: string },
+): Source {
+  const [name = '', first] = from.split('/').reverse();
+  if (isIngress(from) && !isPodNamed(world.pods, from)) {
+    const ingress = findNamed(world.ingresses, { what: 'ingress', name, namespace });
+    return {
+      name: 'the ingress controller',
+      // The pod stands for the controller, also while it does not run.
+      pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
+      namespace,
+      problem: classProblem(ingress, world.ingressClasses),
+      usual: { name: `the backends of ${namespace}/${name}`, targets: backendsOf(ingress) },
+    };
+  }
+  const isKind = first === undefined || ['pod', 'pods', 'po'].includes(first);
+  const pod = findNamed(world.pods, { what: 'pod', name, namespace: isKind ? namespace : first });
+  const { phase = 'Pending' } = pod.status ?? {};
+  return {
+    name: `${pod.metadata.namespace}/${name}`,
+    pod,
+    namespace: pod.metadata.namespace ?? namespace,
+    problem: phase === 'Running' ? undefined : `the pod ${name} does not run: its phase is ${phase}`,
+  };
+}
+
+function classProblem({ metadata, spec }: Ingress, classes: readonly IngressClass[]): string | undefined {
+  const name = spec?.ingressClassName ?? metadata.annotations?.[ingressClassAnnotation];
+  if (name === undefined) return 'the Ingress has no class, so no ingress controller serves it';
+  const controller = classes.find(({ metadata }) => metadata.name === name)?.spec?.controller;
+  if (controller === ingressControllerName) return undefined;
+  return controller === undefined
+    ? `there is no IngressClass "${name}", so no ingress controller serves the Ingress`
+    : `the Ingress belongs to another controller, ${controller}: ask about the pod of that one`;
+}
+
+/** Returns each Service and port of an Ingress once. */
+function backendsOf({ spec = {} }: Ingress): Target[] {
+  const { defaultBackend, rules = [] } = spec;
+  const backends: readonly IngressBackend[] = [
+    ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
+    ...(defaultBackend === undefined ? [] : [defaultBackend]),
+  ];
+  const targets = backends.flatMap(({ service }): Target[] => {
+    if (service === undefined) return [];
+    const { name, port = {} } = service;
+    return [{ kind: 'service', name, port: port.name ?? `${port.number}`, protocol: 'TCP' }];
+  });
+  return [...new Map(targets.map((target) => [`${target.name}:${target.port}`, target])).values()];
+}
+
+export function findNamed<T extends KubeObject>(
+  objects: readonly T[],
+  { what, name, namespace }: { readonly what: string; readonly name: string; readonly namespace: string },
+): T {
+  const found = objects.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+  if (found !== undefined) return found;
+  const elsewhere = objects.filter(({ metadata }) => metadata.name === name);
+  const hint = elsewhere.length > 0 ? `; there is one in ${elsewhere[0]?.metadata.namespace}` : '';
+  throw new UsageError(`there is no ${what} "${name}" in namespace ${namespace}${hint}`);
+}

@@ -1,0 +1,148 @@
+import {
+  type Endpoint,
+  type EndpointSlice,
+  findResourceByName,
+  isIP,
+  type Pod,
+  podKind,
+  type Service,
+  serviceKind,
+} from '@kubelab/api';
+import type { PolicyIndex, Protocol } from '@kubelab/network-policy';
+import { UsageError } from '../../output.js';
+
+/** The target of a question: `pod/NAME:PORT`, `service/NAME:PORT` or `ADDRESS:PORT`. */
+export interface Target {
+  readonly kind: 'pod' | 'service' | 'address';
+  readonly name: string;
+  /** A number or a name. Undefined: the only port of a Service. */
+  readonly port: string | undefined;
+  readonly protocol: Protocol;
+}
+
+const form =
+  '--to must be pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT, for UDP as in service/dns:53/udp';
+
+/** Throws UsageError that shows the form. */
+export function parseTarget(text: string): Target {
+  const [, host = '', port, ending = 'tcp'] =
+    /^(.*?)(?::([^:/\]]+)(?:\/(tcp|udp|sctp))?)?$/i.exec(text.trim()) ?? [];
+  const protocol = ending.toUpperCase() as Protocol;
+  const address = host.replace(/^\[(.*)\]$/, '$1');
+  if (isIP(address) !== 0) {
+    if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(form, 2);
+    return { kind: 'address', name: address, port, protocol };
+  }
+  const [word = '', name = '', ...more] = host.split('/');
+  const found = findResourceByName(word.toLowerCase());
+  const kind = found === podKind ? 'pod' : found === serviceKind ? 'service' : undefined;
+  if (kind === undefined || name === '' || more.length > 0) throw new UsageError(form, 2);
+  if (kind === 'pod' && port === undefined) throw new UsageError(form, 2);
+  return { kind, name, port, protocol };
+}
+
+/** A possible end of the connection. */
+export interface Destination {
+  /** The name in messages: `prod/db-0`, or an address. */
+  readonly name: string;
+  readonly address: string;
+  readonly port: number;
+  readonly protocol: Protocol;
+  /** The reason why connections do not reach it, apart from policies. Undefined: there is none. */
+  readonly problem: string | undefined;
+}
+
+/** The destinations of a question, or the reason why there are none. */
+export interface Destinations {
+  readonly all: readonly Destination[];
+  readonly problem: string | undefined;
+}
+
+const none = (problem: string): Destinations => ({ all: [], problem });
+
+export function podDestination(pod: Pod, { port = '', protocol }: Target): Destinations {
+  const { namespace, name } = pod.metadata;
+  const declared = (pod.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
+  const number = /^\d+$/.test(port)
+    ? Number(port)
+    : declared.find(
+        (declaredPort) => declaredPort.name === port && (declaredPort.protocol ?? 'TCP') === protocol,
+      )?.containerPort;
+  if (number === undefined) return none(`no container of the pod has a port named ${port} (${protocol})`);
+  const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
+  const problem =
+    phase === 'Running' && address !== '' ? undefined : `the pod does not run: its phase is ${phase}`;
+  const found = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
+  return { all: [found], problem: undefined };
+}
+
+/** Resolves a Service's port to its endpoints, those that get no connections included. */
+export function serviceDestinations(
+  { metadata, spec = {} }: Service,
+  slices: readonly EndpointSlice[],
+  { port, protocol }: Target,
+): Destinations {
+  if (spec.type === 'ExternalName') return none(`the Service is a DNS alias of ${spec.externalName}`);
+  const ports = spec.ports ?? [];
+  const chosen =
+    port === undefined && ports.length === 1
+      ? ports[0]
+      : ports.find(
+          (servicePort) =>
+            (servicePort.protocol ?? 'TCP') === protocol &&
+            [servicePort.name, `${servicePort.port}`].includes(port),
+        );
+  if (chosen === undefined) {
+    const known = ports.map(
+      (servicePort) =>
+        `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
+    );
+    const asked = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
+    return none(`the Service has ${asked}: ${known.join(', ')}`);
+  }
+  const used = (chosen.protocol ?? 'TCP') as Protocol;
+  const own = slices.filter(
+    (slice) =>
+      slice.metadata.namespace === metadata.namespace &&
+      slice.metadata.labels?.['kubernetes.io/service-name'] === metadata.name,
+  );
+  const all = own.flatMap((slice) => {
+    const found = slice.ports?.find(
+      (slicePort) => (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === used,
+    );
+    const number = found?.port;
+    if (number === undefined) return [];
+    return (slice.endpoints ?? []).flatMap((endpoint) => endpointDestination(endpoint, number, used));
+  });
+  if (all.length > 0) return { all, problem: undefined };
+  const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`);
+  return none(
+    selector.length === 0
+      ? 'the Service has no selector, and nobody wrote endpoints for this port'
+      : `no running pod has the Service's labels ${selector.join(',')} and this port`,
+  );
+}
+
+function endpointDestination(
+  { addresses, conditions, targetRef }: Endpoint,
+  port: number,
+  protocol: Protocol,
+): Destination[] {
+  const [address] = addresses;
+  if (address === undefined) return [];
+  const name = targetRef?.kind === 'Pod' ? `${targetRef.namespace}/${targetRef.name}` : address;
+  const state = conditions?.terminating === true ? 'terminates' : 'is not ready';
+  const problem = conditions?.ready === false ? `it ${state}, so the Service does not use it` : undefined;
+  return [{ name, address, port, protocol, problem }];
+}
+
+/** Returns an address that is asked for by number. */
+export function addressDestination(
+  index: PolicyIndex,
+  { name: address, port, protocol }: Target,
+): Destinations {
+  const { to } = index.targetAt(address, Number(port));
+  const name = 'pod' in to ? `${to.pod.metadata.namespace}/${to.pod.metadata.name}` : address;
+  const found = { name, address, port: Number(port), protocol, problem: undefined };
+  return { all: [found], problem: undefined };
+}

@@ -1,0 +1,75 @@
+import {
+  ApiError,
+  type Event,
+  eventKind,
+  knownKind,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  type VolumeAttachment,
+} from '@kubelab/api';
+import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
+import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
+import { Client, connectApiserver, splitKey } from '@kubelab/client';
+import { printable } from '@kubelab/telemetry';
+import type { KnownCluster } from '../../cluster-pki.js';
+import type { CommandHost } from '../../command-host.js';
+import { columns } from '../../output.js';
+import { addressesOf } from '../../topology.js';
+
+const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
+
+/** Returns the lines about the claims of the pod NAMESPACE/NAME; none if it has no claims. */
+export async function volumeLines(
+  host: CommandHost,
+  { cluster, tls }: KnownCluster,
+  key: string,
+): Promise<string[]> {
+  const addresses = addressesOf(cluster, 'apiserver');
+  const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
+  try {
+    return await linesOf(new Client(transport), key);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return error.code === 404 ? [] : [`its volumes cannot be read: ${error.message}`];
+  } finally {
+    await transport.close();
+  }
+}
+
+async function linesOf(client: Client, key: string): Promise<string[]> {
+  const { namespace, name } = splitKey(key);
+  const pod = await client.for<Pod>(podKind).get(namespace, name);
+  if (claimNamesOf(pod).length === 0) return [];
+  const [claims, volumes, attachments, events] = await Promise.all([
+    client.for<PersistentVolumeClaim>(knownKind('', 'v1', 'PersistentVolumeClaim')).list({ namespace }),
+    client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list(),
+    client.for<VolumeAttachment>(volumeAttachmentKind).list(),
+    client.for<Event>(eventKind).list({ namespace, fieldSelector: 'type=Warning' }),
+  ]);
+  const chains = chainsOf(pod, {
+    claims: claims.items,
+    volumes: volumes.items,
+    attachments: attachments.items,
+  });
+  const rows = chains.map((chain) => [
+    chain.name,
+    chain.claim?.spec?.storageClassName || '-',
+    claimState(chain, pod.spec?.nodeName ?? '').text,
+  ]);
+  const unbound = chains.flatMap(({ claim, volume }) =>
+    claim !== undefined && volume === undefined ? [claim] : [],
+  );
+  const waiting = pod.status?.phase === 'Pending' ? [pod, ...unbound] : [];
+  const reasons = waiting.flatMap(({ metadata }) =>
+    events.items
+      .filter(
+        ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && warnings.includes(reason),
+      )
+      .sort((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''))
+      .slice(-1)
+      .map(({ reason, message }) => `${reason}: ${message}`),
+  );
+  return [...columns([['CLAIM', 'CLASS', 'VOLUME'], ...rows]), ...reasons.map(printable)];
+}

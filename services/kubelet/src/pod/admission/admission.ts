@@ -1,0 +1,137 @@
+import {
+  hostPortsConflict,
+  hostPortsOf,
+  type Node,
+  nodeKind,
+  type Pod,
+  requiredNodeAffinity,
+} from '@kubelab/api';
+import type { Client, EventRecorder } from '@kubelab/client';
+import type { ContainerRuntime } from '../../runtime/cri.js';
+import type { PodMemory } from '../memory.js';
+import type { Allocatable } from '../sources/env.js';
+import { isFromFile } from '../spec.js';
+import { shutdownMessages } from '../status/shutdown-messages.js';
+import { isCritical } from './priority.js';
+import { type Allocations, amountIn, type Use, useOf } from './resize.js';
+
+export interface AdmissionParts {
+  readonly client: Client;
+  readonly runtime: Pick<ContainerRuntime, 'ListPodSandbox'>;
+  readonly pods: { get(key: string): Pod | undefined };
+  readonly allocations: Allocations;
+  readonly allocatable: Allocatable;
+  /** The Node whose labels a pod must match. Undefined: labels are not checked. */
+  readonly nodeName?: string;
+  /** Whether the node rejects new pods because it is shutting down. */
+  readonly rejects?: () => boolean;
+  readonly events: Pick<EventRecorder, 'record'>;
+}
+
+interface Problem {
+  readonly reason: string;
+  readonly message: string;
+}
+
+const predicateFailed = (name: string): Problem => ({ reason: name, message: `Predicate ${name} failed` });
+
+/**
+ * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler checks the same before it
+ * binds a pod, but a pod may also be created with a spec.nodeName.
+ */
+export class Admission {
+  readonly #parts: AdmissionParts;
+
+  constructor(parts: AdmissionParts) {
+    this.#parts = parts;
+  }
+
+  /** Allocates the amounts of a pod that has no sandbox yet, or sets `memory.failed`. Idempotent. */
+  async admit(pod: Pod, memory: PodMemory): Promise<void> {
+    if (memory.failed !== undefined) return;
+    const problem = await this.#problem(pod);
+    // The pod may have been evicted in the meantime.
+    if (problem === undefined || memory.failed !== undefined) return;
+    const { reason, message } = problem;
+    this.#parts.events.record(pod, { type: 'Warning', reason, message, trace: memory.trace });
+    memory.failed = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
+  }
+
+  async #problem(pod: Pod): Promise<Problem | undefined> {
+    const { runtime, allocations, rejects } = this.#parts;
+    if (rejects?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
+    if (allocations.has(pod)) return undefined;
+    if ((pod.spec?.os?.name ?? 'linux') !== 'linux')
+      return {
+        reason: 'PodOSNotSupported',
+        message: "Failed to admit pod as the OS field doesn't match node OS",
+      };
+    const matches = await this.#matchesNode(pod);
+    // After a restart of the kubelet, these pods run although this kubelet has not admitted them.
+    for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
+      const known = this.#active(`${namespace}/${name}`, uid);
+      if (known !== undefined) allocations.adopt(known);
+    }
+    // No other pod can be admitted between the check and the allocation, because neither waits.
+    const problem =
+      (isCritical(pod) ? undefined : this.#shortage(pod)) ??
+      (matches ? undefined : predicateFailed('NodeAffinity')) ??
+      (this.#hasPorts(pod) ? undefined : predicateFailed('NodePorts'));
+    if (problem === undefined) allocations.adopt(pod);
+    return problem;
+  }
+
+  /** Reads the Node from the API, because a pod may be bound right after a change of the labels. */
+  async #matchesNode(pod: Pod): Promise<boolean> {
+    const { client, nodeName } = this.#parts;
+    const matches = requiredNodeAffinity(pod);
+    if (matches === undefined || nodeName === undefined || isFromFile(pod)) return true;
+    return matches(await client.for<Node>(nodeKind).get(undefined, nodeName));
+  }
+
+  #shortage(pod: Pod): Problem | undefined {
+    const { allocations, allocatable } = this.#parts;
+    const wanted = useOf(pod);
+    const all = [...allocations.pods()];
+    if (shortageOf(wanted, all, allocatable) === undefined) return undefined;
+    // Pods that have ended or were deleted keep their allocation until they are
+    // cleaned up, but no longer count.
+    const active = all.filter(({ key, uid }) => this.#active(key, uid) !== undefined);
+    return shortageOf(wanted, active, allocatable);
+  }
+
+  #hasPorts(pod: Pod): boolean {
+    const wanted = hostPortsOf(pod);
+    if (wanted.length === 0) return true;
+    return ![...this.#parts.allocations.pods()].some(({ key, uid }) => {
+      const other = this.#active(key, uid);
+      return other !== undefined && hostPortsConflict(wanted, hostPortsOf(other));
+    });
+  }
+
+  #active(key: string, uid: string): Pod | undefined {
+    const pod = this.#parts.pods.get(key);
+    const phase = pod?.status?.phase;
+    return pod?.metadata.uid === uid && phase !== 'Succeeded' && phase !== 'Failed' ? pod : undefined;
+  }
+}
+
+function shortageOf(
+  wanted: Use,
+  others: readonly { readonly used: Use }[],
+  allocatable: Allocatable,
+): Problem | undefined {
+  const sum = (of: (use: Use) => number) => others.reduce((total, { used }) => total + of(used), 0);
+  const rows = [
+    { name: 'pods', requested: 1, used: others.length },
+    { name: 'cpu', requested: wanted.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
+    { name: 'memory', requested: wanted.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
+  ];
+  for (const { name, requested, used } of rows) {
+    const capacity = amountIn(allocatable, name);
+    if (requested === 0 || requested + used <= capacity) continue;
+    const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
+    return { reason: `OutOf${name}`, message };
+  }
+  return undefined;
+}

@@ -1,0 +1,12 @@
+import type { Pod } from '@kubelab/api';
+import { isFromFile } from '../spec.js';
+
+/**
+ * The priority of system-cluster-critical. Pods from this priority on are never evicted, nor are static pods.
+ */
+export const criticalPriority = 2_000_000_000;
+
+/** Critical pods, which include static pods, are never evicted. */
+export function isCritical(pod: Pod): boolean {
+  return (pod.spec?.priority ?? 0) >= criticalPriority || isFromFile(pod);
+}

@@ -1,0 +1,239 @@
+import {
+  type Container,
+  deepEqual,
+  type Pod,
+  podResources,
+  quantityValue,
+  type ResourceRequirements,
+} from '@kubelab/api';
+import type { Allocatable } from '../sources/env.js';
+import { isFromFile } from '../spec.js';
+
+/**
+ * The node's part of in-place resize (KEP-1287). A pod has three sets of amounts: *desired* in its spec,
+ * *allocated* by the node, and *actuated*, which its containers run with. The node allocates a change of the
+ * desired amounts when it has room. Until then the resize is Deferred, or Infeasible if the node is too
+ * small. Allocated amounts are then actuated container by container.
+ */
+export interface ResizeProblem {
+  readonly reason: 'Deferred' | 'Infeasible';
+  readonly message: string;
+}
+
+type Amounts = Pick<ResourceRequirements, 'limits' | 'requests'>;
+
+interface Allocation {
+  /** `namespace/name`. */
+  readonly key: string;
+  readonly containers: ReadonlyMap<string, Amounts>;
+  readonly used: Use;
+  readonly pending: ResizeProblem | undefined;
+}
+
+export interface Use {
+  readonly milliCpu: number;
+  readonly memoryBytes: number;
+}
+
+const restarting = 'RestartContainer';
+
+/**
+ * The amounts that the node has allocated to each pod. A restarted kubelet reads them from the pods'
+ * statuses, where the previous one reported them.
+ */
+export class Allocations {
+  readonly #allocatable: Allocatable;
+  readonly #pods = new Map<string, Allocation>();
+  readonly #retry: (key: string) => void;
+
+  /** `retry` is called for a pod that waits for room when other pods have released some. */
+  constructor(allocatable: Allocatable, retry: (key: string) => void) {
+    this.#allocatable = allocatable;
+    this.#retry = retry;
+  }
+
+  /** Returns the pod with the amounts that it is to run with now. Changes without room stay pending. */
+  take(pod: Pod): Pod {
+    const { uid = '', namespace = 'default', name } = pod.metadata;
+    const key = `${namespace}/${name}`;
+    const known = this.#pods.get(uid) ?? this.#first(pod, key);
+    const differs = ({ name: of, resources = {} }: Container) =>
+      !deepEqual(known.containers.get(of) ?? {}, resources);
+    if (!resizable(pod).some(differs)) {
+      this.#pods.set(uid, known.pending === undefined ? known : { ...known, pending: undefined });
+      return pod;
+    }
+    const others = [...this.#pods]
+      .filter(([other]) => other !== uid)
+      .map(([, allocation]) => allocation.used);
+    const pending = isFromFile(pod)
+      ? infeasible('In-place resize of static-pods is not supported')
+      : resizeProblem(useOf(pod), { others, allocatable: this.#allocatable });
+    if (pending !== undefined) {
+      this.#pods.set(uid, { ...known, pending });
+      return withAmounts(pod, known.containers);
+    }
+    this.#pods.set(uid, { key, containers: amountsOf(pod), used: useOf(pod), pending: undefined });
+    this.#tellWaiting(uid);
+    return pod;
+  }
+
+  /** Allocates the amounts that a pod has according to its status, or else its spec. Idempotent. */
+  adopt(pod: Pod): void {
+    const { uid = '', namespace = 'default', name } = pod.metadata;
+    if (!this.#pods.has(uid)) this.#pods.set(uid, this.#first(pod, `${namespace}/${name}`));
+  }
+
+  has({ metadata }: Pod): boolean {
+    return this.#pods.has(metadata.uid ?? '');
+  }
+
+  /** The pods that have an allocation, with their requests. */
+  *pods(): Iterable<{ readonly uid: string; readonly key: string; readonly used: Use }> {
+    for (const [uid, { key, used }] of this.#pods) yield { uid, key, used };
+  }
+
+  pendingOf(uid: string): ResizeProblem | undefined {
+    return this.#pods.get(uid)?.pending;
+  }
+
+  /** Releases the amounts of a pod that no longer runs. Idempotent. */
+  release(uid: string): void {
+    if (this.#pods.delete(uid)) this.#tellWaiting(uid);
+  }
+
+  #first(pod: Pod, key: string): Allocation {
+    const containers = reportedAmounts(pod);
+    return { key, containers, used: useOf(withAmounts(pod, containers)), pending: undefined };
+  }
+
+  #tellWaiting(except: string): void {
+    for (const [uid, { key, pending }] of this.#pods)
+      if (uid !== except && pending?.reason === 'Deferred') this.#retry(key);
+  }
+}
+
+/** Returns an amount, for cpu in thousandths. Resources that are not listed are unlimited. */
+export function amountIn(allocatable: Allocatable, name: string): number {
+  const text = allocatable[name];
+  return text === undefined ? Number.POSITIVE_INFINITY : quantityValue(text) * (name === 'cpu' ? 1000 : 1);
+}
+
+/** Returns undefined if the node has room. Resources that are not in `allocatable` are unlimited. */
+export function resizeProblem(
+  wanted: Use,
+  node: { readonly others: readonly Use[]; readonly allocatable: Allocatable },
+): ResizeProblem | undefined {
+  const bound = (name: string) => amountIn(node.allocatable, name);
+  const rows = [
+    { name: 'cpu', requested: wanted.milliCpu, of: (use: Use) => use.milliCpu, capacity: bound('cpu') },
+    {
+      name: 'memory',
+      requested: wanted.memoryBytes,
+      of: (use: Use) => use.memoryBytes,
+      capacity: bound('memory'),
+    },
+  ];
+  // If both are too large, Kubernetes names memory here, but cpu below.
+  const never = rows.filter(({ requested, capacity }) => requested > capacity).at(-1);
+  if (never !== undefined) {
+    const { name, requested, capacity } = never;
+    return infeasible(
+      `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
+    );
+  }
+  for (const { name, requested, of, capacity } of rows) {
+    const used = node.others.reduce((sum, use) => sum + of(use), 0);
+    if (requested + used <= capacity) continue;
+    const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
+    return { reason: 'Deferred', message };
+  }
+  return undefined;
+}
+
+function infeasible(message: string): ResizeProblem {
+  return { reason: 'Infeasible', message };
+}
+
+/** Returns the requests of a pod. */
+export function useOf({ spec }: Pod): Use {
+  if (spec === undefined) return { milliCpu: 0, memoryBytes: 0 };
+  const { cpu, memory } = podResources(spec, 'requests');
+  return { milliCpu: Math.ceil(quantityValue(cpu) * 1000), memoryBytes: quantityValue(memory) };
+}
+
+const resizable = ({ spec }: Pod): Container[] => [
+  ...(spec?.containers ?? []),
+  ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
+];
+
+function amountsOf(pod: Pod): ReadonlyMap<string, Amounts> {
+  return new Map(resizable(pod).map(({ name, resources }) => [name, resources ?? {}]));
+}
+
+/**
+ * Returns the amounts in the pod's status. Containers without amounts in the status have those of the spec.
+ */
+function reportedAmounts(pod: Pod): ReadonlyMap<string, Amounts> {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  const reported = new Map(
+    [...initContainerStatuses, ...containerStatuses].map((containerStatus) => [
+      containerStatus.name,
+      containerStatus,
+    ]),
+  );
+  return new Map(
+    resizable(pod).map(({ name, resources = {} }) => {
+      const { allocatedResources, resources: actuated } = reported.get(name) ?? {};
+      if (allocatedResources === undefined || actuated === undefined) return [name, resources];
+      const { limits: _desired, ...rest } = resources;
+      const limits = actuated.limits === undefined ? {} : { limits: actuated.limits };
+      return [name, { ...rest, ...limits, requests: allocatedResources }];
+    }),
+  );
+}
+
+function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Amounts>): Pod {
+  const { spec } = pod;
+  if (spec === undefined) return pod;
+  const given = <T extends Container>(container: T): T => {
+    const own = amounts.get(container.name);
+    return own === undefined || deepEqual(own, container.resources ?? {})
+      ? container
+      : { ...container, resources: own };
+  };
+  const { initContainers } = spec;
+  const init = initContainers === undefined ? {} : { initContainers: initContainers.map(given) };
+  return { ...pod, spec: { ...spec, containers: spec.containers.map(given), ...init } };
+}
+
+/**
+ * Returns the resources that a running container has according to its status. For a container that another
+ * kubelet started, this is the only source.
+ */
+export function actuatedBefore(pod: Pod, container: Container): Amounts {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  const reported = [...initContainerStatuses, ...containerStatuses].find(
+    ({ name }) => name === container.name,
+  );
+  return reported?.resources ?? container.resources ?? {};
+}
+
+/**
+ * Returns how a container gets its allocated amounts: by an update while it runs, or by a
+ * restart if its resizePolicy says so.
+ */
+export function resizeStep(container: Container, actuated: Amounts): 'none' | 'update' | 'restart' {
+  const changed = ['cpu', 'memory'].filter((name) =>
+    (['limits', 'requests'] as const).some((kind) => {
+      const [now, before] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
+      return quantityValue(now) !== quantityValue(before);
+    }),
+  );
+  if (changed.length === 0) return 'none';
+  const policies = container.resizePolicy ?? [];
+  const restarts = policies.some(
+    (policy) => policy.restartPolicy === restarting && changed.includes(policy.resourceName),
+  );
+  return restarts ? 'restart' : 'update';
+}

@@ -1,0 +1,175 @@
+import type { Container, Pod, PodStatus, Probe } from '@kubelab/api';
+import { keyOf, podSubject } from '@kubelab/client';
+import { type StepCause, type StepWait, secondsText, type Tracer } from '@kubelab/telemetry';
+import type { Clock } from '@kubelab/world';
+import type { ContainerStatus } from '../../runtime/cri.js';
+import type { ContainerMemory, PodMemory } from '../memory.js';
+
+/** After this long without a crash the back-off starts anew, and so does the story. */
+const loopMs = 600_000;
+
+const reasons: Readonly<Record<string, string>> = {
+  OOMKilled: ', because it exceeded its memory limit',
+  StartError: ', because its command could not be started',
+};
+
+interface Target {
+  readonly pod: Pod;
+  readonly memory: PodMemory;
+  readonly container: Container;
+  readonly own: ContainerMemory;
+}
+
+/** Records the starts and ends of containers, for the stories of incidents. */
+export class ContainerSteps {
+  readonly #tracer: Tracer | undefined;
+  readonly #clock: Clock;
+
+  constructor(tracer: Tracer | undefined, clock: Clock) {
+    this.#tracer = tracer;
+    this.#clock = clock;
+  }
+
+  /** `run` is about to be stopped because of this probe. */
+  unhealthy({ pod, container, own }: Target, run: ContainerStatus, kind: string, probe: Probe): void {
+    const { failureThreshold = 3, periodSeconds = 10 } = probe;
+    own.unhealthyRun = run.id;
+    const subject = podSubject(pod);
+    const isLoop = own.hasCrashLoop === true;
+    const wait = {
+      setting: `failureThreshold times periodSeconds of the ${kind}Probe`,
+      value: `${failureThreshold} times ${periodSeconds} s`,
+      kubernetes: '3 times 10 s',
+    };
+    this.#tracer?.step({
+      kind: 'container.unhealthy',
+      subject,
+      text: `stops container ${container.name} of pod ${keyOf(pod)}: its ${kind} probe has failed ${failureThreshold} times in a row`,
+      causes: isLoop ? [{ kind: 'container.restarted', subject, withinMs: loopMs }] : [],
+      wait: isLoop ? wait : undefined,
+      group: groupOf(pod),
+    });
+  }
+
+  /** Records the end of a run once. `isFinal`: the container is not started again. */
+  ended(target: Target, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
+    const { pod, container, own, memory } = target;
+    const tracer = this.#tracer;
+    const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
+    if (tracer === undefined || isExpected || own.crashedRun === run.id) return;
+    own.crashedRun = run.id;
+    const [subject, trace] = [podSubject(pod), tracer.sampledRoot()];
+    const span = tracer.adopt('container ended', 'internal', trace, undefined);
+    span?.set('k8s.object', keyOf(pod));
+    span?.end();
+    memory.trace = trace;
+    memory.traceUntilMs = this.#clock.monotonicMs() + loopMs;
+    const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
+    // The kubelet's clock may have a fault, and that of the tracer has none.
+    const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
+    tracer.step({
+      kind: 'container.crashed',
+      subject,
+      text: `finds that container ${container.name} of pod ${keyOf(pod)} ended with exit code ${run.exitCode}${reason}`,
+      causes: causesOfEnd(target, run, isFinal),
+      timeMs: Math.max(tracer.nowMs() - agoMs, own.startMs ?? 0),
+      group: groupOf(pod),
+      endsHere: isFinal ? true : undefined,
+      trace,
+    });
+  }
+
+  /** `after` is the run that had ended before. */
+  started(target: Target, after: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
+    const { pod, container, own, memory } = target;
+    if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
+    const { backOffMs } = own;
+    own.backOffMs = undefined;
+    const subject = podSubject(pod);
+    const kind = after === undefined ? 'pod.started' : 'container.restarted';
+    own.hasCrashLoop = after !== undefined && own.crashedRun === after.id;
+    const node = `component/${pod.spec?.nodeName}`;
+    const again: StepCause = own.hasCrashLoop
+      ? { kind: 'container.crashed', subject }
+      : { kind: 'component.started', subject: node, withinMs: 60_000 };
+    memory.lastStart = { kind, subject };
+    this.#tracer?.step({
+      kind,
+      subject,
+      text: `${verb} container ${container.name} of pod ${keyOf(pod)}${after === undefined ? '' : ' again'}`,
+      causes: [after === undefined ? { kind: 'pod.bound', subject } : again],
+      wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
+      timeMs: own.startMs,
+      trace: memory.trace,
+    });
+  }
+}
+
+/** Records a change of the condition Ready that the kubelet has written at `timeMs`. */
+export function recordReadiness(
+  tracer: Tracer | undefined,
+  { pod, memory }: Pick<Target, 'pod' | 'memory'>,
+  status: PodStatus,
+  timeMs: number | undefined,
+): void {
+  // The informer may not have the kubelet's own last write yet.
+  const isStale = Number(pod.metadata.resourceVersion) < Number(memory.writtenVersion);
+  const wasReady = isStale ? memory.wroteReady === true : isReady(pod.status);
+  memory.wroteReady = isReady(status);
+  // After a quick restart the pod is ready without having been reported as unready.
+  const isBack = memory.wroteReady && memory.lastStart !== undefined;
+  if (wasReady === memory.wroteReady && !isBack) return;
+  const subject = podSubject(pod);
+  const step = { subject, timeMs, trace: memory.trace };
+  if (!memory.wroteReady) {
+    const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
+    const text = `reports that pod ${keyOf(pod)} is not ready`;
+    tracer?.step({ kind: 'pod.notReady', ...step, text, causes, endsHere: true });
+    return;
+  }
+  const causes = [memory.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
+  const wait = memory.lastStart === undefined ? undefined : probeWait(pod);
+  memory.lastStart = undefined;
+  tracer?.step({ kind: 'pod.ready', ...step, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
+}
+
+function causesOfEnd({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
+  const subject = podSubject(pod);
+  if (own.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
+  if (own.hasCrashLoop === true) return [{ kind: 'container.restarted', subject, withinMs: loopMs }];
+  // The pods of a Job that fails again and again form one chain.
+  return isFinal ? [{ kind: 'pod.started', subject, withinMs: loopMs }] : [];
+}
+
+function isReady(status: PodStatus | undefined): boolean {
+  return (
+    status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
+    true
+  );
+}
+
+function probeWait({ spec }: Pod): StepWait | undefined {
+  const probes = (spec?.containers ?? []).flatMap(({ startupProbe, readinessProbe }) => [
+    ...(startupProbe === undefined ? [] : [{ name: 'startupProbe', ...startupProbe }]),
+    ...(readinessProbe === undefined ? [] : [{ name: 'readinessProbe', ...readinessProbe }]),
+  ]);
+  const [slowest] = probes.sort((a, b) => (b.initialDelaySeconds ?? 0) - (a.initialDelaySeconds ?? 0));
+  if (slowest === undefined) return undefined;
+  const { name, initialDelaySeconds = 0, periodSeconds = 10 } = slowest;
+  return initialDelaySeconds > 0
+    ? { setting: `${name}.initialDelaySeconds`, value: `${initialDelaySeconds} s`, kubernetes: '0 s' }
+    : { setting: `${name}.periodSeconds`, value: `${periodSeconds} s`, kubernetes: '10 s' };
+}
+
+function backOffWait(delayMs: number): StepWait {
+  return {
+    setting: 'the back-off (--container-restart-backoff-ms, doubled after each crash)',
+    value: secondsText(delayMs),
+    kubernetes: '10 s, doubled up to 300 s',
+  };
+}
+
+/** The pods of one owner crash for the same reason, so they share an incident. */
+function groupOf({ metadata }: Pod): string | undefined {
+  return metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? metadata.uid;
+}

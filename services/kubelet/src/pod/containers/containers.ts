@@ -1,0 +1,334 @@
+import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
+import type { WorkQueue } from '@kubelab/client';
+import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import { probesOf } from '../../probes/container.js';
+import { runProbes } from '../../probes/prober.js';
+import { startErrorExitCode } from '../../runtime/container-file.js';
+import {
+  backoffAnnotation,
+  type ContainerConfig,
+  type ContainerRuntime,
+  type ContainerStatus,
+  type Mount,
+  type PodSandbox,
+  RuntimeError,
+  sandboxAttemptAnnotation,
+  terminationPathAnnotation,
+} from '../../runtime/cri.js';
+import { actuatedBefore, resizeStep } from '../admission/resize.js';
+import type { ContainerMemory, PodMemory } from '../memory.js';
+import type { PodAction } from '../plan.js';
+import { podSpan } from '../pod-spans.js';
+import { ConfigError, containerEnv, type EnvSources, expandVariables } from '../sources/env.js';
+import { goDuration, graceMsOf, mountsOf } from '../spec.js';
+import type { Starts } from '../starts.js';
+import type { StatusReporter } from '../status/report.js';
+import { terminationLogOf } from '../status/termination-message.js';
+import { withMachineLogs } from '../volumes/node-logs.adapter.js';
+import { makeSubPaths } from '../volumes/sub-path.adapter.js';
+import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
+import type { Backoff } from './backoff.js';
+import { ContainerSteps } from './container-steps.js';
+import { postStartMsMax, runHook } from './hooks.js';
+import { ensureImage, unmetRetryMs } from './image-puller.js';
+import { linuxContainer, linuxResources } from './linux-config.js';
+import { restarts } from './restart-policy.js';
+import type { PodStopper, PodStopperParts } from './stop.js';
+import { withPodLimits } from './unsupported.js';
+
+const terminationPathDefault = '/dev/termination-log';
+export const failureRetryMs = 5 * unmetRetryMs;
+
+export interface ContainerManagerParts {
+  readonly world: World;
+  readonly tracer?: Tracer;
+  readonly runtime: ContainerRuntime;
+  readonly queue: WorkQueue;
+  readonly backoff: Backoff;
+  readonly starts: Starts;
+  readonly stopper: PodStopper;
+  readonly reporter: StatusReporter;
+  readonly sources: (pod: Pod, memory: PodMemory, sandbox: PodSandbox) => EnvSources;
+  readonly event: PodStopperParts['event'];
+  readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
+}
+
+/** A pod whose containers can start, because its sandbox and its volumes exist. */
+export interface PreparedPod {
+  readonly pod: Pod;
+  readonly memory: PodMemory;
+  readonly sandbox: PodSandbox;
+  /** The folder of each volume, by the volume's name. */
+  readonly volumes: ReadonlyMap<string, string>;
+}
+
+interface Target extends PreparedPod {
+  readonly container: Container;
+  readonly own: ContainerMemory;
+}
+
+type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
+
+/** Starts, resizes, probes and restarts the containers of prepared pods. */
+export class ContainerManager {
+  readonly #parts: ContainerManagerParts;
+  readonly #steps: ContainerSteps;
+
+  constructor(parts: ContainerManagerParts) {
+    this.#parts = parts;
+    this.#steps = new ContainerSteps(parts.tracer, parts.world.clock);
+  }
+
+  /** Performs an action of the pod's plan. Returns the delay until the next check. */
+  async perform(prepared: PreparedPod, action: ContainerAction): Promise<number> {
+    const { container } = action;
+    const { memory } = prepared;
+    const own = memory.containers.get(container.name) ?? {};
+    memory.containers.set(container.name, own);
+    const target = { ...prepared, container, own };
+    switch (action.do) {
+      case 'remove':
+        await this.#parts.starts.run(() => this.#parts.runtime.RemoveContainer(action.run.id));
+        memory.messages.delete(action.run.id);
+        return Number.POSITIVE_INFINITY;
+      case 'finish':
+        if (prepared.pod.spec?.containers.includes(container))
+          this.#steps.ended(target, action.run, { isFinal: true });
+        own.waiting = undefined;
+        return Number.POSITIVE_INFINITY;
+      case 'check':
+        return this.#check(target, action.run);
+      case 'start': {
+        if (action.after !== undefined) this.#steps.ended(target, action.after, { isFinal: false });
+        const waitMs = action.after === undefined ? 0 : this.#backOff(target, action.after);
+        return waitMs > 0 ? waitMs : this.#start(target, action.attempt, action.after);
+      }
+    }
+  }
+
+  async #check(target: Target, run: ContainerStatus): Promise<number> {
+    const { own } = target;
+    own.waiting = undefined;
+    if (!(await this.#resized(target, run))) return this.#start(target, run.attempt + 1, run);
+    const waitMs = await this.#probe(target, run);
+    return own.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
+  }
+
+  /**
+   * Returns the time until the container may be restarted. If that is now, the next back-off will be longer.
+   */
+  #backOff(target: Target, run: ContainerStatus): number {
+    const { backoff, world } = this.#parts;
+    const { pod, container, own, sandbox } = target;
+    const key = `${sandbox.uid}/${container.name}`;
+    const heldMs = run.annotations?.[backoffAnnotation];
+    backoff.restore(key, heldMs === undefined ? undefined : Number(heldMs), run.createdAtMs);
+    if (run.interrupted === true) return 0;
+    const remainingMs = backoff.remainingMs(key, run.finishedAtMs, world.clock.nowMs());
+    if (remainingMs <= 0) {
+      backoff.next(key, world.clock.nowMs());
+      return 0;
+    }
+    const podName = `${pod.metadata.name}_${pod.metadata.namespace}(${sandbox.uid})`;
+    if (own.waiting?.reason !== 'CrashLoopBackOff') {
+      const message = `Back-off restarting failed container ${container.name} in pod ${podName}`;
+      this.#event(target, 'Warning', 'BackOff', message);
+    }
+    own.backOffMs = backoff.delayMs(key);
+    const delay = goDuration(own.backOffMs);
+    own.waiting = {
+      reason: 'CrashLoopBackOff',
+      message: `back-off ${delay} restarting failed container=${container.name} pod=${podName}`,
+    };
+    return remainingMs;
+  }
+
+  /**
+   * Applies the allocated resources to the running container (KEP-1287). Returns false if the container was
+   * stopped in order to restart with the new resources.
+   */
+  async #resized(target: Target, run: ContainerStatus): Promise<boolean> {
+    const { runtime, reporter, stopper } = this.#parts;
+    const { pod, container, own, memory, sandbox } = target;
+    own.actuated ??= actuatedBefore(pod, container);
+    const step = resizeStep(container, own.actuated);
+    own.resizeError = undefined;
+    if (step === 'none') return true;
+    if (step === 'restart') {
+      this.#event(target, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
+      await reporter.report(pod, memory, sandbox);
+      await stopper.stop(pod, run, sandbox, graceMsOf(pod));
+      return false;
+    }
+    try {
+      await runtime.UpdateContainerResources?.(run.id, linuxResources(withPodLimits(pod, container)));
+      own.actuated = container.resources ?? {};
+    } catch (error) {
+      if (!(error instanceof RuntimeError)) throw error;
+      own.resizeError = error.message;
+    }
+    return true;
+  }
+
+  /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
+  async #start(target: Target, attempt: number, after: ContainerStatus | undefined): Promise<number> {
+    const { runtime, starts } = this.#parts;
+    const { pod, container, own, sandbox } = target;
+    const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
+      this.#event(target, ...args);
+    const imageKey = `${sandbox.uid}/${container.name}/image`;
+    const secret = (name: string) => this.#parts.sources(pod, target.memory, sandbox).secret(name);
+    const pullAgainMs = await ensureImage(
+      { ...this.#parts, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
+      container,
+      own,
+      imageKey,
+    );
+    if (pullAgainMs !== undefined) return pullAgainMs;
+    const span = this.#span('container start', target);
+    own.startMs = undefined;
+    try {
+      const config = await this.#config(target, attempt);
+      const id = await starts.run(() => runtime.CreateContainer(sandbox.id, config));
+      event('Normal', 'Created', `Created container: ${container.name}`);
+      own.startMs = this.#parts.tracer?.nowMs();
+      await starts.run(() => runtime.StartContainer(id));
+      own.actuated = container.resources ?? {};
+      span?.end();
+      this.#steps.started(target, after, 'starts');
+      event('Normal', 'Started', `Started container ${container.name}`);
+      own.waiting = undefined;
+      return (await this.#postStart(target, id)) ?? (await this.#firstProbe(target, id));
+    } catch (error) {
+      if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
+      span?.end(error);
+      const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
+      if (reason === 'RunContainerError') this.#steps.started(target, after, 'tries to start');
+      const isLast =
+        reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
+      own.waiting = isLast ? undefined : { reason, message: error.message };
+      event('Warning', 'Failed', `Error: ${error.message}`);
+      return isLast ? 1 : failureRetryMs;
+    }
+  }
+
+  async #config(target: Target, attempt: number): Promise<ContainerConfig> {
+    const { pod, container, memory, sandbox } = target;
+    const envs = await containerEnv(pod, container, this.#parts.sources(pod, memory, sandbox));
+    const expand = (texts: readonly string[] | undefined) =>
+      (texts ?? []).map((text) => expandVariables(text, envs));
+    const heldMs = this.#parts.backoff.heldMs(`${sandbox.uid}/${container.name}`);
+    return {
+      name: container.name,
+      attempt,
+      image: container.image ?? '',
+      command: expand(container.command),
+      args: expand(container.args),
+      workingDir: container.workingDir,
+      envs: { POD_NAME: pod.metadata.name, NODE_NAME: pod.spec?.nodeName ?? '', ...envs },
+      mounts: await this.#mounts(target, envs, attempt),
+      annotations: {
+        [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
+        [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
+        ...(heldMs === undefined ? {} : { [backoffAnnotation]: String(heldMs) }),
+      },
+      stdin: container.stdin === true,
+      stdinOnce: container.stdinOnce === true,
+      tty: container.tty === true,
+      linux: linuxContainer(pod, container, await this.#pidTarget(target)),
+    };
+  }
+
+  /** Returns the id of the container whose processes an ephemeral container asks to see. */
+  async #pidTarget({ pod, container, sandbox }: Target): Promise<string | undefined> {
+    const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
+    const { targetContainerName: wanted = '' } = ephemeral ?? {};
+    if (wanted === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
+    const runs = await this.#parts.runtime.ListContainers(sandbox.id);
+    const run = runs.find(({ name, state }) => name === wanted && state === 'CONTAINER_RUNNING');
+    if (run === undefined)
+      throw new ConfigError(`unable to find target container ${wanted}: it is not running`);
+    return run.id;
+  }
+
+  /** Returns the mounts of the volumes and of the run's termination log. */
+  async #mounts(
+    { pod, container, sandbox, volumes }: Target,
+    envs: Readonly<Record<string, string>>,
+    attempt: number,
+  ): Promise<readonly Mount[]> {
+    const handler = this.#parts.runtimeHandlers?.find(({ name }) => name === (sandbox.runtimeHandler ?? ''));
+    const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
+    const hostPath = terminationLogOf(sandbox, container.name, attempt);
+    if (hostPath === undefined) return mounts;
+    const made = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
+    await makeTerminationLog(hostPath);
+    return [...made, { containerPath: container.terminationMessagePath ?? terminationPathDefault, hostPath }];
+  }
+
+  /**
+   * Runs the postStart hook. Returns undefined if there is none or if it succeeded. Otherwise stops the
+   * container and returns the delay until the next attempt.
+   */
+  async #postStart(target: Target, containerId: string): Promise<number | undefined> {
+    const { pod, container, own, sandbox } = target;
+    const hook = container.lifecycle?.postStart;
+    if (hook === undefined) return undefined;
+    const hookTarget = { container, containerId, podIp: sandbox.ip };
+    const wrong = await runHook(this.#parts, hook, hookTarget, postStartMsMax);
+    if (wrong === undefined) return undefined;
+    this.#event(target, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
+    this.#event(target, 'Normal', 'Killing', 'FailedPostStartHook');
+    own.waiting = { reason: 'PostStartHookError', message: wrong };
+    await this.#parts.runtime.StopContainer(containerId, graceMsOf(pod));
+    return unmetRetryMs;
+  }
+
+  /** Probes begin at once, while the pod's status is reported. */
+  async #firstProbe(target: Target, containerId: string): Promise<number> {
+    if (probesOf(target.container).length === 0) return Number.POSITIVE_INFINITY;
+    try {
+      const run = await this.#parts.runtime.ContainerStatus(containerId);
+      return run?.state === 'CONTAINER_RUNNING' ? this.#probe(target, run) : Number.POSITIVE_INFINITY;
+    } catch (error) {
+      // The container has started. The next check asks for its status again.
+      if (!(error instanceof RuntimeError)) throw error;
+      return unmetRetryMs;
+    }
+  }
+
+  /**
+   * Evaluates the probes of a running container, and stops the container if one has failed. Returns
+   * the delay until the next check.
+   */
+  async #probe(target: Target, run: ContainerStatus): Promise<number> {
+    const { queue, stopper } = this.#parts;
+    const { pod, container, own, sandbox } = target;
+    if (own.run?.id !== run.id) own.run = { id: run.id, counters: new Map() };
+    const parts = {
+      ...this.#parts,
+      unhealthy: (message: string) => this.#event(target, 'Warning', 'Unhealthy', message),
+      span: () => this.#span('probe', target),
+      changed: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
+    };
+    const outcome = runProbes(parts, { container, containerId: run.id, podIp: sandbox.ip }, own.run);
+    if (outcome.failed === undefined) return outcome.waitMs;
+    const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
+    this.#event(target, 'Normal', 'Killing', why);
+    this.#steps.unhealthy(target, run, outcome.failed, outcome.probe);
+    // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
+    const ownGrace = outcome.probe.terminationGracePeriodSeconds;
+    const graceMs = ownGrace === undefined ? graceMsOf(pod) : ownGrace * 1000;
+    await stopper.stop(pod, run, sandbox, graceMs);
+    return 0;
+  }
+
+  #span(name: string, { pod, container, memory }: Target): Span | undefined {
+    return podSpan(this.#parts.tracer, name, pod, container.name, memory.trace);
+  }
+
+  #event({ pod, container }: Target, type: 'Normal' | 'Warning', reason: string, message: string): void {
+    this.#parts.event(pod, type, reason, message, container);
+  }
+}

@@ -1,0 +1,46 @@
+import type { LifecycleHandler } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import type { HookTarget } from '../../probes/container.js';
+import { httpGetOnce } from '../../probes/http-get.js';
+import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
+
+/** The time that remains for SIGTERM even if the preStop hook used up the grace period, as in Kubernetes. */
+export const graceLeftMinMs = 2_000;
+/** A postStart hook occupies the pod's worker, so it is limited even if its command never ends. */
+export const postStartMsMax = 120_000;
+
+/** Runs a postStart or preStop handler. Returns an error message, or undefined if the handler succeeded. */
+export async function runHook(
+  parts: { readonly world: World; readonly runtime: ContainerRuntime },
+  handler: LifecycleHandler,
+  { container, containerId, podIp }: HookTarget,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const { exec, httpGet, sleep, tcpSocket } = handler;
+  if (sleep !== undefined) {
+    await parts.world.timers.sleep(Math.min(timeoutMs, (sleep.seconds ?? 0) * 1000));
+    return undefined;
+  }
+  if (httpGet !== undefined) {
+    const result = await httpGetOnce(httpGet, { container, podIp, agent: 'kube-lifecycle' }, timeoutMs);
+    // Any HTTP response counts as success, whatever its status code.
+    return result.ok || result.answered === true ? undefined : result.output;
+  }
+  // The API only keeps this action for old manifests. It fails in Kubernetes too.
+  if (tcpSocket !== undefined) return 'invalid handler: tcpSocket is not supported in hooks';
+  if (exec === undefined) return 'invalid handler: no action was specified';
+  const command = (exec.command ?? []).join(' ');
+  try {
+    const { exitCode, output, timedOut } = await parts.runtime.ExecSync(
+      containerId,
+      exec.command ?? [],
+      timeoutMs,
+    );
+    if (exitCode === 0 && !timedOut) return undefined;
+    const why = timedOut ? `timed out after ${timeoutMs} ms` : `exited with ${exitCode}`;
+    return `command '${command}' ${why}: ${output}`;
+  } catch (error) {
+    if (!(error instanceof RuntimeError)) throw error;
+    return `command '${command}': ${error.message}`;
+  }
+}

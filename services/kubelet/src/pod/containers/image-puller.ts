@@ -1,0 +1,290 @@
+import type { Container, Pod } from '@kubelab/api';
+import {
+  type Credentials,
+  credentialsFor,
+  ImageNameError,
+  type ImageReference,
+  type PullSecretData,
+  parseReference,
+} from '@kubelab/registry';
+import type { World } from '@kubelab/world';
+import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
+import type { Image } from '../../runtime/process/images.js';
+import type { ContainerMemory, RunningPull } from '../memory.js';
+import type { EnvSources } from '../sources/env.js';
+import type { Backoff } from './backoff.js';
+
+export const unmetRetryMs = 1_000;
+/** The image may be added to the catalogue at any time, without a notification. */
+const neverPullRetryMs = 10_000;
+/**
+ * A pull occupies its pod's worker for this long at a time. In between, other changes of the pod are
+ * handled, such as its deletion.
+ */
+const pullWaitMs = 2_000;
+/** The times after the start of a pull at which events report its progress. */
+const progressAtMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
+
+export interface ImagePullerParts {
+  readonly world: World;
+  readonly runtime: ContainerRuntime;
+  readonly backoff: Backoff;
+  readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
+  readonly pod: Pod;
+  readonly secret: EnvSources['secret'];
+  /** That of the pod's sandbox. */
+  readonly runtimeHandler?: string | undefined;
+}
+
+/**
+ * Ensures that the image is present, following imagePullPolicy. Returns undefined if it is.
+ * Otherwise stores the reason in `own` and returns the time until the next attempt. Reasons and
+ * messages are those of Kubernetes' kubelet.
+ */
+export async function ensureImage(
+  parts: ImagePullerParts,
+  container: Container,
+  own: ContainerMemory,
+  backoffKey: string,
+): Promise<number | undefined> {
+  const { backoff, world, event } = parts;
+  const { image = '', imagePullPolicy: policy = 'IfNotPresent' } = container;
+  if (own.pull?.image === image) return finish(parts, own.pull, own, backoffKey);
+  const reference = checkName(parts, image, own);
+  if (reference === undefined) return neverPullRetryMs;
+  const presence = await presenceOf(parts, image, own);
+  if (presence === 'damaged') return unmetRetryMs * 5;
+  if (presence === 'present' && policy !== 'Always') {
+    event('Normal', 'Pulled', `Container image "${image}" already present on machine`);
+    return undefined;
+  }
+  if (presence === 'standIn' && policy === 'Never') {
+    reportStandIn(parts, image, 'it is not on this machine, and the pull policy is Never');
+    return undefined;
+  }
+  if (policy === 'Never') {
+    const message = `Container image "${image}" is not present with pull policy of Never`;
+    if (own.waiting?.reason !== 'ErrImageNeverPull') {
+      event('Warning', 'ErrImageNeverPull', message);
+      event('Warning', 'Failed', 'Error: ErrImageNeverPull');
+    }
+    own.waiting = { reason: 'ErrImageNeverPull', message };
+    return neverPullRetryMs;
+  }
+  const failedAtMs = own.pullFailed?.atMs ?? 0;
+  const leftMs = backoff.remainingMs(backoffKey, failedAtMs, world.clock.nowMs());
+  if (leftMs > 0 && own.pullFailed !== undefined) {
+    const message = `Back-off pulling image "${image}"`;
+    if (own.waiting?.reason !== 'ImagePullBackOff') {
+      event('Normal', 'BackOff', message);
+      event('Warning', 'Failed', 'Error: ImagePullBackOff');
+    }
+    const why = `${message}: ErrImagePull: ${own.pullFailed.message}`;
+    own.waiting = { reason: 'ImagePullBackOff', message: why };
+    return leftMs;
+  }
+  own.pull = await start(parts, image, reference);
+  return finish(parts, own.pull, own, backoffKey);
+}
+
+/** Returns undefined if the text is no image name. */
+function checkName(
+  { event }: ImagePullerParts,
+  image: string,
+  own: ContainerMemory,
+): ImageReference | undefined {
+  try {
+    return parseReference(image);
+  } catch (error) {
+    if (!(error instanceof ImageNameError)) throw error;
+    const why = `couldn't parse image name "${image}": ${error.message}`;
+    const message = `Failed to apply default image tag "${image}": ${why}`;
+    if (own.waiting?.reason !== 'InvalidImageName') {
+      event('Warning', 'InspectFailed', message);
+      event('Warning', 'Failed', 'Error: InvalidImageName');
+    }
+    own.waiting = { reason: 'InvalidImageName', message };
+    return undefined;
+  }
+}
+
+async function presenceOf(
+  { runtime, event, runtimeHandler }: ImagePullerParts,
+  image: string,
+  own: ContainerMemory,
+): Promise<'present' | 'standIn' | 'absent' | 'damaged'> {
+  try {
+    const found = await runtime.ImageStatus(image, runtimeHandler);
+    if (found === undefined) return 'absent';
+    return found.isStandIn === true ? 'standIn' : 'present';
+  } catch (error) {
+    if (!(error instanceof RuntimeError)) throw error;
+    const message = `Failed to inspect image "${image}": ${error.message}`;
+    if (own.waiting?.message !== message) {
+      event('Warning', 'InspectFailed', message);
+      event('Warning', 'Failed', 'Error: ImageInspectError');
+    }
+    own.waiting = { reason: 'ImageInspectError', message };
+    return 'damaged';
+  }
+}
+
+async function start(
+  parts: ImagePullerParts,
+  image: string,
+  reference: ImageReference,
+): Promise<RunningPull> {
+  const { world, event } = parts;
+  const secrets = await pullSecrets(parts);
+  event('Normal', 'Pulling', `Pulling image "${image}"`);
+  const startedMs = world.clock.monotonicMs();
+  const ended = pullWithAny(parts, { image, reference, secrets }).then(
+    (pulled) => {
+      pull.outcome = { image: pulled, endedMs: world.clock.monotonicMs() };
+    },
+    (error: unknown) => {
+      pull.outcome = { error };
+    },
+  );
+  const pull: RunningPull = { image, startedMs, progressEvents: 0, ended };
+  return pull;
+}
+
+/**
+ * Returns the data of the pod's imagePullSecrets. Admission copies those of the service account to the pod.
+ */
+async function pullSecrets({ pod, secret, event }: ImagePullerParts): Promise<PullSecretData[]> {
+  const names = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
+  const found = await Promise.all(names.map((name) => secret(name)));
+  const missing = names.filter((_, at) => found[at] === undefined);
+  if (missing.length > 0)
+    event(
+      'Warning',
+      'FailedToRetrieveImagePullSecret',
+      `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`,
+    );
+  return found.filter((data) => data !== undefined);
+}
+
+interface Wanted {
+  readonly image: string;
+  readonly reference: ImageReference;
+  readonly secrets: readonly PullSecretData[];
+}
+
+/** Tries all credentials that fit the image. Without any, the pull is anonymous. */
+async function pullWithAny(
+  { runtime, runtimeHandler, pod }: ImagePullerParts,
+  { image, reference, secrets }: Wanted,
+): Promise<Image> {
+  let all: readonly Credentials[];
+  try {
+    all = credentialsFor(reference, secrets);
+  } catch (error) {
+    // The parser's message may contain a part of the secret.
+    if (error instanceof SyntaxError) throw new RuntimeError('an imagePullSecret has no valid JSON');
+    throw error;
+  }
+  const errors: RuntimeError[] = [];
+  for (const credentials of all.length === 0 ? [undefined] : all) {
+    try {
+      return await runtime.PullImage(image, credentials, runtimeHandler, pod.metadata.uid);
+    } catch (error) {
+      if (!(error instanceof RuntimeError)) throw error;
+      errors.push(error);
+    }
+  }
+  const messages = [...new Set(errors.map(({ message }) => message))];
+  const [first] = errors;
+  if (first !== undefined && messages.length === 1) throw first;
+  throw new RuntimeError(`[${messages.join(', ')}]`);
+}
+
+/** Waits for a pull, but not for long. */
+async function finish(
+  parts: ImagePullerParts,
+  pull: RunningPull,
+  own: ContainerMemory,
+  backoffKey: string,
+): Promise<number | undefined> {
+  const { world, event, backoff } = parts;
+  const { image } = pull;
+  const over = new AbortController();
+  const pause = world.timers.sleep(pullWaitMs, over.signal).catch(() => undefined);
+  await Promise.race([pull.ended, pause]);
+  over.abort();
+  if (pull.outcome === undefined) {
+    await tellProgress(parts, pull, own);
+    return 1;
+  }
+  delete own.pull;
+  if (!('error' in pull.outcome)) {
+    delete own.pullFailed;
+    reportPull(parts, image, pull.outcome.image, pull.outcome.endedMs - pull.startedMs);
+    return undefined;
+  }
+  const { error } = pull.outcome;
+  if (!(error instanceof RuntimeError)) throw error;
+  event('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
+  event('Warning', 'Failed', 'Error: ErrImagePull');
+  own.waiting = { reason: 'ErrImagePull', message: error.message };
+  own.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
+  backoff.next(backoffKey, world.clock.nowMs());
+  return unmetRetryMs;
+}
+
+function reportPull(parts: ImagePullerParts, name: string, image: Image, tookMs: number): void {
+  const { sizeBytes, unreachable, isStandIn } = image;
+  if (unreachable === undefined) {
+    const took = duration(tookMs);
+    const size = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
+    const message = `Successfully pulled image "${name}" in ${took} (${took} including waiting)${size}`;
+    parts.event('Normal', 'Pulled', message);
+    return;
+  }
+  const why = `its registry cannot be reached: ${unreachable}`;
+  if (isStandIn === true) reportStandIn(parts, name, why);
+  else parts.event('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${why}`);
+}
+
+function reportStandIn({ event }: ImagePullerParts, name: string, why: string): void {
+  event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${why}`);
+}
+
+async function tellProgress(
+  { world, runtime, event }: ImagePullerParts,
+  pull: RunningPull,
+  own: ContainerMemory,
+): Promise<void> {
+  const dueMs = progressAtMs[pull.progressEvents];
+  if (dueMs === undefined || runtime.PullProgress === undefined) return;
+  if (world.clock.monotonicMs() - pull.startedMs < dueMs) return;
+  pull.progressEvents += 1;
+  const progress = await runtime.PullProgress(pull.image);
+  const message =
+    progress === undefined
+      ? `Unpacking image "${pull.image}"`
+      : `Still pulling image "${pull.image}"${amount(progress)}`;
+  own.waiting = { reason: 'ContainerCreating', message };
+  event('Normal', 'Pulling', message);
+}
+
+function amount({
+  doneBytes,
+  totalBytes,
+}: {
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+}): string {
+  if (totalBytes === 0) return ''; // The registry has not answered yet.
+  const megabytes = (bytes: number) => (bytes / 1_000_000).toFixed(1);
+  return `: ${megabytes(doneBytes)} of ${megabytes(totalBytes)} MB`;
+}
+
+/** Formats milliseconds as Go does: `532ms`, `2.1s`, `1m2.5s`. */
+export function duration(ms: number): string {
+  const whole = Math.round(ms);
+  if (whole < 1000) return `${whole}ms`;
+  const minutes = Math.floor(whole / 60_000);
+  return `${minutes === 0 ? '' : `${minutes}m`}${(whole % 60_000) / 1000}s`;
+}

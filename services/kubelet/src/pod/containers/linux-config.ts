@@ -1,0 +1,131 @@
+import { type AppArmorProfile, type Container, type Pod, quantityValue } from '@kubelab/api';
+import {
+  type DnsConfig,
+  type LinuxContainerConfig,
+  type LinuxContainerResources,
+  type LinuxPodSandboxConfig,
+  RuntimeError,
+} from '../../runtime/cri.js';
+import { unsupportedOf, withPodLimits } from './unsupported.js';
+
+/** The kernel's default period for CPU quotas, which Kubernetes uses too. */
+const cpuPeriodMicros = 100_000;
+const cpuQuotaMinMicros = 1_000;
+const cpuSharesMin = 2;
+const cpuSharesMax = 262_144;
+
+/** The kernel's limit. */
+const hostnameLengthMax = 64;
+
+/**
+ * Translates the pod's namespace settings into CRI terms. `dnsConfig` is that of podDns(). Throws
+ * RuntimeError if the host name is too long. Pure.
+ */
+export function linuxSandbox(
+  pod: Pod,
+  { dnsConfig, domain = 'cluster.local' }: { readonly dnsConfig?: DnsConfig; readonly domain?: string } = {},
+): LinuxPodSandboxConfig {
+  const { spec } = pod;
+  const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
+  const isPrivileged = [...containers, ...initContainers, ...ephemeralContainers].some(
+    ({ securityContext }) => securityContext?.privileged === true,
+  );
+  return {
+    ...hostNamesOf(pod, domain),
+    dnsConfig,
+    hostAliases: (spec?.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
+    namespaceOptions: {
+      pid: spec?.hostPID === true ? 'NODE' : spec?.shareProcessNamespace === true ? 'POD' : 'CONTAINER',
+      ipc: spec?.hostIPC === true ? 'NODE' : 'POD',
+      userns: spec?.hostUsers === false ? 'POD' : 'NODE',
+    },
+    sysctls: Object.fromEntries(
+      (spec?.securityContext?.sysctls ?? []).map(({ name, value }) => [name, value]),
+    ),
+    ...(isPrivileged ? { privileged: true } : {}),
+  };
+}
+
+function hostNamesOf(
+  { metadata, spec }: Pod,
+  clusterDomain: string,
+): Pick<LinuxPodSandboxConfig, 'hostname' | 'domain'> {
+  const { hostnameOverride = '', subdomain = '', setHostnameAsFQDN } = spec ?? {};
+  // A label of a host name has at most 63 characters, but a pod's name may have 253.
+  const label = (spec?.hostname || metadata.name).slice(0, 63).replace(/[-.]+$/, '');
+  const isQualified = subdomain !== '' && hostnameOverride === '';
+  const domain = isQualified
+    ? `${subdomain}.${metadata.namespace ?? 'default'}.svc.${clusterDomain}`
+    : undefined;
+  const hostname =
+    hostnameOverride || (isQualified && setHostnameAsFQDN === true ? `${label}.${domain}` : label);
+  if (hostname.length > hostnameLengthMax)
+    throw new RuntimeError(
+      `failed to construct FQDN from pod hostname and cluster domain, FQDN ${hostname} is too long (${hostnameLengthMax} characters is the max, ${hostname.length} characters requested)`,
+    );
+  return { hostname, domain };
+}
+
+/**
+ * Translates a container's security and resource settings into CRI terms. The container's settings
+ * override those of the pod. Pure.
+ */
+export function linuxContainer(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
+  const { securityContext: own } = container;
+  const of = pod.spec?.securityContext ?? {};
+  const seccomp = own?.seccompProfile ?? of.seccompProfile;
+  return {
+    resources: linuxResources(withPodLimits(pod, container)),
+    securityContext: {
+      privileged: own?.privileged === true,
+      runAsUser: own?.runAsUser ?? of.runAsUser,
+      runAsGroup: own?.runAsGroup ?? of.runAsGroup,
+      runAsNonRoot: own?.runAsNonRoot ?? of.runAsNonRoot ?? false,
+      supplementalGroups: [
+        ...(of.supplementalGroups ?? []),
+        ...(of.fsGroup === undefined ? [] : [of.fsGroup]),
+      ],
+      ...(of.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
+      readonlyRootfs: own?.readOnlyRootFilesystem === true,
+      noNewPrivs: own?.allowPrivilegeEscalation === false,
+      ...(seccomp?.type === 'RuntimeDefault' ? { seccompDefault: true } : {}),
+      ...(seccomp?.type === 'Localhost' ? { seccompLocalhost: seccomp.localhostProfile ?? '' } : {}),
+      ...apparmorOf(pod, container),
+      ...(own?.procMount === 'Unmasked' ? { unmaskedProc: true } : {}),
+      ...(pidTarget === undefined ? {} : { pidTarget }),
+      addCapabilities: own?.capabilities?.add ?? [],
+      dropCapabilities: own?.capabilities?.drop ?? [],
+      unsupported: unsupportedOf(pod, container),
+    },
+  };
+}
+
+/** The annotation is older than the fields, and many manifests still have it. */
+function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Container) {
+  const annotated = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
+  const { type, localhostProfile = '' } =
+    securityContext?.appArmorProfile ??
+    (annotated === undefined ? spec?.securityContext?.appArmorProfile : profileOf(annotated)) ??
+    {};
+  if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
+  return type === 'Unconfined' ? { apparmorUnconfined: true } : {};
+}
+
+function profileOf(annotation: string): AppArmorProfile {
+  const [, localhostProfile] = /^localhost\/(.*)$/.exec(annotation) ?? [];
+  if (localhostProfile !== undefined) return { type: 'Localhost', localhostProfile };
+  return { type: annotation === 'unconfined' ? 'Unconfined' : 'RuntimeDefault' };
+}
+
+/** Converts quantities into cgroup values in the same way as Kubernetes. */
+export function linuxResources({ resources }: Container): LinuxContainerResources {
+  const { limits = {}, requests = {} } = resources ?? {};
+  const shares = Math.floor(quantityValue(requests.cpu ?? limits.cpu) * 1024);
+  const quota = Math.round(quantityValue(limits.cpu) * cpuPeriodMicros);
+  return {
+    cpuPeriod: cpuPeriodMicros,
+    cpuQuota: quota === 0 ? 0 : Math.max(cpuQuotaMinMicros, quota),
+    cpuShares: Math.min(cpuSharesMax, Math.max(cpuSharesMin, shares)),
+    memoryLimitInBytes: Math.ceil(quantityValue(limits.memory)),
+  };
+}

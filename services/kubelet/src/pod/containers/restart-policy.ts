@@ -1,0 +1,28 @@
+import type { Container, Pod } from '@kubelab/api';
+import type { ContainerStatus } from '../../runtime/cri.js';
+
+/** Whether an init container keeps running beside the others (KEP-753). */
+export function isSidecar(container: Container): boolean {
+  return container.restartPolicy === 'Always';
+}
+
+/**
+ * Returns whether the container is started again after this run: by its restartPolicyRules, or else by its
+ * own restartPolicy or that of the pod (KEP-5307).
+ */
+export function restarts(
+  { spec }: Pod,
+  container: Container,
+  { exitCode }: Pick<ContainerStatus, 'exitCode'>,
+): boolean {
+  const isIn = (list: readonly Container[] = []) => list.some(({ name }) => name === container.name);
+  if (isIn(spec?.ephemeralContainers)) return false;
+  if (exitCode === 0 && isIn(spec?.initContainers) && !isSidecar(container)) return false;
+  const byRule = container.restartPolicyRules?.some(
+    ({ exitCodes }) =>
+      exitCodes !== undefined &&
+      (exitCodes.values ?? []).includes(exitCode) === (exitCodes.operator === 'In'),
+  );
+  const policy = container.restartPolicy ?? spec?.restartPolicy ?? 'Always';
+  return byRule === true || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}

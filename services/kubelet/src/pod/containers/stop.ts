@@ -1,0 +1,70 @@
+import type { Container, Pod } from '@kubelab/api';
+import type { Logger } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
+import { containersOf, graceMsOf } from '../spec.js';
+import { graceLeftMinMs, runHook } from './hooks.js';
+import { isSidecar } from './restart-policy.js';
+
+export interface PodStopperParts {
+  readonly world: World;
+  readonly log: Logger;
+  readonly runtime: ContainerRuntime;
+  readonly event: (
+    pod: Pod,
+    type: 'Normal' | 'Warning',
+    reason: string,
+    message: string,
+    container?: Container,
+  ) => void;
+}
+
+/** Stops containers: preStop hook, SIGTERM, then SIGKILL, within a grace period. */
+export class PodStopper {
+  readonly #parts: PodStopperParts;
+
+  constructor(parts: PodStopperParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Stops all containers within one grace period: first the regular ones in parallel, then the sidecars in
+   * reverse order of their start (KEP-753).
+   */
+  async stopAll(pod: Pod, sandbox: PodSandbox, graceMs = graceMsOf(pod)): Promise<void> {
+    const { world, runtime } = this.#parts;
+    const all = await runtime.ListContainers(sandbox.id);
+    const running = new Map(
+      all.filter(({ state }) => state === 'CONTAINER_RUNNING').map((run) => [run.name, run]),
+    );
+    const deadlineMs = world.clock.monotonicMs() + graceMs;
+    const leftMs = () =>
+      graceMs === 0 ? 0 : Math.max(graceLeftMinMs, deadlineMs - world.clock.monotonicMs());
+    const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
+    const others = [...running.values()].filter(({ name }) => !sidecars.includes(name));
+    await Promise.all(others.map((run) => this.stop(pod, run, sandbox, graceMs)));
+    for (const name of sidecars.reverse()) {
+      const run = running.get(name);
+      if (run !== undefined) await this.stop(pod, run, sandbox, leftMs());
+    }
+  }
+
+  /** The time of the preStop hook counts as part of the grace period. */
+  async stop(pod: Pod, run: ContainerStatus, sandbox: PodSandbox, graceMs: number): Promise<void> {
+    const { world, runtime, log, event } = this.#parts;
+    const container = containersOf(pod).find(({ name }) => name === run.name);
+    const hook = container?.lifecycle?.preStop;
+    const startedMs = world.clock.monotonicMs();
+    if (container !== undefined && hook !== undefined && graceMs > 0) {
+      const target = { container, containerId: run.id, podIp: sandbox.ip };
+      const wrong = await runHook(this.#parts, hook, target, graceMs);
+      if (wrong !== undefined) {
+        event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
+        log.warn({ pod: pod.metadata.name, container: run.name, wrong }, 'preStop hook failed');
+      }
+    }
+    const leftMs = graceMs - (world.clock.monotonicMs() - startedMs);
+    const used = hook !== undefined && graceMs > 0;
+    await runtime.StopContainer(run.id, used ? Math.max(graceLeftMinMs, leftMs) : graceMs);
+  }
+}

@@ -1,0 +1,86 @@
+import type { Pod, PodDNSConfigOption } from '@kubelab/api';
+import type { DnsConfig } from '../../runtime/cri.js';
+
+export interface ClusterDns {
+  /**
+   * Addresses of the Service `kube-dns` (`--cluster-dns`). Without them, pods
+   * resolve names like this machine.
+   */
+  readonly servers: readonly string[];
+  /** `cluster.local` (`--cluster-domain`). */
+  readonly domain: string;
+}
+
+export interface PodDns {
+  readonly dnsConfig: DnsConfig;
+  /** The zone of the cluster's names. */
+  readonly domain: string;
+  /** Texts for events about entries that were left out. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Limits of resolvers, as Kubernetes applies them (MaxDNSNameservers,
+ * MaxDNSSearchPaths, MaxDNSSearchListChars).
+ */
+const nameserversMax = 3;
+const searchesMax = 32;
+const searchLengthMax = 2_048;
+
+/**
+ * Returns the content of a pod's resolv.conf. `host` is this machine's. Pure; it follows Kubernetes'
+ * pkg/kubelet/network/dns.
+ */
+export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, host: string): PodDns {
+  const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
+  const usesCluster =
+    dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
+  let base = parseResolvConf(host);
+  if (dnsPolicy === 'None') base = { servers: [], searches: [], options: [] };
+  else if (usesCluster && cluster.servers.length > 0) {
+    const { domain } = cluster;
+    const own = [`${metadata.namespace ?? 'default'}.svc.${domain}`, `svc.${domain}`, domain];
+    base = { servers: cluster.servers, searches: [...own, ...base.searches], options: ['ndots:5'] };
+  }
+  const wanted = {
+    servers: [...new Set([...base.servers, ...(dnsConfig.nameservers ?? [])])],
+    searches: [...new Set([...base.searches, ...(dnsConfig.searches ?? [])])],
+    options: mergedOptions(base.options, dnsConfig.options ?? []),
+  };
+  return { ...withinLimits(wanted), domain: cluster.domain };
+}
+
+/** The last line counts for searches and options, as for resolvers. */
+function parseResolvConf(text: string): DnsConfig {
+  const lines = text.split('\n').map((line) => line.trim().split(/\s+/));
+  const valuesOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);
+  return {
+    servers: valuesOf('nameserver').flatMap(([server]) => server ?? []),
+    searches: valuesOf('search').at(-1) ?? [],
+    options: valuesOf('options').at(-1) ?? [],
+  };
+}
+
+/** The pod's options replace those of the same name. */
+function mergedOptions(base: readonly string[], own: readonly PodDNSConfigOption[]): readonly string[] {
+  const nameOf = (option: string) => option.split(':')[0] ?? '';
+  const options = new Map(base.map((option) => [nameOf(option), option]));
+  for (const { name = '', value = '' } of own) options.set(name, value === '' ? name : `${name}:${value}`);
+  return [...options.values()];
+}
+
+function withinLimits({ servers, searches, options }: DnsConfig) {
+  const warnings: string[] = [];
+  const nameservers = servers.slice(0, nameserversMax);
+  if (nameservers.length < servers.length)
+    warnings.push(
+      `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${nameservers.join(' ')}`,
+    );
+  const kept = searches.slice(0, searchesMax);
+  while (kept.join(' ').length > searchLengthMax) kept.pop();
+  if (kept.length < searches.length)
+    warnings.push(
+      `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${kept.join(' ')}`,
+    );
+  return { dnsConfig: { servers: nameservers, searches: kept, options }, warnings };
+}

@@ -1,0 +1,203 @@
+import type {
+  Container,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  ResourceFieldSelector,
+  Service,
+} from '@kubelab/api';
+import { quantityValue } from '@kubelab/api';
+import { withPodLimits } from '../containers/unsupported.js';
+import type { TokenSource } from './service-account-tokens.js';
+
+/**
+ * The container cannot start because a reference is missing. Its waiting reason is
+ * CreateContainerConfigError, with this message.
+ */
+export class ConfigError extends Error {
+  override readonly name = 'ConfigError';
+}
+
+/** The node's allocatable resources, as quantities. */
+export type Allocatable = Readonly<Record<string, string>>;
+
+export interface EnvSources {
+  /** Resolves to undefined if there is no such object. */
+  configMap(name: string): Promise<Readonly<Record<string, string>> | undefined>;
+  secret(name: string): Promise<Readonly<Record<string, string>> | undefined>;
+  /** Returns all keys for a volume, including binary ones. */
+  files(
+    kind: 'configmap' | 'secret',
+    name: string,
+  ): Promise<Readonly<Record<string, Uint8Array>> | undefined>;
+  claim(name: string): Promise<PersistentVolumeClaim | undefined>;
+  persistentVolume(name: string): Promise<PersistentVolume | undefined>;
+  /** The node's allocatable resources, which are the default for containers without a limit. */
+  readonly allocatable: Allocatable;
+  /** Returns a token of the pod's service account, bound to the pod. Rejects with ApiError. */
+  serviceAccountToken(source: TokenSource): Promise<string>;
+  readonly services: readonly Service[];
+  readonly podIp: string;
+  readonly hostIp: string;
+  /** Default: only the first one. */
+  readonly podIps?: readonly string[];
+  readonly hostIps?: readonly string[];
+}
+
+const reference = /\$\$|\$\(([^()]*)\)/g;
+
+/** Replaces `$(VAR)` with the value from `env` and `$$` with `$`. Unknown variables stay as they are. */
+export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
+  return text.replace(reference, (whole, name: string | undefined) =>
+    name === undefined ? '$' : ((Object.hasOwn(env, name) ? env[name] : undefined) ?? whole),
+  );
+}
+
+/** Returns the names that expandVariables looks up. */
+export function variablesIn(text: string): string[] {
+  return [...text.matchAll(reference)].flatMap(([, name]) => name ?? []);
+}
+
+/**
+ * Builds a container's environment from service variables, envFrom and env. Later
+ * sources override earlier ones.
+ */
+export async function containerEnv(
+  pod: Pod,
+  container: Container,
+  sources: EnvSources,
+): Promise<Record<string, string>> {
+  const env = serviceEnv(pod, sources.services);
+  for (const from of container.envFrom ?? []) {
+    const ref = from.configMapRef ?? from.secretRef;
+    if (ref === undefined) continue;
+    const isMap = from.configMapRef !== undefined;
+    const data = await (isMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
+    if (data === undefined && ref.optional !== true)
+      throw new ConfigError(`${isMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
+    for (const [key, value] of Object.entries(data ?? {})) env[`${from.prefix ?? ''}${key}`] = value;
+  }
+  for (const item of container.env ?? []) {
+    const { valueFrom } = item;
+    const value =
+      valueFrom === undefined
+        ? expandVariables(item.value ?? '', env)
+        : await referenced(pod, container, valueFrom, sources);
+    if (value !== undefined) env[item.name] = value;
+  }
+  return env;
+}
+
+async function referenced(
+  pod: Pod,
+  container: Container,
+  from: NonNullable<NonNullable<Container['env']>[number]['valueFrom']>,
+  sources: EnvSources,
+): Promise<string | undefined> {
+  if (from.fieldRef !== undefined) return fieldValue(pod, from.fieldRef.fieldPath, sources);
+  if (from.resourceFieldRef !== undefined)
+    return resourceValue(pod, from.resourceFieldRef, sources.allocatable, container);
+  const ref = from.configMapKeyRef ?? from.secretKeyRef;
+  if (ref === undefined) return undefined;
+  const isMap = from.configMapKeyRef !== undefined;
+  const data = await (isMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
+  if (data === undefined) {
+    if (ref.optional === true) return undefined;
+    throw new ConfigError(`${isMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
+  }
+  const value = data[ref.key];
+  if (value === undefined && ref.optional !== true)
+    throw new ConfigError(
+      `couldn't find key ${ref.key} in ${isMap ? 'ConfigMap' : 'Secret'} ${pod.metadata.namespace}/${ref.name}`,
+    );
+  return value;
+}
+
+/** Returns the value of a downward API field. */
+export function fieldValue(
+  pod: Pod,
+  path: string,
+  at: Pick<EnvSources, 'podIp' | 'podIps' | 'hostIp' | 'hostIps'>,
+): string {
+  const { metadata, spec } = pod;
+  const keyed = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
+  if (keyed !== null)
+    return metadata[keyed[1] === 'labels' ? 'labels' : 'annotations']?.[keyed[2] ?? ''] ?? '';
+  const listed = (values: Record<string, string> | undefined) =>
+    Object.entries(values ?? {})
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+      .join('\n');
+  const fields: Readonly<Record<string, string>> = {
+    'metadata.name': metadata.name,
+    'metadata.namespace': metadata.namespace ?? '',
+    'metadata.uid': metadata.uid ?? '',
+    'metadata.labels': listed(metadata.labels),
+    'metadata.annotations': listed(metadata.annotations),
+    'spec.nodeName': spec?.nodeName ?? '',
+    'spec.serviceAccountName': spec?.serviceAccountName ?? '',
+    'status.hostIP': at.hostIp,
+    'status.hostIPs': (at.hostIps ?? [at.hostIp]).join(','),
+    'status.podIP': at.podIp,
+    'status.podIPs': (at.podIps ?? [at.podIp]).join(','),
+  };
+  const value = fields[path];
+  if (value === undefined) throw new ConfigError(`unsupported fieldPath: ${path}`);
+  return value;
+}
+
+/**
+ * Returns the amount in units of the divisor, rounded up. A limit that is not set defaults to that of the pod
+ * or to the node's allocatable amount, as in Kubernetes' downward API. `own` is the container that asks, if
+ * any. Throws ConfigError.
+ */
+export function resourceValue(
+  pod: Pod,
+  { containerName = '', resource, divisor }: ResourceFieldSelector,
+  allocatable: Allocatable,
+  own?: Container,
+): string {
+  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const container = containerName === '' ? own : all.find(({ name }) => name === containerName);
+  if (container === undefined) throw new ConfigError(`container "${containerName}" not found`);
+  const [kind = '', ...rest] = resource.split('.');
+  const name = rest.join('.');
+  const { limits, requests } = withPodLimits(pod, container).resources ?? {};
+  const amount =
+    kind === 'limits'
+      ? quantityValue(limits?.[name]) || quantityValue(allocatable[name])
+      : quantityValue(requests?.[name]);
+  // Whole thousandths divide exactly, while 4.001 / 0.001 is more than 4001.
+  return String(Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000)));
+}
+
+/** Returns the variables for the services that exist when the container starts (docker-links style). */
+export function serviceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
+  const env: Record<string, string> = {};
+  const seen = services.filter(({ metadata }) => {
+    const isMaster = metadata.namespace === 'default' && metadata.name === 'kubernetes';
+    return (
+      isMaster || (pod.spec?.enableServiceLinks !== false && metadata.namespace === pod.metadata.namespace)
+    );
+  });
+  for (const { metadata, spec } of seen) {
+    const ip = spec?.clusterIP ?? '';
+    const [first] = spec?.ports ?? [];
+    if (ip === '' || ip === 'None' || first === undefined) continue;
+    const name = metadata.name.toUpperCase().replaceAll('-', '_');
+    env[`${name}_SERVICE_HOST`] = ip;
+    env[`${name}_SERVICE_PORT`] = String(first.port);
+    env[`${name}_PORT`] = `${(first.protocol ?? 'TCP').toLowerCase()}://${ip}:${first.port}`;
+    for (const port of spec?.ports ?? []) {
+      const protocol = (port.protocol ?? 'TCP').toLowerCase();
+      const prefix = `${name}_PORT_${port.port}_${protocol.toUpperCase()}`;
+      if (port.name !== undefined && port.name !== '')
+        env[`${name}_SERVICE_PORT_${port.name.toUpperCase().replaceAll('-', '_')}`] = String(port.port);
+      env[prefix] = `${protocol}://${ip}:${port.port}`;
+      env[`${prefix}_PROTO`] = protocol;
+      env[`${prefix}_PORT`] = String(port.port);
+      env[`${prefix}_ADDR`] = ip;
+    }
+  }
+  return env;
+}

@@ -1,0 +1,22 @@
+import type { Pod } from '@kubelab/api';
+import { type PodSandbox, RuntimeError } from '../../runtime/cri.js';
+import type { ObjectCache } from './object-cache.js';
+
+/**
+ * Returns the handler of the pod's RuntimeClass (KEP-585), or '' for the node's default runtime. A sandbox
+ * keeps its handler, even if the class was deleted. Rejects with RuntimeError if there is no such class.
+ */
+export async function runtimeHandlerOf(
+  pod: Pod,
+  sandbox: PodSandbox | undefined,
+  objects: Pick<ObjectCache, 'runtimeClass'>,
+  knownSinceMs: number,
+): Promise<string> {
+  const name = pod.spec?.runtimeClassName ?? '';
+  if (sandbox !== undefined) return sandbox.runtimeHandler ?? '';
+  if (name === '') return '';
+  const found = await objects.runtimeClass(name, knownSinceMs);
+  if (found !== undefined) return found.handler;
+  const why = `runtimeclass.node.k8s.io "${name}" not found`;
+  throw new RuntimeError(`failed to get RuntimeClass ${name}: ${why}`);
+}

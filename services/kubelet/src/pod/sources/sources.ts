@@ -1,0 +1,81 @@
+import type { PersistentVolume, PersistentVolumeClaim, Pod, Service } from '@kubelab/api';
+import { type Client, type Informer, isNotFound } from '@kubelab/client';
+import type { PodSandbox } from '../../runtime/cri.js';
+import { claimKind, persistentVolumeKind } from '../volumes/volumes.js';
+import type { Allocatable, EnvSources } from './env.js';
+import type { ObjectCache } from './object-cache.js';
+import type { ServiceAccountTokens } from './service-account-tokens.js';
+
+/** Creates the sources of values for a pod's environment and volumes. */
+export function envSources(
+  from: {
+    readonly client: Client;
+    readonly services: Pick<Informer<Service>, 'list'>;
+    readonly nodeIp: string;
+    readonly nodeIpv6?: string | undefined;
+    readonly tokens: ServiceAccountTokens;
+    readonly allocatable: Allocatable;
+    readonly objects: ObjectCache;
+    /** The time when the kubelet first heard of the pod. */
+    readonly knownSinceMs: number;
+  },
+  pod: Pod,
+  sandbox: PodSandbox,
+): EnvSources {
+  const { client, services, nodeIp, nodeIpv6, tokens, objects, knownSinceMs } = from;
+  const { namespace = 'default' } = pod.metadata;
+  const configMap = (name: string) => objects.configMap(namespace, name, knownSinceMs);
+  const secret = (name: string) => objects.secret(namespace, name, knownSinceMs);
+  return {
+    configMap: async (name) => {
+      const map = await configMap(name);
+      return map && (map.data ?? {});
+    },
+    secret: async (name) => {
+      const found = await secret(name);
+      return found && decoded(found.data ?? {});
+    },
+    files: async (kind, name) => {
+      if (kind === 'secret') {
+        const found = await secret(name);
+        return found && bytesOf(found.data ?? {}, 'base64');
+      }
+      const map = await configMap(name);
+      return map && { ...bytesOf(map.data ?? {}, 'utf8'), ...bytesOf(map.binaryData ?? {}, 'base64') };
+    },
+    claim: (name) => orAbsent(client.for<PersistentVolumeClaim>(claimKind).get(namespace, name)),
+    persistentVolume: (name) =>
+      orAbsent(client.for<PersistentVolume>(persistentVolumeKind).get(undefined, name)),
+    allocatable: from.allocatable,
+    serviceAccountToken: (source) => tokens.get(pod, source),
+    services: services.list(),
+    podIp: sandbox.ip,
+    podIps: [sandbox.ip, ...(sandbox.additionalIps ?? [])],
+    hostIp: nodeIp,
+    hostIps: nodeIpv6 === undefined ? [nodeIp] : [nodeIp, nodeIpv6],
+  };
+}
+
+async function orAbsent<T>(value: Promise<T>): Promise<T | undefined> {
+  try {
+    return await value;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+function decoded(data: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
+  );
+}
+
+function bytesOf(
+  data: Readonly<Record<string, string>>,
+  encoding: 'utf8' | 'base64',
+): Record<string, Uint8Array> {
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [key, new Uint8Array(Buffer.from(value, encoding))]),
+  );
+}

@@ -1,0 +1,41 @@
+import type { Pod } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
+import type { PodMemory } from '../memory.js';
+import { containersOf } from '../spec.js';
+import { terminationLogOf, terminationMessage } from './termination-message.js';
+
+/** The runs of a pod's containers by name, latest first. */
+export type Runs = ReadonlyMap<string, readonly ContainerStatus[]>;
+
+export async function listRuns(
+  runtime: Pick<ContainerRuntime, 'ListContainers'>,
+  sandbox: PodSandbox,
+): Promise<Runs> {
+  const runs = new Map<string, ContainerStatus[]>();
+  for (const run of await runtime.ListContainers(sandbox.id))
+    runs.set(run.name, [...(runs.get(run.name) ?? []), run]);
+  for (const ofContainer of runs.values()) ofContainer.sort((a, b) => b.attempt - a.attempt);
+  return runs;
+}
+
+/** Returns the runs together with their termination messages. */
+export async function listRunsWithMessages(
+  { runtime, world }: { readonly runtime: Pick<ContainerRuntime, 'ListContainers'>; readonly world: World },
+  pod: Pod,
+  memory: PodMemory,
+  sandbox: PodSandbox,
+): Promise<Runs> {
+  const runs = await listRuns(runtime, sandbox);
+  const read = containersOf(pod).map(async (container) => {
+    const withMessages = (runs.get(container.name) ?? []).map(async (run) => {
+      if (run.state !== 'CONTAINER_EXITED') return run;
+      const path = terminationLogOf(sandbox, container.name, run.attempt);
+      const message = memory.messages.get(run.id) ?? (await terminationMessage(world, container, run, path));
+      memory.messages.set(run.id, message);
+      return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
+    });
+    return [container.name, await Promise.all(withMessages)] as const;
+  });
+  return new Map(await Promise.all(read));
+}

@@ -1,0 +1,304 @@
+import {
+  type Container,
+  type ContainerState,
+  type Pod,
+  type PodCondition,
+  type PodStatus,
+  type ResourceRequirements,
+  timestamp,
+} from '@kubelab/api';
+import type { ContainerStatus as RuntimeStatus } from '../../runtime/cri.js';
+import { isSidecar, restarts } from '../containers/restart-policy.js';
+
+/** The kubelet's knowledge about one container, in addition to the runtime's status. */
+export interface ContainerView {
+  /** Latest attempt first. */
+  readonly runs: readonly RuntimeStatus[];
+  /** The reason why no newer run exists: `CrashLoopBackOff`, `ErrImagePull`, ... */
+  readonly waiting?: { readonly reason: string; readonly message?: string } | undefined;
+  /** Whether the startup probe succeeded or, without one, whether the container runs. */
+  readonly started: boolean;
+  /** Whether the readiness probe succeeded or, without one, whether the container is started. */
+  readonly ready: boolean;
+  /**
+   * The resources that the container runs with, and whether they still differ from
+   * the allocated ones (KEP-1287).
+   */
+  readonly actuated?: Pick<ResourceRequirements, 'limits' | 'requests'> | undefined;
+  readonly resizing?: boolean;
+  readonly resizeError?: string | undefined;
+}
+
+export interface PodView {
+  readonly containers: ReadonlyMap<string, ContainerView>;
+  readonly podIp: string | undefined;
+  readonly hostIp: string;
+  /** Those of the other IP family. Default: none. */
+  readonly additionalPodIps?: readonly string[];
+  readonly additionalHostIps?: readonly string[];
+  readonly nowMs: number;
+  /** Set if the node ended the pod. */
+  readonly failed?: { readonly reason: string; readonly message: string };
+  /** Why the amounts in the spec were not allocated. */
+  readonly resizePending?: { readonly reason: string; readonly message: string } | undefined;
+}
+
+/** These conditions are present only while they are true (KEP-1287). */
+const resizeConditions = ['PodResizePending', 'PodResizeInProgress'];
+
+/**
+ * Computes a pod's status, with the kubelet's own conditions, from the state of its containers. Pure.
+ * Conditions keep their transition time while their status is unchanged.
+ */
+export function podStatus(pod: Pod, view: PodView): PodStatus {
+  const main = pod.spec?.containers ?? [];
+  const init = pod.spec?.initContainers ?? [];
+  const previous = pod.status ?? {};
+  const initialized = unfinishedInitContainer(pod, view.containers) === undefined;
+  const phase = podPhase(pod, view, initialized);
+  const over = phase === 'Succeeded' || phase === 'Failed';
+  const waitingReason = initialized ? 'ContainerCreating' : 'PodInitializing';
+  const statuses = main.map((container) =>
+    containerStatus(container, view.containers.get(container.name), waitingReason),
+  );
+  const initStatuses = init.map((container) =>
+    containerStatus(container, view.containers.get(container.name), 'PodInitializing'),
+  );
+  // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
+  const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
+    ...containerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
+    ready: false,
+  }));
+  const sidecars = initStatuses.filter((_, at) => init[at] !== undefined && isSidecar(init[at]));
+  const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
+  const incomplete = init
+    .filter((container) => !isInitialized(container, view.containers.get(container.name)))
+    .map((container) => container.name);
+  const notReady =
+    over && phase === 'Succeeded'
+      ? { reason: 'PodCompleted' }
+      : over
+        ? { reason: 'PodFailed' }
+        : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
+  const ready = unready.length === 0 && !over ? undefined : notReady;
+  const gated = ready ?? gatesNotReady(pod);
+  // Nothing is started in the sandbox of a pod that has ended (KEP-3085).
+  const hasSandbox = view.podIp !== undefined && !over;
+  const conditions = [
+    condition('PodReadyToStartContainers', hasSandbox ? undefined : {}),
+    condition(
+      'Initialized',
+      initialized
+        ? phase === 'Succeeded'
+          ? { status: 'True', reason: 'PodCompleted' }
+          : undefined
+        : {
+            reason: 'ContainersNotInitialized',
+            message: `containers with incomplete status: [${incomplete.join(' ')}]`,
+          },
+    ),
+    condition('Ready', gated),
+    condition('ContainersReady', ready),
+    condition('PodScheduled', undefined),
+    ...(view.failed?.reason === 'Evicted' || view.failed?.reason === 'Terminated'
+      ? [
+          condition('DisruptionTarget', {
+            status: 'True',
+            reason: 'TerminationByKubelet',
+            message: view.failed.message,
+          }),
+        ]
+      : []),
+    ...(over ? [] : resizes(view)),
+  ];
+  return {
+    ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
+    ...(view.failed === undefined ? {} : { reason: view.failed.reason, message: view.failed.message }),
+    phase,
+    conditions: withTimes(conditions, previous.conditions ?? [], view.nowMs),
+    hostIP: view.hostIp,
+    hostIPs: addressList(view.hostIp, view.additionalHostIps),
+    ...(view.podIp === undefined
+      ? {}
+      : { podIP: view.podIp, podIPs: addressList(view.podIp, view.additionalPodIps) }),
+    startTime: previous.startTime ?? timestamp(view.nowMs),
+    ...(init.length === 0 ? {} : { initContainerStatuses: initStatuses }),
+    containerStatuses: statuses,
+    ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
+  };
+}
+
+function addressList(first: string, others: readonly string[] = []): { ip: string }[] {
+  return [first, ...others].map((ip) => ({ ip }));
+}
+
+/**
+ * Returns a strategic merge patch that sets this status but keeps conditions that others write. For example,
+ * a readiness gate may be written while a container starts.
+ */
+export function statusPatch(status: PodStatus): object {
+  const { conditions = [], hostIPs = [], podIPs } = status;
+  const over = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
+  const whole = { $patch: 'replace' };
+  return {
+    ...status,
+    '$setElementOrder/conditions': conditions.map(({ type }) => ({ type })),
+    conditions: [
+      // Conditions are merged field by field, so a reason that no longer applies must be removed explicitly.
+      ...conditions.map((wanted) => ({ reason: null, message: null, ...wanted })),
+      ...over.map((type) => ({ type, $patch: 'delete' })),
+    ],
+    hostIPs: [...hostIPs, whole],
+    ...(podIPs === undefined ? {} : { podIPs: [...podIPs, whole] }),
+  };
+}
+
+function resizes({ resizePending, containers }: PodView): PodCondition[] {
+  const underWay = [...containers.values()].filter(({ resizing }) => resizing === true);
+  const error = underWay.find(({ resizeError }) => resizeError !== undefined)?.resizeError;
+  return [
+    ...(resizePending === undefined
+      ? []
+      : [condition('PodResizePending', { status: 'True', ...resizePending })]),
+    ...(underWay.length === 0
+      ? []
+      : [
+          condition('PodResizeInProgress', {
+            status: 'True',
+            ...(error === undefined ? {} : { reason: 'Error', message: error }),
+          }),
+        ]),
+  ];
+}
+
+/**
+ * The condition of a readiness gate is written by its owner. The pod is Ready only if
+ * all of them are True (KEP-580).
+ */
+function gatesNotReady(pod: Pod): { reason: string; message: string } | undefined {
+  const conditions = pod.status?.conditions ?? [];
+  const wrong = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
+    const found = conditions.find(({ type }) => type === conditionType);
+    if (found?.status === 'True') return [];
+    if (found === undefined)
+      return [`corresponding condition of pod readiness gate "${conditionType}" does not exist.`];
+    return [
+      `the status of pod readiness gate "${conditionType}" is not "True", but ${found.status ?? 'Unknown'}`,
+    ];
+  });
+  return wrong.length === 0 ? undefined : { reason: 'ReadinessGatesNotReady', message: wrong.join(', ') };
+}
+
+function condition(
+  type: string,
+  bad: { status?: string; reason?: string; message?: string } | undefined,
+): PodCondition {
+  return { type, status: bad === undefined ? 'True' : 'False', ...bad };
+}
+
+function withTimes(
+  conditions: readonly PodCondition[],
+  previous: readonly PodCondition[],
+  nowMs: number,
+): PodCondition[] {
+  return conditions.map((wanted) => {
+    const known = previous.find(({ type }) => type === wanted.type);
+    const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
+    return { ...wanted, lastTransitionTime: since ?? timestamp(nowMs) };
+  });
+}
+
+function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
+  if (view.failed !== undefined) return 'Failed';
+  const latest = (container: Container) => view.containers.get(container.name)?.runs[0];
+  const failedInit = (pod.spec?.initContainers ?? []).some((container) => {
+    const run = latest(container);
+    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, container, run);
+  });
+  if (failedInit) return 'Failed';
+  if (!initialized) return 'Pending';
+  const runs = (pod.spec?.containers ?? []).map(latest);
+  if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
+  const exited = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
+  // Sidecars end after the other containers, and the phase is final only after them.
+  const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
+  const isAlive = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
+  if (isAlive || exited.length < runs.length) return 'Running';
+  const isRestarted = (container: Container) => {
+    const run = latest(container);
+    return run !== undefined && restarts(pod, container, run);
+  };
+  if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(isRestarted))
+    return 'Running';
+  return exited.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
+}
+
+/**
+ * Returns the first init container that has to start or end before the others may start. Initialization is
+ * over for good once a regular container has run, even if a sidecar ends later.
+ */
+export function unfinishedInitContainer(
+  pod: Pod,
+  views: ReadonlyMap<string, ContainerView>,
+): Container | undefined {
+  const { initContainers = [], containers = [] } = pod.spec ?? {};
+  if (containers.some(({ name }) => (views.get(name)?.runs.length ?? 0) > 0)) return undefined;
+  return initContainers.find((container) => !isInitialized(container, views.get(container.name)));
+}
+
+/** A sidecar is initialized once it has started, other init containers once they ended successfully. */
+function isInitialized(container: Container, view: ContainerView | undefined): boolean {
+  const run = view?.runs[0];
+  if (isSidecar(container)) return run?.state === 'CONTAINER_RUNNING' && view?.started === true;
+  return run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
+}
+
+function containerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
+  const run = view?.runs[0];
+  const before = view?.runs[1];
+  const waits =
+    view?.waiting ??
+    (run === undefined || run.state === 'CONTAINER_CREATED' ? { reason: waitingReason } : undefined);
+  const running = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
+  const last = waits !== undefined && run?.state === 'CONTAINER_EXITED' ? run : before;
+  const ended = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
+  return {
+    name: container.name,
+    image: container.image ?? '',
+    imageID: run === undefined ? '' : (run.imageRef ?? `kubelab://${run.image.replace(/@.*/, '')}`),
+    ...(run === undefined ? {} : { containerID: `kubelab://${run.id}` }),
+    ready: running
+      ? view?.ready === true
+      : ended && waits === undefined && waitingReason === 'PodInitializing',
+    started: running && view?.started === true,
+    restartCount: run?.attempt ?? 0,
+    ...(run === undefined ? {} : amounts(container, view)),
+    state: waits === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waits } },
+    lastState: last === undefined || last.state !== 'CONTAINER_EXITED' ? {} : stateOf(last),
+  };
+}
+
+/**
+ * Returns the allocated resources and those that the container runs with, or nothing for
+ * a container without resources.
+ */
+function amounts({ resources }: Container, view: ContainerView | undefined): object {
+  const { requests = {}, limits = {} } = resources ?? {};
+  if (Object.keys(requests).length + Object.keys(limits).length === 0) return {};
+  return { allocatedResources: requests, resources: view?.actuated ?? { requests, limits } };
+}
+
+function stateOf(run: RuntimeStatus): ContainerState {
+  const startedAt = timestamp(run.startedAtMs);
+  if (run.state !== 'CONTAINER_EXITED') return { running: { startedAt } };
+  return {
+    terminated: {
+      exitCode: run.exitCode,
+      reason: run.reason,
+      ...(run.message === '' ? {} : { message: run.message }),
+      startedAt,
+      finishedAt: timestamp(run.finishedAtMs),
+      containerID: `kubelab://${run.id}`,
+    },
+  };
+}

@@ -1,0 +1,50 @@
+import type { Container } from '@kubelab/api';
+import { DiskError, type World } from '@kubelab/world';
+import { logTail } from '../../log/reader.js';
+import type { ContainerStatus, PodSandbox } from '../../runtime/cri.js';
+
+/** Kubernetes' limits for termination messages: of the file, and of the end of the log. */
+const messageBytesMax = 4_096;
+const logBytesMax = 2_048;
+const logLinesMax = 80;
+
+/**
+ * Returns the path on this machine of the file behind terminationMessagePath, or
+ * undefined for a runtime without files.
+ */
+export function terminationLogOf(sandbox: PodSandbox, name: string, attempt: number): string | undefined {
+  return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${name}_${attempt}`;
+}
+
+/**
+ * Returns an ended run's message: the content of its termination log. If that is empty, the run
+ * failed, and the policy is FallbackToLogsOnError, returns the end of its log. The runtime's own
+ * message comes before it (runs.ts).
+ */
+export async function terminationMessage(
+  world: World,
+  container: Pick<Container, 'terminationMessagePolicy'>,
+  run: ContainerStatus,
+  path: string | undefined,
+): Promise<string> {
+  const written = path === undefined ? '' : await beginningOf(world, path);
+  const falls = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
+  if (written !== '' || !falls || run.logPath === '') return written;
+  const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
+  return new TextDecoder().decode(tail.subarray(-logBytesMax));
+}
+
+async function beginningOf(world: World, path: string): Promise<string> {
+  try {
+    const file = await world.disk.open(path);
+    try {
+      return new TextDecoder().decode(await file.read(0, messageBytesMax));
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    // The container removed the file or replaced it with something else.
+    if (error instanceof DiskError) return '';
+    throw error;
+  }
+}

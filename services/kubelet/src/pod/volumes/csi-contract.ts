@@ -1,0 +1,38 @@
+import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '@kubelab/api';
+import { ConfigError, type EnvSources } from '../sources/env.js';
+
+/**
+ * The volumes of CSI drivers, as the pod manager needs them (`csi/` implements it). Both operations are
+ * idempotent, also across restarts of the kubelet. Pods are named by their key, `namespace/name`.
+ */
+export interface CsiVolumes {
+  /**
+   * Makes a volume ready for a pod, and returns its folder. Never waits for an attachment or a driver, but
+   * rejects with VolumePending or ConfigError. It is called again every few seconds while the pod runs, and
+   * then expands the volume if that is due.
+   */
+  setUp(request: CsiRequest): Promise<string>;
+  /**
+   * Releases the volumes of all pods with this key, except for the pod `keptUid`. Their containers must have
+   * ended. Rejects if a driver fails; the volume then counts as in use.
+   */
+  tearDown(key: string, keptUid?: string): Promise<void>;
+  /**
+   * Returns undefined for a pod without such volumes, and false if a folder has gone, as with a detached
+   * disk.
+   */
+  areIntact(uid: string): Promise<boolean | undefined>;
+}
+
+export interface CsiRequest {
+  readonly pod: Pod;
+  readonly volume: Volume;
+  /** Undefined for a volume that is described in the pod itself. */
+  readonly bound?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
+  readonly token: EnvSources['serviceAccountToken'];
+  /** Whether containers may already use this folder. */
+  readonly isInUse?: ((path: string) => Promise<boolean>) | undefined;
+}
+
+/** The volume is on its way. That is normal, so the pod gets no Event. */
+export class VolumePending extends ConfigError {}

@@ -1,0 +1,70 @@
+import { lstat, readdir, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { type Pod, podResources, quantityValue, type Volume } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import { type PodSandbox, RuntimeError } from '../../runtime/cri.js';
+import { removeWithMounts, runMountTool } from '../../runtime/mounts.adapter.js';
+import type { Allocatable } from '../sources/env.js';
+
+/**
+ * A tmpfs that every user may write to. Linux always has it; on other systems
+ * emptyDirs of medium Memory are on disk.
+ */
+const sharedMemory = '/dev/shm';
+const inMemory = (uid: string) => `${sharedMemory}/kubelab-${uid}`;
+
+/** Returns the directory of a pod's emptyDir, or undefined for an unsupported medium (huge pages). */
+export async function emptyDirOf(
+  { disk }: Pick<World, 'disk'>,
+  { name, emptyDir }: Volume,
+  { uid, directory }: Pick<PodSandbox, 'uid' | 'directory'>,
+): Promise<string | undefined> {
+  const { medium = '' } = emptyDir ?? {};
+  if (medium !== '' && medium !== 'Memory') return undefined;
+  const isInMemory = medium === 'Memory' && (await disk.exists(sharedMemory));
+  return isInMemory ? `${inMemory(uid)}/${name}` : `${directory}/volumes/${name}`;
+}
+
+/** Returns the least of the volume's sizeLimit, the pod's memory limit and the node's memory. 0: unknown. */
+export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: Allocatable): number {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  const isLimited = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
+  const ofContainers = spec !== undefined && isLimited ? podResources(spec, 'limits').memory : undefined;
+  const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? ofContainers, node.memory]
+    .map((size) => Math.ceil(quantityValue(size)))
+    .filter((bytes) => bytes > 0);
+  return sizes.length === 0 ? 0 : Math.min(...sizes);
+}
+
+/**
+ * Mounts a tmpfs of this size on an empty folder of emptyDirOf(). Returns false if the folder stays as it is:
+ * it is on disk, has a tmpfs or files already, or the kubelet may not mount. Rejects with RuntimeError.
+ */
+export async function mountMemoryVolume(world: World, directory: string, bytes: number): Promise<boolean> {
+  if (!directory.startsWith(inMemory('')) || process.getuid?.() !== 0) return false;
+  const [parent, own] = await Promise.all([lstat(dirname(directory)), stat(directory)]);
+  if (!parent.isDirectory() || parent.uid !== 0)
+    throw new RuntimeError(`${dirname(directory)} belongs to another user`);
+  if (own.dev !== parent.dev || (await readdir(directory)).length > 0) return false;
+  const options = `nodev,mode=0777${bytes > 0 ? `,size=${bytes}` : ''}`;
+  try {
+    await runMountTool(world, 'mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory]);
+    return true;
+  } catch (error) {
+    // Root in a container without the capability SYS_ADMIN.
+    if (error instanceof RuntimeError && /permission denied|superuser/i.test(error.message)) return false;
+    throw error;
+  }
+}
+
+export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Promise<boolean> {
+  return disk.exists(inMemory(uid));
+}
+
+/**
+ * Unmounts and removes the pod's emptyDirs in memory. The other volumes are removed with the pod's folder.
+ * Idempotent.
+ */
+export function removeMemoryVolumes(world: World, uid: string): Promise<void> {
+  return removeWithMounts(world, inMemory(uid));
+}

@@ -1,0 +1,133 @@
+import { createHash } from 'node:crypto';
+import { link, lstat, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, posix } from 'node:path';
+import type { Pod } from '@kubelab/api';
+import type { ContainerStatus, Mount, PodSandbox } from '../../runtime/cri.js';
+import { codeOf, makeFolder } from './volume-owner.adapter.js';
+
+/*
+ * Log collectors mount /var/log, /var/log/pods or /var/log/containers. Nodes share a machine, so each has a
+ * /var/log of its own in its data directory. It has two hard links to the newest file of each log:
+ *
+ *     pods/NAMESPACE_POD_UID/CONTAINER/ATTEMPT.log
+ *     containers/POD_NAMESPACE_CONTAINER-ID.log
+ */
+
+type LoggedRun = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
+
+const varLog = '/var/log';
+const ownFolders = ['pods', 'containers'];
+
+/** A sandbox's folder is `pods/UID` in the node's data directory. */
+const varLogOf = ({ directory }: PodSandbox) => `${dirname(dirname(directory))}/var/log`;
+
+/** Returns the part after /var/log, or undefined if the path is not one of the node's logs. */
+function belowVarLog(path: string): string | undefined {
+  const match = /^\/var\/log(\/(?:pods|containers)(?:\/.*)?)?$/.exec(posix.resolve('/', path));
+  return match === null ? undefined : (match[1] ?? '');
+}
+
+export function collectsLogs({ spec }: Pod): boolean {
+  return (spec?.volumes ?? []).some(({ hostPath }) => hostPath && belowVarLog(hostPath.path) !== undefined);
+}
+
+/** Returns the path of this machine that a hostPath stands for, and creates the node's folders of logs. */
+export async function nodePathOf(path: string, sandbox: PodSandbox): Promise<string> {
+  const below = belowVarLog(path);
+  if (below === undefined) return path;
+  const root = varLogOf(sandbox);
+  await makeFolder(dirname(root), 0o700);
+  for (const name of ownFolders) await makeFolder(`${root}/${name}`);
+  return `${root}${below}`;
+}
+
+/** Adds the machine's own logs, such as its journal, to each mount of the node's whole /var/log. */
+export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSandbox): Promise<Mount[]> {
+  const root = varLogOf(sandbox);
+  const all = [...mounts];
+  for (const mount of mounts.filter(({ hostPath }) => hostPath === root))
+    for (const entry of await entriesOf(varLog)) {
+      const containerPath = posix.join(mount.containerPath, entry.name);
+      const isTaken = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
+      if (isTaken || ownFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
+      // The mount point must exist, because the volume may be read-only.
+      if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
+      else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });
+      all.push({ ...mount, containerPath, hostPath: `${varLog}/${entry.name}` });
+    }
+  return all;
+}
+
+/** Keeps the links in the node's /var/log, as long as a pod of the node mounts it. */
+export class NodeLogs {
+  /** The log file behind each link. Undefined: an earlier kubelet may have left links. */
+  #linked: Map<string, string> | undefined;
+  #root: string | undefined;
+
+  /** Not to be called again before it has resolved. */
+  async update(
+    pods: readonly Pod[],
+    sandboxes: readonly PodSandbox[],
+    containers: readonly LoggedRun[],
+  ): Promise<void> {
+    const [anySandbox] = sandboxes;
+    if (anySandbox !== undefined) this.#root ??= varLogOf(anySandbox);
+    if (this.#root === undefined) return;
+    const wanted = new Map<string, string>();
+    if (pods.some(collectsLogs))
+      for (const container of containers) {
+        const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
+        const parts = (await entriesOf(container.logPath)).map(({ name }) => Number(name));
+        if (sandbox === undefined || parts.length === 0) continue;
+        for (const path of linksOf(sandbox, container))
+          wanted.set(`${this.#root}/${path}`, `${container.logPath}/${Math.max(...parts)}`);
+      }
+    const before = this.#linked;
+    for (const [path, file] of wanted)
+      if (before?.get(path) !== file && !(await replaceLink(file, path))) wanted.delete(path);
+    if (before === undefined || [...before.keys()].some((path) => !wanted.has(path)))
+      for (const name of ownFolders) await removeOthers(`${this.#root}/${name}`, wanted);
+    this.#linked = wanted;
+  }
+}
+
+function linksOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
+  // Collectors expect an id of 64 hexadecimal digits. Kubernetes shortens long names in the same way.
+  const hexId = createHash('sha256').update(id).digest('hex');
+  return [
+    `pods/${`${namespace}_${pod}`.slice(0, 254 - uid.length)}_${uid}/${name}/${attempt}.log`,
+    `containers/${`${pod}_${namespace}_${name}-${hexId}`.slice(0, 251)}.log`,
+  ];
+}
+
+/** Collectors take the new inode for a rotation. Returns false if the log has just been removed. */
+async function replaceLink(file: string, path: string): Promise<boolean> {
+  const temporary = `${dirname(path)}/.new`;
+  await makeFolder(dirname(path));
+  await rm(temporary, { force: true });
+  try {
+    if ((await lstat(file)).ino === (await lstat(path).catch(absent))?.ino) return true;
+    await link(file, temporary);
+  } catch (error) {
+    return absent(error) ?? false;
+  }
+  await rename(temporary, path);
+  return true;
+}
+
+async function removeOthers(folder: string, wanted: ReadonlyMap<string, string>): Promise<void> {
+  const paths = [...wanted.keys()];
+  for (const entry of await entriesOf(folder)) {
+    const path = `${folder}/${entry.name}`;
+    if (entry.isDirectory() && paths.some((kept) => kept.startsWith(`${path}/`)))
+      await removeOthers(path, wanted);
+    else if (!wanted.has(path)) await rm(path, { recursive: true, force: true });
+  }
+}
+
+const entriesOf = async (folder: string) =>
+  (await readdir(folder, { withFileTypes: true }).catch(absent)) ?? [];
+
+function absent(error: unknown): undefined {
+  if (codeOf(error) !== 'ENOENT') throw error;
+}

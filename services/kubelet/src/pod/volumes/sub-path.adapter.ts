@@ -1,0 +1,85 @@
+import { constants } from 'node:fs';
+import { mkdir, open, realpath } from 'node:fs/promises';
+import { basename, dirname, join, relative } from 'node:path';
+import type { Container } from '@kubelab/api';
+import type { Mount } from '../../runtime/cri.js';
+import { ConfigError } from '../sources/env.js';
+import { absolutePath } from '../spec.js';
+import { codeOf } from './volume-owner.adapter.js';
+
+/**
+ * Creates the folders of subPaths that do not exist, and returns the mounts with their `subPath`. Containers
+ * may write links to their volumes, so this rejects with ConfigError if a link leads a subPath out of its
+ * volume to other files of the machine.
+ */
+export async function makeSubPaths(
+  { name: container, volumeMounts = [] }: Container,
+  mounts: readonly Mount[],
+  directories: ReadonlyMap<string, string>,
+): Promise<Mount[]> {
+  const made: Mount[] = [];
+  for (const mount of mounts) {
+    const { containerPath, hostPath } = mount;
+    const { name = '' } =
+      volumeMounts.find(({ mountPath }) => absolutePath(mountPath) === containerPath) ?? {};
+    const directory = directories.get(name);
+    if (directory === undefined || directory === hostPath) {
+      made.push(mount);
+      continue;
+    }
+    const fail = (why: string) =>
+      new ConfigError(
+        `failed to prepare subPath for volumeMount "${name}" of container "${container}": ${why}`,
+      );
+    const volume = await realpath(directory);
+    const { path: real, exists } = await resolveLinks(hostPath);
+    const path = relative(volume, real);
+    if (path === '..' || path.startsWith('../')) throw fail('it leaves the volume');
+    if (!exists)
+      await makeFolders(volume, path).catch((error) => {
+        throw fail(error instanceof Error ? error.message : String(error));
+      });
+    // The link to a disk ends when the disk is detached, so it is resolved again when the container starts.
+    made.push({ ...mount, subPath: { volume: directory, path } });
+  }
+  return made;
+}
+
+/** Resolves the links in the part of the path that exists. */
+async function resolveLinks(path: string): Promise<{ readonly path: string; readonly exists: boolean }> {
+  try {
+    return { path: await realpath(path), exists: true };
+  } catch (error) {
+    if (codeOf(error) !== 'ENOENT') throw error;
+    return { path: join((await resolveLinks(dirname(path))).path, basename(path)), exists: false };
+  }
+}
+
+/**
+ * Creates the folders of `path` in the volume, with the volume's mode. Each one is opened without following
+ * links and holds the next, so a container that replaces a folder by a link at the same time cannot lead this
+ * out of the volume.
+ */
+async function makeFolders(volume: string, path: string): Promise<void> {
+  if (process.platform !== 'linux') {
+    await mkdir(join(volume, path), { recursive: true });
+    return;
+  }
+  let folder = await open(volume, constants.O_DIRECTORY);
+  try {
+    const mode = (await folder.stat()).mode & 0o7777;
+    for (const name of path.split('/')) {
+      const next = `/proc/self/fd/${folder.fd}/${name}`;
+      const isNew = await mkdir(next).then(
+        () => true,
+        (error) => (codeOf(error) === 'EEXIST' ? false : Promise.reject(error)),
+      );
+      const outer = folder;
+      folder = await open(next, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+      await outer.close();
+      if (isNew) await folder.chmod(mode);
+    }
+  } finally {
+    await folder.close();
+  }
+}

@@ -1,0 +1,125 @@
+import { ApiError, type Pod, type Volume } from '@kubelab/api';
+import { type ConfigError, type EnvSources, fieldValue, resourceValue } from '../sources/env.js';
+import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
+
+/** A file that the kubelet writes to a volume. */
+export interface VolumeFile {
+  readonly data: Uint8Array;
+  readonly mode: number;
+  /** Default: the kubelet's user. */
+  readonly uid?: number | undefined;
+}
+
+/** Files by their path in the volume. */
+export type VolumeFiles = Map<string, VolumeFile>;
+
+interface SourceContext {
+  readonly pod: Pod;
+  readonly sources: EnvSources;
+  readonly defaultMode: number;
+  readonly fail: (why: string) => ConfigError;
+}
+
+interface Item {
+  readonly key: string;
+  readonly path: string;
+  readonly mode?: number;
+}
+
+const modeDefault = 0o644;
+
+/** Returns the files that the kubelet writes to the volume, or undefined for other types of volumes. */
+export async function volumeFiles(
+  volume: Volume,
+  parts: Omit<SourceContext, 'defaultMode'>,
+): Promise<VolumeFiles | undefined> {
+  const { configMap, secret, downwardAPI, projected } = volume;
+  const files: VolumeFiles = new Map();
+  const context = (defaultMode: number | undefined) => ({
+    ...parts,
+    defaultMode: defaultMode ?? modeDefault,
+  });
+  if (configMap !== undefined) await addObject(files, 'configmap', configMap, context(configMap.defaultMode));
+  else if (secret !== undefined) {
+    const { secretName: name, items, optional } = secret;
+    await addObject(files, 'secret', { name, items, optional }, context(secret.defaultMode));
+  } else if (downwardAPI !== undefined) addFields(files, downwardAPI.items, context(downwardAPI.defaultMode));
+  else if (projected === undefined) return undefined;
+  for (const source of projected?.sources ?? []) {
+    const at = context(projected?.defaultMode);
+    if (source.configMap !== undefined) await addObject(files, 'configmap', source.configMap, at);
+    else if (source.secret !== undefined) await addObject(files, 'secret', source.secret, at);
+    else if (source.downwardAPI !== undefined) addFields(files, source.downwardAPI.items, at);
+    else if (source.serviceAccountToken !== undefined)
+      files.set(source.serviceAccountToken.path, await tokenFile(source.serviceAccountToken, at));
+    else if (Object.keys(source).length > 0)
+      throw parts.fail(
+        `this source of a projected volume is not supported: ${Object.keys(source).join(', ')}`,
+      );
+  }
+  return new Map([...files].map(([path, file]) => [cleanPath(path, parts.fail), file]));
+}
+
+/** `./a//b` -> `a/b`. Names that begin with `..` belong to the kubelet. */
+function cleanPath(path: string, fail: SourceContext['fail']): string {
+  const names = path.split('/').filter((name) => name !== '' && name !== '.');
+  const clean = names.join('/');
+  if (clean === '' || path.startsWith('/') || clean.startsWith('..') || names.includes('..'))
+    throw fail(`invalid path: "${path}"`);
+  return clean;
+}
+
+async function addObject(
+  files: VolumeFiles,
+  kind: 'configmap' | 'secret',
+  from: {
+    readonly name?: string | undefined;
+    readonly items?: readonly Item[] | undefined;
+    readonly optional?: boolean | undefined;
+  },
+  { sources, fail, defaultMode }: SourceContext,
+): Promise<void> {
+  const { name = '', optional = false } = from;
+  const data = await sources.files(kind, name);
+  if (data === undefined && !optional) throw fail(`${kind} "${name}" not found`);
+  const items: readonly Item[] = from.items?.length
+    ? from.items
+    : Object.keys(data ?? {}).map((key) => ({ key, path: key }));
+  for (const { key, path, mode } of items) {
+    const bytes = data?.[key];
+    if (bytes === undefined && !optional) throw fail(`references non-existent ${kind} key: ${key}`);
+    if (bytes !== undefined) files.set(path, { data: bytes, mode: mode ?? defaultMode });
+  }
+}
+
+function addFields(
+  files: VolumeFiles,
+  items: NonNullable<Volume['downwardAPI']>['items'],
+  { pod, sources, defaultMode }: SourceContext,
+): void {
+  for (const { path, fieldRef, resourceFieldRef, mode } of items ?? []) {
+    const text =
+      fieldRef !== undefined
+        ? fieldValue(pod, fieldRef.fieldPath, sources)
+        : resourceFieldRef !== undefined
+          ? resourceValue(pod, resourceFieldRef, sources.allocatable)
+          : '';
+    files.set(path, { data: new TextEncoder().encode(text), mode: mode ?? defaultMode });
+  }
+}
+
+/** A token is private only if the pod names the user or the group that reads it (KEP-1205). */
+async function tokenFile(
+  source: { readonly audience?: string; readonly expirationSeconds?: number },
+  { pod, sources, fail, defaultMode }: SourceContext,
+): Promise<VolumeFile> {
+  const owner = volumeOwnerOf(pod);
+  const mode = owner.uid === undefined && owner.gid === undefined ? defaultMode : 0o600;
+  try {
+    const token = await sources.serviceAccountToken(source);
+    return { data: new TextEncoder().encode(token), mode, uid: effectiveOwner(owner).uid };
+  } catch (error) {
+    if (error instanceof ApiError) throw fail(`failed to fetch token: ${error.message}`);
+    throw error;
+  }
+}

@@ -1,0 +1,128 @@
+import { constants } from 'node:fs';
+import { chmod, chown, lchown, mkdir, open, readdir, rmdir, stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { Pod } from '@kubelab/api';
+import { hasSingleId } from '../../machine/user-ids.adapter.js';
+
+/**
+ * Without this right, pods run as the kubelet's user, or as users of their own that are the kubelet's
+ * outside. Then all files of a volume belong to the container's user.
+ */
+const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.() === 0 && !hasSingleId();
+
+/** O_PATH of open(2), which Node.js does not name: the file is only referred to, also a pipe or a device. */
+const pathOnly = 0o10000000;
+
+/** Kubernetes' fsUser and fsGroup. */
+export interface VolumeOwner {
+  /** Set if all containers and init containers have the same runAsUser. Only tokens belong to this user. */
+  readonly uid: number | undefined;
+  readonly gid: number | undefined;
+}
+
+export function volumeOwnerOf({ spec }: Pod): VolumeOwner {
+  const { runAsUser, fsGroup } = spec?.securityContext ?? {};
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  const users = new Set(containers.map(({ securityContext }) => securityContext?.runAsUser ?? runAsUser));
+  const [uid] = users;
+  return { uid: users.size === 1 ? uid : undefined, gid: fsGroup };
+}
+
+/** Returns the ids that files really get: none if the kubelet may not change owners. */
+export function effectiveOwner(owner: VolumeOwner): VolumeOwner {
+  return mayChangeOwners() ? owner : { uid: undefined, gid: undefined };
+}
+
+/** Changes the ids that are set. Rejects with advice if the cluster's user namespace lacks one. */
+export async function giveTo(path: string, { uid, gid }: VolumeOwner): Promise<void> {
+  if (uid === undefined && gid === undefined) return;
+  try {
+    await chown(path, uid ?? -1, gid ?? -1);
+  } catch (error) {
+    if (codeOf(error) !== 'EINVAL') throw error;
+    const ids = [uid === undefined ? [] : `runAsUser ${uid}`, gid === undefined ? [] : `fsGroup ${gid}`];
+    const message = `${ids.flat().join(' or ')} is beyond the ids that /etc/subuid and /etc/subgid give this cluster's user`;
+    throw Object.assign(new Error(message, { cause: error }), { code: 'EINVAL' });
+  }
+}
+
+/**
+ * Creates a folder with this mode and missing parents with 0755, whatever the umask is. Returns false if the
+ * folder exists, which then keeps its mode.
+ */
+export async function makeFolder(path: string, mode = 0o755, hasParent = false): Promise<boolean> {
+  try {
+    await mkdir(path, { mode });
+  } catch (error) {
+    if (codeOf(error) === 'EEXIST') return false;
+    if (codeOf(error) !== 'ENOENT') throw error;
+    // Below /proc, mkdir answers ENOENT although the parent exists.
+    if (hasParent) throw error;
+    await makeFolder(dirname(path));
+    return makeFolder(path, mode, true);
+  }
+  await chmod(path, mode);
+  return true;
+}
+
+/**
+ * Creates the directory, which all users of the pod may write to, as in Kubernetes. With fsGroup, the
+ * directory and new files in it belong to that group. Idempotent.
+ */
+export async function makeEmptyDir(directory: string, { gid }: VolumeOwner): Promise<void> {
+  if (!(await makeFolder(directory, 0o777)) || gid === undefined) return;
+  try {
+    await applyGroup(directory, gid, 'Always');
+  } catch (error) {
+    await rmdir(directory);
+    throw error;
+  }
+}
+
+/** Creates an empty file that any user may write to. */
+export async function makeTerminationLog(path: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, '');
+  await chmod(path, 0o666);
+}
+
+/**
+ * Gives all files of a writable volume to fsGroup, which may then read and write them, and new files too
+ * (SetVolumeOwnership in Kubernetes' pkg/volume). The top folder changes last, so that the policy
+ * OnRootMismatch repeats an interrupted change.
+ */
+export async function applyGroup(directory: string, gid: number, policy: string): Promise<void> {
+  const top = await stat(directory);
+  if (policy === 'OnRootMismatch' && top.gid === gid && (top.mode & 0o2770) === 0o2770) return;
+  await applyGroupBelow(Buffer.from(`${directory}/.`), gid);
+}
+
+/**
+ * Each file is reached through the descriptor of its folder, so no link leads out of the volume. Paths are
+ * bytes, because names need not be UTF-8.
+ */
+async function applyGroupBelow(path: Buffer, gid: number): Promise<void> {
+  const file = await open(path, pathOnly | constants.O_NOFOLLOW);
+  try {
+    const held = `/proc/self/fd/${file.fd}`;
+    const found = await file.stat();
+    if (found.isSymbolicLink()) return await lchown(path, -1, gid).catch(unlessForeign);
+    for (const name of found.isDirectory() ? await readdir(held, { encoding: 'buffer' }) : [])
+      await applyGroupBelow(Buffer.concat([Buffer.from(`${held}/`), name]), gid).catch(unlessForeign);
+    await giveTo(held, { uid: undefined, gid });
+    await chmod(held, (found.mode & 0o7777) | (found.isDirectory() ? 0o2770 : 0o660));
+  } finally {
+    await file.close();
+  }
+}
+
+/** As in Kubernetes, a file that cannot be changed, such as root's lost+found, does not stop the pod. */
+function unlessForeign(error: unknown): void {
+  if (!['EPERM', 'EACCES', 'EROFS', 'ENOENT'].includes(codeOf(error) ?? '')) throw error;
+}
+
+/** Returns the code of an error of the system, such as ENOENT. */
+export function codeOf(error: unknown): string | undefined {
+  const code: unknown = Reflect.get(Object(error), 'code');
+  return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code) ? code : undefined;
+}

@@ -1,0 +1,211 @@
+import {
+  isLocallyProvisioned,
+  kinds,
+  localVolumeFolder,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  timestamp,
+  type Volume,
+  type VolumeMount,
+} from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import { type PodSandbox, RuntimeError } from '../../runtime/cri.js';
+import { ConfigError, type EnvSources } from '../sources/env.js';
+import { isWrittenByKubelet } from '../spec.js';
+import { writePayload } from './atomic-writer.adapter.js';
+import type { CsiRequest, CsiVolumes } from './csi-contract.js';
+import { emptyDirOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
+import { checkHostPath, makeProvisionedFolder } from './host-path.adapter.js';
+import { nodePathOf } from './node-logs.adapter.js';
+import { volumeFiles } from './volume-files.js';
+import {
+  applyGroup,
+  codeOf,
+  effectiveOwner,
+  makeEmptyDir,
+  makeFolder,
+  volumeOwnerOf,
+} from './volume-owner.adapter.js';
+
+/**
+ * The longest time for which files of a running pod may lag behind their ConfigMaps,
+ * Secrets and the pod's own fields.
+ */
+export const volumeSyncMs = 10_000;
+
+export const claimKind = kindNamed('PersistentVolumeClaim');
+export const persistentVolumeKind = kindNamed('PersistentVolume');
+
+function kindNamed(name: string) {
+  const found = kinds.find(({ kind }) => kind === name);
+  if (found === undefined) throw new Error(`no kind is called ${name}`);
+  return found;
+}
+
+/** Whether the pod has files that the kubelet updates while the pod runs. */
+export function hasLiveVolumes(pod: Pod): boolean {
+  return (pod.spec?.volumes ?? []).some(isWrittenByKubelet);
+}
+
+export interface VolumeOptions {
+  /** Whether containers of any pod may already use this folder. Default: no. */
+  readonly isInUse?: (path: string) => Promise<boolean>;
+  readonly localVolumeDirectory?: string | undefined;
+  readonly csi?: CsiVolumes | undefined;
+}
+
+interface VolumeContext extends VolumeOptions {
+  readonly world: World;
+  readonly pod: Pod;
+  readonly sandbox: PodSandbox;
+  readonly sources: EnvSources;
+  readonly fail: (why: string) => ConfigError;
+}
+
+/**
+ * Sets up the pod's volumes and updates the files that the kubelet writes. Returns the path of each volume.
+ * Rejects with ConfigError if something is missing, not supported, or refused by the system.
+ */
+export async function setUpVolumes(
+  world: World,
+  pod: Pod,
+  sandbox: PodSandbox,
+  sources: EnvSources,
+  options: VolumeOptions = {},
+): Promise<ReadonlyMap<string, string>> {
+  const directories = new Map<string, string>();
+  for (const volume of pod.spec?.volumes ?? []) {
+    const fail = (why: string) =>
+      new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
+    try {
+      directories.set(
+        volume.name,
+        await setUpVolume(volume, { world, pod, sandbox, sources, fail, ...options }),
+      );
+    } catch (error) {
+      const isOfSystem = error instanceof RuntimeError || codeOf(error) !== undefined;
+      throw error instanceof Error && isOfSystem ? fail(error.message) : error;
+    }
+  }
+  return directories;
+}
+
+async function setUpVolume(volume: Volume, context: VolumeContext): Promise<string> {
+  const { world, pod, sandbox, fail } = context;
+  const directory = `${sandbox.directory}/volumes/${volume.name}`;
+  const { hostPath, emptyDir, persistentVolumeClaim, ephemeral } = volume;
+  if (hostPath !== undefined)
+    return onHost(await nodePathOf(hostPath.path, sandbox), hostPath.type ?? '', fail);
+  if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return claimed(volume, context);
+  if (volume.csi !== undefined) return ofDriver({ volume }, context);
+  if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
+  const owner = effectiveOwner(volumeOwnerOf(pod));
+  const files = await volumeFiles(volume, context);
+  if (files === undefined) {
+    const kind = Object.keys(volume).filter((key) => key !== 'name');
+    throw fail(`this kind of volume is not supported: ${kind.join(', ')}`);
+  }
+  await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
+  await makeNestedMountPoints(world, pod, volume.name, directory);
+  return directory;
+}
+
+function ofDriver(volume: Pick<CsiRequest, 'volume' | 'bound'>, context: VolumeContext): Promise<string> {
+  const { pod, csi, sources, isInUse, fail } = context;
+  if (csi === undefined) throw fail('this kind of volume is not supported: csi');
+  return csi.setUp({ ...volume, pod, isInUse, token: (source) => sources.serviceAccountToken(source) });
+}
+
+async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<string> {
+  const { world, pod, sandbox, sources, fail, isInUse } = context;
+  const { medium } = volume.emptyDir ?? {};
+  const owner = effectiveOwner(volumeOwnerOf(pod));
+  const path = await emptyDirOf(world, volume, sandbox);
+  if (path === undefined) throw fail(`medium "${medium}" is not supported`);
+  // All users of the pod may write to the emptyDir, so its parent directory is closed to other users.
+  await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
+  await makeEmptyDir(path, owner);
+  if (medium !== 'Memory' || (await isInUse?.(path))) return path;
+  const isNew = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
+  if (isNew && owner.gid !== undefined) await applyGroup(path, owner.gid, 'Always');
+  return path;
+}
+
+/**
+ * Containers cannot write to the volume, so the mount points of other volumes inside it
+ * must exist before it is mounted.
+ */
+async function makeNestedMountPoints(
+  { disk }: World,
+  { spec }: Pod,
+  name: string,
+  directory: string,
+): Promise<void> {
+  const files = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
+  for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
+    for (const outer of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
+      for (const inner of volumeMounts) {
+        const top = `${outer.mountPath.replace(/\/+$/, '')}/`;
+        const below = inner.mountPath.slice(top.length);
+        if (!inner.mountPath.startsWith(top) || below === '' || below.split('/').includes('..')) continue;
+        const path = `${directory}/${below}`;
+        if (await disk.exists(path)) continue;
+        // A subPath of such a volume is usually one of its files.
+        const isFile = hasSubPath(inner) && files.has(inner.name);
+        await makeFolder(isFile ? path.slice(0, path.lastIndexOf('/')) : path);
+        if (isFile) await disk.writeFileAtomic(path, '', { mode: 0o644 });
+      }
+}
+
+const hasSubPath = ({ subPath = '', subPathExpr = '' }: VolumeMount) => subPath + subPathExpr !== '';
+
+async function onHost(path: string, type: string, fail: (why: string) => ConfigError): Promise<string> {
+  const wrong = await checkHostPath(path, type);
+  if (wrong !== undefined) throw fail(wrong);
+  return path;
+}
+
+/**
+ * Returns the directory of a claim's volume, which must be bound, and `local`, `hostPath` or `csi`.
+ */
+async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
+  const { name, persistentVolumeClaim } = ofPod;
+  const { pod, sources, fail, isInUse } = context;
+  // A generic ephemeral volume has a claim that belongs to the pod (KEP-1698).
+  const claimName = persistentVolumeClaim?.claimName ?? `${pod.metadata.name}-${name}`;
+  const { namespace = 'default' } = pod.metadata;
+  const claim: PersistentVolumeClaim | undefined = await sources.claim(claimName);
+  if (claim === undefined)
+    throw new ConfigError(
+      `error getting PVC ${namespace}/${claimName}: persistentvolumeclaim "${claimName}" not found`,
+    );
+  const isOwn = claim.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
+  if (persistentVolumeClaim === undefined && !isOwn)
+    throw new ConfigError(
+      `PVC ${namespace}/${claimName} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`,
+    );
+  const { volumeName = '' } = claim.spec ?? {};
+  if (volumeName === '' || claim.status?.phase !== 'Bound')
+    throw new ConfigError(`error processing PVC ${namespace}/${claimName}: PVC is not bound`);
+  const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
+  const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
+  if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
+  if (volume?.spec?.csi !== undefined) return ofDriver({ volume: ofPod, bound: { claim, volume } }, context);
+  if (mountOptions.length > 0) throw fail('mountOptions are not supported');
+  const owner = effectiveOwner(volumeOwnerOf(pod));
+  // fsGroup does not apply to a hostPath, as in Kubernetes.
+  if (volume !== undefined && hostPath !== undefined) {
+    if (!isLocallyProvisioned(volume))
+      return onHost(hostPath.path, hostPath.type ?? 'DirectoryOrCreate', fail);
+    const folder = await localVolumeFolder(volume, context.localVolumeDirectory, context.world.disk);
+    await makeProvisionedFolder(folder, owner);
+    return onHost(folder, 'Directory', fail);
+  }
+  if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+  const path = await onHost(local.path, 'Directory', fail);
+  // Programs such as postgres restrict their files again, so the group is only applied before the first use.
+  if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))
+    await applyGroup(path, owner.gid, pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+  return path;
+}

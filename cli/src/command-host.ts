@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import type { Command } from 'commander';
 import type { Terminal } from './output.js';
 
-/** What commands can use of this process. main.ts creates it. */
+/** The parts of this process that commands may use. main.ts provides them. */
 export interface CommandHost {
   readonly world: World;
   readonly terminal: Terminal;

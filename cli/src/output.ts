@@ -14,7 +14,7 @@ export interface Terminal {
   print(line: string): void;
   /** Writes raw bytes of the result (logs). */
   write(bytes: Uint8Array): void;
-  /** Resolves when a slow reader of the result, such as a pager, has taken what was written. */
+  /** Resolves when a slow reader of the result, such as a pager, has read the output so far. */
   drained?(): Promise<void>;
   /** Prints a progress message for the user. */
   progress(line: string): void;

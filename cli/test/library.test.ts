@@ -216,7 +216,7 @@ t.test('a node runs pods; stop() ends their processes', async (t) => {
   await cluster.stop();
   t.notOk(pids.some(lives), 'no process');
   t.notOk(existsSync(folder), 'no file');
-  // Node.js lets go of a process when the system has told it of its end, which can be a moment later.
+  // Node.js releases a child process once the system reports its exit, which can be a moment later.
   await eventually('no handle', async () => (held().join() === before.join() ? true : undefined));
 });
 

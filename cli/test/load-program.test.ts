@@ -20,11 +20,11 @@ t.test('a program keeps its compiled code for the next start', async (t) => {
   writeFileSync(main, program);
   const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
   // The second line tells whether V8 accepts the code that was kept.
-  const tells = quick.replace(
+  const reporting = quick.replace(
     '  return script;',
     '  console.log(script.cachedDataRejected);\n  return script;',
   );
-  writeFileSync(join(folder, 'load-program.cjs'), tells);
+  writeFileSync(join(folder, 'load-program.cjs'), reporting);
   const start = (...flags: string[]) => {
     const script = `require('${folder}/load-program.cjs'); require('${main}');`;
     const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });

@@ -10,7 +10,7 @@ export interface RunOptions {
   /** Distinguishes the namespaces of this run from those of others. */
   readonly runId: string;
   readonly report: (outcome: Outcome) => void;
-  /** Is told of a failure that will be repeated. */
+  /** Called with a failure before the behaviour is tried again. */
   readonly reportFirst?: (outcome: Outcome) => void;
   /** Whether a failure is expected, and not repeated. */
   readonly isKnown?: (outcome: Outcome) => boolean;

@@ -16,7 +16,7 @@ export interface FloodFigures {
   readonly outOfOrder: number;
   /** From the write of another pod's line until a follower has it. */
   readonly quietDelayMs: { readonly median: number; readonly max: number };
-  /** In percent of a core. That of history-0 includes the answers to the quiet pod's follower. */
+  /** In percent of a core. The figure for history-0 includes the answers to the quiet pod's follower. */
   readonly cpuPercent: Readonly<Record<string, number>>;
 }
 

@@ -91,7 +91,7 @@ function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
   const kubelets = cluster.components().flatMap(({ kind, pid }) => (kind === 'kubelet' ? [pid] : []));
   const all = processes();
   const every = [...all.values()];
-  // A shim leaves its parent, so only its command line tells where it belongs.
+  // A shim leaves its parent, so only its command line shows which runtime it belongs to.
   const ofContainerd = every.filter(
     ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
   );

@@ -31,7 +31,7 @@ export async function requireByHand(host: CommandHost, directory: string): Promi
   throw new UsageError("there are no certificates yet; step 1 makes them: 'kubelab by-hand certificates'");
 }
 
-/** Stores a change of the cluster, and tells it to running components and to kubectl. */
+/** Stores a change of the cluster, and passes it on to running components and to kubectl. */
 export async function changeCluster(
   host: CommandHost,
   directory: string,

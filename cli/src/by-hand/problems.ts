@@ -44,7 +44,7 @@ export function obstacleOf(facts: Facts, component: ComponentFacts): string | un
     return isAdded || name === firstMember
       ? undefined
       : `the store does not know ${name} yet and would ignore it: 'kubelab by-hand add-learner ${name}'`;
-  // That kubelet needs no API to start the control plane.
+  // The first node's kubelet needs no API to start the control plane.
   if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
   return missingKind(facts, name, kindsBefore(descriptionOf(kind)));
 }

@@ -21,8 +21,8 @@ import { type FaultKind, planFaults } from './plan.js';
 const leaseClientCount = 2;
 const leaseTtlSeconds = 2;
 /**
- * How late a lease may expire. The leader finds an expired lease at its next tick and replicates the
- * deletion, and a poll then sees it. Meanwhile members are killed and elections are held.
+ * The longest acceptable delay of a lease's expiry. The leader finds an expired lease at its next tick and
+ * replicates the deletion, and a poll then sees it. Meanwhile members are killed and elections are held.
  */
 const leaseLateMs = 5_000;
 /** How early a lease may expire. The time to live is counted in whole seconds. */

@@ -67,7 +67,7 @@ function setUp(shape: Shape, variables: Variables): Service {
   };
 }
 
-/** Returns the flags that tell set-up the numbers of the ports that have a variable of their own. */
+/** Returns the flags that pass to set-up each port that has a variable of its own. */
 function movablePorts(shape: Shape): string[] {
   return instancesOf(shape).flatMap((instance) =>
     Object.entries(instance.description.ports).flatMap(([name, { variable }]) => {

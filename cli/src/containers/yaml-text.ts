@@ -9,7 +9,7 @@ export interface Service {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** Lists and maps up to this length stand on one line. */
+/** Lists and maps up to this length are written on one line. */
 const shortMax = 90;
 const lineWidth = 130;
 

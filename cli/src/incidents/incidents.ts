@@ -17,7 +17,7 @@ export interface IncidentsOptions {
   readonly output: 'text' | 'json';
 }
 
-/** Lists the incidents, or tells, follows or saves one. */
+/** Lists the incidents, or shows, follows or saves one. */
 export async function incidents(
   host: CommandHost,
   dataDirectory: string,

@@ -55,7 +55,9 @@ export function lookAtIncident(
   };
 }
 
-/** Without history-0, the supervisor's states tell only by when something has happened. */
+/**
+ * Without history-0, the supervisor's states give only the latest time at which something can have happened.
+ */
 export function lookAtStatus(
   supervisor: { status(): Promise<{ readonly components: readonly ComponentStatus[] }> },
   victim: ComponentStatus,

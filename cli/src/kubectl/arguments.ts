@@ -8,7 +8,7 @@ export type Flag = string;
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** A command line, parsed by the rules of Go's pflag: flags stand anywhere, and `-it` is `-i -t`. */
+/** A command line, parsed by the rules of Go's pflag: flags may come anywhere, and `-it` is `-i -t`. */
 export class Arguments {
   /** The arguments before `--` that are not flags. */
   readonly words: string[] = [];

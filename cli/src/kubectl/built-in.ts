@@ -37,7 +37,7 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
   await verb.run(session).finally(() => errors.push(...session.errors));
 }
 
-/** Returns the words before the first flag of a verb. The common flags may stand between them. */
+/** Returns the words before the first flag of a verb. The common flags may come between them. */
 function leadingWords(raw: readonly string[]): { words: string[]; rest: string[] } {
   const [words, moved, rest]: [string[], string[], string[]] = [[], [], [...raw]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {

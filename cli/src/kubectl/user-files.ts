@@ -3,7 +3,7 @@ import { KubectlError, type UserFile } from './contract.js';
 
 /** Implements `readFiles` of KubectlContext over a disk. `given` is the user's spelling of `path`. */
 export async function userFiles(disk: Disk, path: string, given: string): Promise<UserFile[] | undefined> {
-  /** Returns undefined for what is not a directory. */
+  /** Returns undefined if the path is not a directory. */
   const namesIn = (directory: string) =>
     disk.list(directory).catch((error: unknown) => {
       if (error instanceof DiskError && error.code === 'notDirectory') return undefined;

@@ -42,7 +42,7 @@ export interface Adaptation {
   openStore(world: World, config: ApiserverConfig): Promise<Store>;
 }
 
-/** Where a cluster runs: its own World and the resources of this process that it may use. */
+/** The environment of a cluster: its own World and the resources of this process that it may use. */
 export interface Host {
   readonly world: World;
   /** An absolute path of an existing, empty directory. stop() deletes it. */

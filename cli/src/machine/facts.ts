@@ -14,7 +14,7 @@ import { prove } from './proof.adapter.js';
 import type { Attempt, Failure, Found, Missing } from './search.js';
 import { hasNodeAddresses, onWindows, withoutNodeAddresses } from './system.js';
 
-/** What `kubelab doctor` finds out. */
+/** The findings of `kubelab doctor`. */
 export type Facts =
   | { readonly unsupported: string }
   | {

@@ -22,9 +22,9 @@ const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
- * The objects at the end of a stage, in a form that other runs can equal. Objects with one label are a group.
- * Uids, generated names and addresses are replaced by the object that they stand for, so a reference to the
- * wrong object, or to a deleted one, still differs.
+ * The objects at the end of a stage, in a form that can be compared between runs. Objects with one label are
+ * a group. Uids, generated names and addresses are replaced by the object that they stand for, so a reference
+ * to the wrong object, or to a deleted one, still differs.
  */
 export class State {
   /** Labels of the groups that have changed after the cluster's start. Only those need to be compared. */

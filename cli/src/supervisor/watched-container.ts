@@ -9,7 +9,7 @@ import { connectFailure } from './connect-failure.js';
 import type { ComponentStatus } from './contract.js';
 import { dockerAdvice, type Silence } from './docker-advice.js';
 
-/** A component that answers within this time needs no further connections to tell its state. */
+/** A component that answers within this time needs no further connections to determine its state. */
 const promptMs = 100;
 /** Docker restarts a container within this time, unless it was told to end it. */
 const restartMs = 3_000;
@@ -45,7 +45,7 @@ export class WatchedContainer {
       addresses: [spec.listen],
       tls,
       to: spec.name,
-      // Counts restarts that nobody asks about.
+      // Counts restarts even while no client asks for the status.
       opened: () => void this.reported(),
       closed: () => {
         this.#lostAtMs = context.world.clock.monotonicMs();

@@ -7,7 +7,7 @@ import { startPod, untilRunning } from '../pods.js';
 
 const area = areaOf('api-machinery');
 
-/** An API server with one kind, whose objects are in memory. Each tells who created it. */
+/** An API server with one kind, whose objects are in memory. Each object records who created it. */
 const program = `const flunders = new Map();
 const { CERT: cert, KEY: key, GROUP: group, POD_IP } = process.env;
 const head = { apiVersion: group + '/v1', kind: 'Flunder' };

@@ -29,7 +29,7 @@ async function describes(lab: Lab, what: readonly string[], words: readonly RegE
     if (!word.test(text)) throw new Error(`describe ${what.join(' ')} has no ${word}`);
 }
 
-/** Starts `kubectl proxy`, waits until it tells its address, and asks it for /api. */
+/** Starts `kubectl proxy`, waits until it prints its address, and asks it for /api. */
 async function proxies(lab: Lab, args: readonly string[], target: (line: string) => object): Promise<void> {
   const child = startKubectl(lab, ['proxy', ...args]);
   const line = await new Promise<string>((done, failed) => {

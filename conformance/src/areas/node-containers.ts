@@ -136,7 +136,7 @@ const downward: readonly Behaviour[] = [
     const spec = { ports: [{ port: 8_765, targetPort: 8_080 }], selector: { app: 'none' } };
     const service = await lab.create('services', { metadata: { name: 'fooservice' }, spec });
     const ip = at(service, 'spec.clusterIP');
-    // Kubelets hear of a Service a little later than clients.
+    // Kubelets learn of a Service a little later than clients.
     await lab.sleep(1_000);
     await environment(lab, {}, [
       `FOOSERVICE_SERVICE_HOST=${ip}`,

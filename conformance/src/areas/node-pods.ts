@@ -185,7 +185,7 @@ async function staysUp(lab: Lab, name = 'pod'): Promise<void> {
   );
 }
 
-/** A container that ends quickly, and whose probe tells this. */
+/** A container that ends quickly, and whose probe detects this. */
 function restarted(lab: Lab, container: object, count = 1): Promise<Thing> {
   return startPod(lab, { container }).then(() =>
     lab.until(

@@ -16,7 +16,7 @@ export interface IncidentSummary {
   readonly title: string;
   readonly state: IncidentState;
   readonly startMs: number;
-  /** When the cluster worked again. Absent while it is ongoing, and if nobody had to take over. */
+  /** When the cluster worked again. Absent while it is ongoing, and if no instance had to take over. */
   readonly recoveredMs?: number | undefined;
   /** The time of its latest step. */
   readonly lastMs: number;

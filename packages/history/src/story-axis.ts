@@ -59,7 +59,7 @@ function line(label: Markup, shapes: readonly Markup[], family?: string): Markup
 /** Waits that overlap, as those of several pods do, have one bar. The main chain's wait is preferred. */
 function bars(rows: readonly StoryRow[], scale: TimeScale, links: StoryLinks): Markup[] {
   const drawn: Wait[] = [];
-  // The label of a narrow bar stands beside it, where it must not cover another one.
+  // The label of a narrow bar is drawn beside it, and must not cover another bar.
   const isCrowded = (own: Wait) =>
     rows.some(({ wait }) => wait !== undefined && (wait.fromMs >= own.toMs || wait.toMs <= own.fromMs));
   return rows

@@ -101,8 +101,8 @@ export function pivotRoot(plan: Plan): void {
 }
 
 /**
- * Writes the process's /proc/PID/stat and the machine's boot id to a file. By them, a kubelet that did not
- * start the process can tell it from later ones with the same pid.
+ * Writes the process's /proc/PID/stat and the machine's boot id to a file. With these, a kubelet that did not
+ * start the process can distinguish it from later ones with the same pid.
  */
 export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;

@@ -40,7 +40,8 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
     enterRootfs(plan, spec, () => {
       const [uid, gid] = [machineId(uidMappings, 0), machineId(gidMappings, 0)];
       if (uid === 0) return;
-      // The container's root owns what is created. The flag keeps the capabilities of this process.
+      // The container's root owns the files that are created. The flag keeps the capabilities of this
+      // process.
       const noSetuidFixup = 4;
       plan.call('keep capabilities', 'prctl', PR.SET_SECUREBITS, noSetuidFixup);
       plan.attempt('setfsgid', gid);

@@ -63,7 +63,7 @@ async function tokenOf(
   if (server.protocol === 'https:' && url.protocol !== 'https:')
     throw new RegistryError('denied', `${server.host} names a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
-  // A mirror may keep the repository under another name, which only the challenge tells.
+  // A mirror may keep the repository under another name, which appears only in the challenge.
   for (const wanted of new Set([scope, ...asked.split(' ').filter((part) => part !== '')]))
     url.searchParams.append('scope', wanted);
   const response = await send(url, credentials === undefined ? {} : { authorization: basic(credentials) });

@@ -44,8 +44,8 @@ interface Ask {
 }
 
 /**
- * Reads one repository. Asks one host after the other until one has what is wanted. Each method rejects with
- * RegistryError.
+ * Reads one repository. Tries the hosts in order until one has the requested content. Each method rejects
+ * with RegistryError.
  */
 export class RegistryClient {
   readonly #options: RegistryClientOptions;
@@ -61,7 +61,7 @@ export class RegistryClient {
     this.#options = options;
   }
 
-  /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not tell. */
+  /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not report it. */
   async digestOf(tag: string): Promise<string | undefined> {
     const ask: Ask = { method: 'HEAD', headers: { accept: manifestTypes } };
     const { headers, discard } = await this.#ask(`manifests/${tag}`, ask, ({ resolves }) => resolves);

@@ -53,7 +53,9 @@ export interface HttpOptions {
   readonly handshakeMs?: number | undefined;
 }
 
-/** Where Linux distributions keep the certificate authorities that the machine's owner trusts. */
+/**
+ * The paths at which Linux distributions keep the certificate authorities that the machine's owner trusts.
+ */
 const systemCertificates = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -272,7 +274,7 @@ function connected(socket: Socket): Promise<Duplex> {
   });
 }
 
-/** Asks whoever is at the other end of `socket` to connect it to the target (RFC 9110, CONNECT). */
+/** Asks the proxy at the other end of `socket` to connect it to the target (RFC 9110, CONNECT). */
 function tunnel(socket: Duplex, { host, port }: Target, headers: Record<string, string>): Promise<Duplex> {
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return new Promise((resolve, reject) => {

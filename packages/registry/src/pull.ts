@@ -108,7 +108,7 @@ async function isCurrent(
     const blobs = await blobsOf(store, known.name, known.manifest);
     return (await Promise.all(blobs.map((blob) => store.has(blob.digest)))).every((has) => has);
   } catch (error) {
-    // Some registries refuse HEAD, and GET tells what is wrong. Or the image's files were removed.
+    // Some registries refuse HEAD, and GET then reports the error. Or the image's files were removed.
     if (error instanceof RegistryError) return false;
     throw error;
   }

@@ -248,7 +248,7 @@ export class ImageStore {
     return (await Promise.all(running)).flat();
   }
 
-  /** A process that stands still, or whose clock is wrong, keeps its lock. */
+  /** A process that is paused, or whose clock is wrong, keeps its lock. */
   async #isPulling(record: string): Promise<boolean> {
     const options = { holder: 'a look at running pulls', waitMs: 0 };
     try {

@@ -147,7 +147,7 @@ function proxyOf(node: string): string {
   return node.replace(/^node-/, 'kube-proxy-');
 }
 
-/** Blocks sending at both ends, so that the partition is complete even if only one end can be told. */
+/** Blocks sending at both ends, so that the partition is complete even if only one end can be reached. */
 function partitionEffects(
   groups: readonly (readonly string[])[],
   oneWay: boolean,

@@ -40,8 +40,8 @@ export async function callHeld(
 
 /**
  * Asks components to kill, stop or pause themselves (packages/component, self-control.adapter.ts), for
- * clusters whose processes are started by docker only. A held component listens on a second port,
- * where it can be told to continue.
+ * clusters whose processes are started by docker only. A held component listens on a second port, for the
+ * request to continue.
  */
 export function selfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
   const askHeld = async (name: string, method: string, head: object): Promise<unknown> => {

@@ -77,7 +77,7 @@ function addressesOf(service: Service, port: ServicePort, inContainers: boolean)
   return all.map(({ host, port: number }) => `${host}:${number}`);
 }
 
-/** A Service need not tell its protocol. Most of those that people open speak HTTP. */
+/** A Service need not declare its protocol. Most Services that users open speak HTTP. */
 function schemeOf({ protocol = 'TCP', appProtocol, name = '', port }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase();
   if (appProtocol !== undefined)

@@ -56,7 +56,7 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
   }
 }
 
-/** Asks the containers themselves. The ports that tell why one is silent are not published. */
+/** Asks the containers directly. The ports that would show why a container is silent are not published. */
 async function withoutSupervisor(
   host: CommandHost,
   { cluster, tls }: KnownCluster,

@@ -109,7 +109,7 @@ export async function setUpContainers(
   );
 }
 
-/** A compose file of version 0.7 only tells that by the volumes for keys that it mounts. */
+/** A compose file of version 0.7 shows whether it has history-0 only by the key volumes that it mounts. */
 async function lacksHistory(
   { world: { disk }, env }: CommandHost,
   { identities, folder }: ContainerOptions,

@@ -34,7 +34,7 @@ const idle: Readonly<Partial<Record<ControlAction, readonly ProcessState[]>>> = 
 };
 
 export interface ControlOptions extends ControlRequest {
-  /** Waits until the cluster has recovered from a kill, and tells how. */
+  /** Waits until the cluster has recovered from a kill, and reports how. */
   readonly wait?: boolean;
 }
 

@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import { hidesRoutine, subjectOf, type TraceFilter } from './message-filter.js';
 
-/** The name of what is hidden, for help texts and messages. */
+/** Names the hidden routine messages in help texts and messages. */
 export const routineName = "leases, heartbeats, health checks and kubelab's own questions";
 
 const routineKeys = new RegExp(
@@ -29,9 +29,9 @@ const nearMs = 100;
 const momentsMax = 10_000;
 
 /**
- * Recognizes messages that an idle cluster sends all the time. The messages of Raft do not tell what they
- * replicate, so they count as routine if there was a routine write at about the same time, and no other.
- * In the same way, reads of the store are put down to kubelab's own questions.
+ * Recognizes messages that an idle cluster sends all the time. Raft messages do not show what they replicate,
+ * so they count as routine if there was a routine write at about the same time, and no other. In the same
+ * way, reads of the store are attributed to kubelab's own requests.
  */
 export class RoutineMessages {
   readonly #routineWrites = new Moments();

@@ -7,7 +7,7 @@ import { withHistory } from '../../history-client.js';
 import { UsageError } from '../../output.js';
 import { addressesOf } from '../../topology.js';
 
-/** The sources that can tell how a pod got its node. */
+/** The sources that show how a pod got its node. */
 export interface BindingEvidence {
   readonly pod: Pod;
   readonly events: readonly Event[];

@@ -90,7 +90,7 @@ export class StoreVerdict {
   readonly #leaving = new Set<Window>();
   readonly #clients = new Set<Promise<void>>();
   #ofMembers: { stop(): void } | undefined;
-  /** Counts the members that have had each name. The checker tells clients apart by their names. */
+  /** Counts the members that have had each name. The checker distinguishes clients by their names. */
   readonly #uses = new Map<string, number>();
   #timer: Timer | undefined;
   #operations = 0;

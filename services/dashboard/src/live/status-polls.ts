@@ -20,7 +20,7 @@ export interface ComponentState {
   /** `silent`: the process exists but does not respond (paused or disconnected). `down`: nothing listens. */
   readonly state: 'running' | 'starting' | 'silent' | 'down';
   /**
-   * When the component began or ceased to respond. That is the start of its process, the end of its
+   * When the component began or ceased to respond. This is the start of its process, the end of its
    * connection or, if it fell silent, its last response.
    */
   readonly sinceMs: number;

@@ -6,7 +6,10 @@ import type { LaneSink, Source } from '../keeper.js';
 import type { DataFolder } from '../storage/data-folder.js';
 import type { Gaps } from '../storage/gaps.js';
 
-/** A source is told to forget its lines after this many bytes. Telling it each time doubles the messages. */
+/**
+ * After this many bytes a source gets an acknowledgement and can drop its lines. Acknowledging every time
+ * would double the messages.
+ */
 const acknowledgeBytes = 32 * 1024;
 const reconnectMs = 100;
 const retryMs = 5_000;

@@ -17,7 +17,10 @@ const failures: ReadonlySet<StepKind> = new Set([
   'container.unhealthy',
   'container.crashed',
 ] as const);
-/** So do these, which show a failure that nobody has seen: a real partition, a machine that stalled. */
+/**
+ * Signs of a failure that was not observed directly, such as a real partition or a stalled machine. These
+ * steps also begin an incident.
+ */
 const symptoms: ReadonlySet<StepKind> = new Set([
   'raft.leaderLost',
   'raft.steppedDown',
@@ -52,7 +55,7 @@ export function assembleStories(records: readonly StepRecord[], components: read
     if (shutdowns.has(step))
       for (const story of assembly.stories.filter(({ isOpen }) => isOpen)) story.mention(step);
     else assembly.take(step);
-  // A component that ends with the cluster may not get to report that it was told to stop.
+  // A component that ends with the cluster may not get to report its stop request.
   const isShutdown = ({ record: { kind }, timeMs }: LinkedStep) => {
     const isEnd = kind === 'component.ended' || kind === 'component.exited' || symptoms.has(kind);
     const limitMs = kind === 'component.stopping' ? shutdownMs : isEnd ? togetherMs : 0;

@@ -12,7 +12,7 @@ import { type Story, undecidedMs } from './story.js';
 const saveAfterMs = 10_000;
 /** An incident gets no more steps once it is resolved and its last step is this much older than them. */
 const quietMs = 900_000;
-/** Steps before an incident tell which components had only just started. */
+/** Steps before an incident show which components had only just started. */
 const leadMs = 60_000;
 /** After an assembly, readers cause no other one for this many times its duration. */
 const restFactor = 5;

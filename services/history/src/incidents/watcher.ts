@@ -30,8 +30,8 @@ interface Watcher {
 type RecordStep = (instance: string, step: Step) => Promise<void>;
 
 /**
- * Records what components cannot report themselves: their end and their silence. history-0 sees both on its
- * connections, whoever caused them.
+ * Records that a component ended or fell silent, which it cannot report itself. history-0 sees both on its
+ * connections, whatever the cause.
  */
 export async function watchSources(
   context: KeeperContext,

@@ -1,7 +1,9 @@
 import { readFile, realpath, statfs } from 'node:fs/promises';
 import { isWithin, mountTable } from './mount-table.adapter.js';
 
-/** The facts about this machine that cAdvisor reports. Those that the system does not tell are undefined. */
+/**
+ * The facts about this machine that cAdvisor reports. A field is undefined if the system does not provide it.
+ */
 export interface Hardware {
   readonly ids: { readonly boot_id: string; readonly machine_id: string; readonly system_uuid: string };
   readonly physicalCores: number | undefined;

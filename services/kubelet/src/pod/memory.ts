@@ -61,7 +61,7 @@ export interface ContainerMemory {
   /** For container-steps.ts: the ids of the last run that failed a probe, and of the last that crashed. */
   unhealthyRun?: string;
   crashedRun?: string;
-  /** When the runtime was told to start the latest run, by the tracer's clock. */
+  /** The time of the call that started the latest run, by the tracer's clock. */
   startMs?: number | undefined;
   /** The current run was started after a crash. */
   hasCrashLoop?: boolean;

@@ -11,7 +11,7 @@ const runsKept = 2;
 
 /** An action that brings a pod closer to its spec. */
 export type PodAction =
-  /** Removes a run of the container that nobody needs any more. */
+  /** Removes a run of the container that is no longer needed. */
   | { readonly do: 'remove'; readonly container: Container; readonly run: ContainerStatus }
   /** Starts the container. `after` is the run that has ended, whose back-off applies. */
   | {

@@ -1,7 +1,7 @@
 /**
  * Tracks the sandboxes, volumes and containers that a kubelet is creating or removing. Once closed it starts
  * nothing more, and the promises of later calls never settle, as if the kubelet had been killed at this
- * point. Otherwise something could be created that nobody has recorded, or be removed by two at once.
+ * point. Otherwise something could be created without being recorded, or be removed twice at the same time.
  */
 export class Starts {
   readonly #begun = new Set<Promise<unknown>>();

@@ -58,7 +58,7 @@ export class RuntimeByHandler implements LocalRuntime {
     throw new RuntimeError(`rpc error: code = Unknown desc = ${why}`);
   }
 
-  /** The default runtime answers for sandboxes that nobody knows. */
+  /** The default runtime answers for unknown sandboxes. */
   #owner(podSandboxId: string): LocalRuntime {
     return this.#owners.get(podSandboxId) ?? this.#handler();
   }

@@ -14,7 +14,10 @@ export function describePod({ metadata }: Pod): Pick<ContainerOrigin, 'labels' |
   return { labels: Object.fromEntries(labels), owners: ownersOf(metadata) };
 }
 
-/** A kubelet may not read ReplicaSets. That of a Deployment is named after it and the template's hash. */
+/**
+ * A kubelet may not read ReplicaSets. A Deployment's ReplicaSet is named after the Deployment and the
+ * template's hash.
+ */
 function ownersOf({ ownerReferences = [], labels = {} }: Pod['metadata']): string[] {
   const controller = ownerReferences.find((owner) => owner.controller === true);
   if (controller === undefined) return [];

@@ -21,7 +21,7 @@ export class ElectionTimers {
   }
 
   /**
-   * The timer runs down from the last report. The next report tells when it was last reset, and counts from
+   * The timer runs down from the last report. The next report says when it was last reset, and counts from
    * then on. Undefined: the member has no timer at this moment, or it is not known.
    */
   at(atMs: number): RaftElectionTimer | undefined {

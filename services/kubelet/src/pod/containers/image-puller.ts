@@ -32,7 +32,7 @@ export interface ImagePullerParts {
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
   readonly pod: Pod;
   readonly secret: EnvSources['secret'];
-  /** That of the pod's sandbox. */
+  /** The runtime handler of the pod's sandbox. */
   readonly runtimeHandler?: string | undefined;
 }
 

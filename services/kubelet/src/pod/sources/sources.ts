@@ -16,7 +16,7 @@ export function envSources(
     readonly tokens: ServiceAccountTokens;
     readonly allocatable: Allocatable;
     readonly objects: ObjectCache;
-    /** The time when the kubelet first heard of the pod. */
+    /** The time when the kubelet first saw the pod. */
     readonly knownSinceMs: number;
   },
   pod: Pod,

@@ -115,7 +115,7 @@ interface Origin {
   readonly nowIso: string;
 }
 
-/** Checks the pod as the API would, because nothing else stands between the file and the runtime. */
+/** Checks the pod as the API would, because nothing else validates the file before it reaches the runtime. */
 function parseStaticPod(text: string, origin: Origin): Pod {
   const refuse = (field: string, reason: string) => {
     const [root] = yamlNodes(text);

@@ -34,7 +34,7 @@ export async function writePayload(
   await makeFolder(directory);
   const data = join(directory, '..data');
   const target = await readlink(data).catch(absent);
-  // Any other link is not from here. What it leads to must not be deleted below.
+  // This writer did not create any other link, so its target must not be deleted below.
   const before = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
   if (before !== undefined && (await isSame(join(directory, before), files, gid))) return;
   const folderMode = gid === undefined ? 0o755 : 0o2755;

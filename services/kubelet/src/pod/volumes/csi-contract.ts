@@ -34,5 +34,5 @@ export interface CsiRequest {
   readonly isInUse?: ((path: string) => Promise<boolean>) | undefined;
 }
 
-/** The volume is on its way. That is normal, so the pod gets no Event. */
+/** The volume is not ready yet. This is normal, so the pod gets no Event. */
 export class VolumePending extends ConfigError {}

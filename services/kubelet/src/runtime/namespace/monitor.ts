@@ -204,7 +204,7 @@ export async function hasStarted(world: World, directory: string): Promise<boole
   return (await readText(world, `${directory}/${monitorFiles.state}`)) === 'ok\n';
 }
 
-/** Returns why the process of the monitor in this folder did not start, or '' if nothing tells it. */
+/** Returns why the process of the monitor in this folder did not start, or '' if no reason was recorded. */
 export async function startError(world: World, directory: string): Promise<string> {
   return errorOfLog((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
 }

@@ -106,7 +106,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #network: PodNetwork;
   readonly #containment: Containment;
   readonly #cgroups: Cgroups | undefined;
-  /** Which limits of containers have no effect on this machine, and why. Undefined: all have. */
+  /** Names the container limits that have no effect on this machine, and why. Undefined: all limits apply. */
   readonly unlimited: string | undefined;
   readonly ociRuntime: OciRuntimeName;
   readonly #known: Inventory<SandboxFile>;

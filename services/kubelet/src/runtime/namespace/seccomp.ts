@@ -128,7 +128,7 @@ export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
   const fail = (why: string, cause?: unknown) => unloadable(name, why, cause);
   let value: unknown;
   try {
-    // Programs in Go write `null` for what is absent.
+    // Programs in Go write `null` for absent fields.
     value = parseUserFile(name, bytes, (text) => parseJsonText(text, (_key, part) => part ?? undefined));
   } catch (error) {
     if (!(error instanceof UserFileError)) throw error;

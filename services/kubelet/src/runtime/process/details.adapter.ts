@@ -19,7 +19,7 @@ function fileOf(pid: number, name: string): string | undefined {
   }
 }
 
-/** Adds up what /proc tells about these processes and the children that they have waited for. */
+/** Adds up the figures in /proc for these processes and the children that they have waited for. */
 export async function processDetails(pids: readonly number[]): Promise<ContainerDetails> {
   const stats: ((field: number) => number)[] = [];
   const ios: (string | undefined)[] = [];

@@ -15,8 +15,8 @@ const unusedMinMs = 120_000;
 const ofPauseContainers = /[/-]pause:[^/]+$/;
 
 /**
- * Remembers when each image was last used. The Container Runtime Interface does not tell, so an image that
- * is new to this kubelet counts as used at that time.
+ * Remembers when each image was last used. The Container Runtime Interface does not report this, so an image
+ * that is new to this kubelet counts as used at that time.
  */
 export class UnusedImages {
   readonly #lastUsedMs = new Map<string, number>();

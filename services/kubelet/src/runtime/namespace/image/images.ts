@@ -228,9 +228,9 @@ export class NamespaceImages {
   }
 
   /**
-   * Removes files that nothing needs. If `isShort` says that the disk is full, also removes
-   * images that no container uses, oldest first, until it is not. Images from files stay, because
-   * nobody could fetch them again.
+   * Removes files that nothing needs. If `isShort` says that the disk is full, also removes images that no
+   * container uses, oldest first, until it is not. Images from files stay, because they cannot be fetched
+   * again.
    */
   async collect(isShort: () => Promise<boolean>): Promise<void> {
     const store = this.#store;

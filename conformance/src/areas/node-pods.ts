@@ -362,7 +362,7 @@ const resizes: readonly Behaviour[] = [
       '20m',
     ),
   ),
-  resize('amounts that are equal for the kernel are told as asked for', (lab) =>
+  resize('the status shows a resize that changes nothing for the kernel', (lab) =>
     resized(
       lab,
       (resources) =>

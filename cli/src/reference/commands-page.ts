@@ -1,0 +1,92 @@
+import type { Command, Help, Option } from 'commander';
+
+const introduction = `# Commands
+
+<!-- Written by \`npm run generate\`. To change a text, edit the command in cli/src. -->
+
+This page lists all commands of \`kubelab\` with their arguments and flags. \`kubelab COMMAND --help\` prints the same texts.
+In a checkout, write \`npx kubelab\`, or \`./kubelab\` with [docker compose](compose.md#commands).
+\`npm start -- FLAGS\` runs \`kubelab up FLAGS\`.
+A wrong argument ends a command with exit code 2. The services have [flags of their own](component-flags.md).`;
+
+/** Returns docs/commands.md. The program is unusable afterwards, because its output is redirected. */
+export function commandsPage(program: Command): string {
+  const help = program.createHelp();
+  const overview = subcommands(help, program).map((command) => [
+    `[\`${command.name()}\`](#kubelab-${command.name()})`,
+    markdown(command.description()),
+  ]);
+  const blocks = [
+    introduction,
+    ...table(['command', 'purpose'], overview),
+    '## Global flags',
+    ...table(['flag', 'meaning'], flagRows(help, program)),
+    ...subcommands(help, program).flatMap((command) => section(help, command, [program.name()])),
+  ];
+  return `${blocks.join('\n\n')}\n`;
+}
+
+/** Returns the Markdown blocks of a command, followed by those of its subcommands. */
+function section(help: Help, command: Command, parents: readonly string[]): string[] {
+  const path = [...parents, command.name()];
+  const argumentRows = help
+    .visibleArguments(command)
+    .map((argument) => [`\`${argument.name()}\``, markdown(help.argumentDescription(argument))]);
+  const description = command.description();
+  const notes = textAfterHelp(command);
+  return [
+    `${'#'.repeat(path.length)} ${path.join(' ')}`,
+    `${markdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
+    fenced([help.commandUsage(command), notes].join('\n\n').trimEnd()),
+    ...table(['argument', 'meaning'], argumentRows),
+    ...table(['flag', 'meaning'], flagRows(help, command)),
+    ...subcommands(help, command).flatMap((subcommand) => section(help, subcommand, path)),
+  ];
+}
+
+function subcommands(help: Help, command: Command): Command[] {
+  return help.visibleCommands(command).filter((subcommand) => subcommand.name() !== 'help');
+}
+
+function flagRows(help: Help, command: Command): string[][] {
+  const row = (option: Option) => [`\`${option.flags}\``, markdown(help.optionDescription(option))];
+  return help
+    .visibleOptions(command)
+    .filter(({ long }) => long !== '--help')
+    .map(row);
+}
+
+/** Returns the notes and examples of `addHelpText`. Commander has no getter for them; it only prints them. */
+function textAfterHelp(command: Command): string {
+  let text = '';
+  command.configureHelp({ formatHelp: () => '' });
+  command.configureOutput({
+    writeOut: (part) => {
+      text += part;
+    },
+  });
+  command.outputHelp();
+  return text.trim();
+}
+
+/** Returns one block, or none if there are no rows. */
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  if (rows.length === 0) return [];
+  const line = (cells: readonly string[]) =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replace(/\s*\n\s*/g, ' ')).join(' | ')} |`;
+  return [[head, head.map(() => '---'), ...rows].map(line).join('\n')];
+}
+
+function fenced(text: string): string {
+  return `\`\`\`\n${text}\n\`\`\``;
+}
+
+/** Escapes a help text outside of its code spans, and links the pages of docs/ that it names. */
+function markdown(text: string): string {
+  const prose = (part: string) =>
+    part.replace(/[\\<*]/g, '\\$&').replace(/\bdocs\/([a-z-]+\.md)\b/g, '[$1]($1)');
+  return text
+    .split(/(`[^`]*`)/)
+    .map((part, index) => (index % 2 === 0 ? prose(part) : part))
+    .join('');
+}

@@ -1,0 +1,16 @@
+import { readFileSync } from 'node:fs';
+import t from 'tap';
+import { commandReference } from '../src/reference/command-reference.js';
+
+t.test('docs/commands.md is up to date', async (t) => {
+  const page = readFileSync(new URL('../../../docs/commands.md', import.meta.url), 'utf8');
+  t.equal(page, await commandReference(), "docs/commands.md: run 'npm run generate'");
+});
+
+t.test('the reference has subcommands, flags and examples, but nothing that the help hides', async (t) => {
+  const page = await commandReference();
+  t.match(page, '\n### kubelab chaos inject\n');
+  t.match(page, '\n| `--wipe` | delete its state, too |\n');
+  t.match(page, '\n  kubelab chaos heal f3\n');
+  t.notMatch(page, /set-up-containers|--prepared/);
+});

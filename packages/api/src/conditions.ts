@@ -14,11 +14,11 @@ export function withCondition<T extends ConditionLike>(
   wanted: T,
   nowMs: number,
 ): T[] {
-  const known = (conditions ?? []).find((one) => one.type === wanted.type);
+  const known = (conditions ?? []).find((condition) => condition.type === wanted.type);
   const lastTransitionTime =
     known?.status === wanted.status ? (known?.lastTransitionTime ?? timestamp(nowMs)) : timestamp(nowMs);
   const next = { ...known, ...wanted, lastTransitionTime };
   return known === undefined
     ? [...(conditions ?? []), next]
-    : (conditions ?? []).map((one) => (one.type === wanted.type ? next : one));
+    : (conditions ?? []).map((condition) => (condition.type === wanted.type ? next : condition));
 }

@@ -124,7 +124,7 @@ class Walk {
         const here = `${path}.${key}`;
         if (!Array.isArray(item))
           return [key, isObject(item) ? this.object(schemaOfSchemas, item, here) : undefined];
-        return [key, item.map((one, at) => this.#scalar('string', one, `${here}[${at}]`))];
+        return [key, item.map((entry, at) => this.#scalar('string', entry, `${here}[${at}]`))];
       });
       return Object.fromEntries(entries.filter(([, item]) => item !== undefined));
     }

@@ -248,8 +248,8 @@ function container(item: Container): void {
   for (const env of item.env ?? []) {
     if (env.valueFrom?.fieldRef !== undefined) env.valueFrom.fieldRef.apiVersion ??= 'v1';
   }
-  for (const one of [item.livenessProbe, item.readinessProbe, item.startupProbe])
-    if (one !== undefined) probe(one);
+  for (const declaredProbe of [item.livenessProbe, item.readinessProbe, item.startupProbe])
+    if (declaredProbe !== undefined) probe(declaredProbe);
   for (const handler of [item.lifecycle?.postStart, item.lifecycle?.preStop]) httpGet(handler?.httpGet);
 }
 

@@ -28,7 +28,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
 
 /** Whether a node cannot have both. A node has each combination of port, protocol and address once. */
 export function hostPortsConflict(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
-  return taken.length > 0 && wanted.some((one) => taken.some((other) => isSame(one, other)));
+  return taken.length > 0 && wanted.some((port) => taken.some((other) => isSame(port, other)));
 }
 
 function isSame(a: HostPort, b: HostPort): boolean {

@@ -34,7 +34,8 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   return (value) =>
     steps.reduce<unknown[]>(
       // `..a..a` finds the same objects by many ways, and each further step would multiply them.
-      (found, step) => (step.is === 'deep' ? [...new Set(found)] : found).flatMap((one) => take(step, one)),
+      (found, step) =>
+        (step.is === 'deep' ? [...new Set(found)] : found).flatMap((parent) => take(step, parent)),
       [value],
     );
 }
@@ -69,7 +70,7 @@ function take(step: Step, value: unknown): unknown[] {
     case 'all':
       return Array.isArray(value) ? value : isObject(value) ? Object.values(value) : [];
     case 'deep':
-      return descendants(value).flatMap((one) => take({ is: 'field', name: step.name }, one));
+      return descendants(value).flatMap((descendant) => take({ is: 'field', name: step.name }, descendant));
     case 'filter':
       return (Array.isArray(value) ? value : []).filter((item) => holds(step, item));
     default:

@@ -166,7 +166,7 @@ function tokensOf(text: string): Token[] {
 }
 
 function nextToken(text: string): Token {
-  const symbol = symbols.find((one) => text.startsWith(one));
+  const symbol = symbols.find((candidate) => text.startsWith(candidate));
   if (symbol !== undefined) return { type: symbol, text: symbol };
   const [word = ''] = /^[^\s=!(),<>]+/.exec(text) ?? [];
   const type = word === 'in' || word === 'notin' ? word : 'identifier';

@@ -129,7 +129,10 @@ export function containerResources(spec: PodSpec, which: 'requests' | 'limits'):
     } else peak = greater(peak, addResources(lasting, of(container)));
   }
   // A pod that is not validated yet may lack `containers`.
-  const together = (spec.containers ?? []).reduce((sum, one) => addResources(sum, of(one)), lasting);
+  const together = (spec.containers ?? []).reduce(
+    (sum, container) => addResources(sum, of(container)),
+    lasting,
+  );
   return greater(together, peak);
 }
 
@@ -216,15 +219,15 @@ function isBestEffort(spec: PodSpec): boolean {
 }
 
 function reachesOtherNamespaces({ affinity }: PodSpec): boolean {
-  const terms: PodAffinityTerm[] = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((one) => [
-    ...(one?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    ...(one?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => term.podAffinityTerm),
+  const terms: PodAffinityTerm[] = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((rules) => [
+    ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => term.podAffinityTerm),
   ]);
   return terms.some((term) => (term.namespaces ?? []).length > 0 || term.namespaceSelector !== undefined);
 }
 
 /** Requests or limits that all containers must have if a quota limits the resource. */
-const mustBeSaid: Readonly<Record<string, readonly ['requests' | 'limits', string]>> = {
+const requiredInContainers: Readonly<Record<string, readonly ['requests' | 'limits', string]>> = {
   cpu: ['requests', 'cpu'],
   memory: ['requests', 'memory'],
   'requests.cpu': ['requests', 'cpu'],
@@ -238,12 +241,12 @@ export function missingOfQuota(names: readonly string[], pod: Pod): string | und
   if (pod.spec !== undefined && hasPodLevelResources(pod.spec)) return undefined;
   const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const missing = [...names].sort().flatMap((name) => {
-    const rule = mustBeSaid[name];
+    const rule = requiredInContainers[name];
     if (rule === undefined) return [];
     const [list, resource] = rule;
-    const silent = containers.filter((one) => one.resources?.[list]?.[resource] === undefined);
+    const silent = containers.filter((container) => container.resources?.[list]?.[resource] === undefined);
     if (silent.length === 0) return [];
-    return [`${name} for: ${[...new Set(silent.map((one) => one.name))].sort().join(',')}`];
+    return [`${name} for: ${[...new Set(silent.map((container) => container.name))].sort().join(',')}`];
   });
   return missing.length === 0 ? undefined : `must specify ${missing.join('; ')}`;
 }

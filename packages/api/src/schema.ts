@@ -89,7 +89,7 @@ export function forgetTypes(names: readonly string[]): void {
 function parseField(line: string): Field {
   const [name = '', type = 'any', ...options] = line.split(' ');
   const option = (prefix: string) =>
-    options.find((one) => one.startsWith(`${prefix}=`))?.slice(prefix.length + 1);
+    options.find((option) => option.startsWith(`${prefix}=`))?.slice(prefix.length + 1);
   const mapKeys = option('map')?.split(',') ?? [];
   return {
     name,

@@ -55,7 +55,7 @@ function knownOperator(text: string): Requirement['operator'] {
 }
 
 export function matchesAll(requirements: readonly Requirement[], labels: Labels): boolean {
-  return requirements.every((one) => matchesOne(one, getField(labels, one.key)));
+  return requirements.every((requirement) => matchesOne(requirement, getField(labels, requirement.key)));
 }
 
 function matchesOne({ operator, values }: Requirement, value: string | undefined): boolean {

@@ -164,7 +164,7 @@ export const fieldErrors = {
   notSupported: (field: string, value: unknown, supported: readonly string[]): FieldError => ({
     reason: 'FieldValueNotSupported',
     field,
-    message: `Unsupported value: ${show(value)}: supported values: ${supported.map((one) => `"${one}"`).join(', ')}`,
+    message: `Unsupported value: ${show(value)}: supported values: ${supported.map((choice) => `"${choice}"`).join(', ')}`,
   }),
   duplicate: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueDuplicate',

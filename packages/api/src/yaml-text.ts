@@ -97,6 +97,6 @@ function blockOf(text: string, indent: string): string {
 /** A JSON string is a valid YAML string in double quotes. */
 function quoted(text: string): string {
   if (plain.test(text) && !words.test(text)) return text;
-  const escaped = (one: string) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(text).replace(hidden, escaped);
 }

@@ -57,10 +57,10 @@ function run(t: Test, row: Row): void {
   const { kind = configMapKind, steps, becomes, owners } = row;
   let live: KubeObject | undefined;
   for (const [at, step] of steps.entries()) {
-    const told = conflictsOf(() => {
+    const conflicts = conflictsOf(() => {
       live = written(kind, live, step, at);
     });
-    t.strictSame(told, [...(step.conflicts ?? [])].sort(), `conflicts of step ${at + 1}`);
+    t.strictSame(conflicts, [...(step.conflicts ?? [])].sort(), `conflicts of step ${at + 1}`);
   }
   if (live === undefined) throw new Error('nothing was written');
   const { managedFields = [], ...metadata } = live.metadata;

@@ -94,7 +94,7 @@ t.test('if a field has another description than its type, kubectl prints both', 
 t.test('a description contains the default, the values and the bounds of the rules', (t) => {
   const missing = typeNames.flatMap((type) => {
     const { defaults, enums, ranges } = rulesOf(type);
-    const said = [
+    const claims = [
       ...Object.entries(defaults).map(
         ([name, value]) => [name, typeof value === 'object' ? '' : value] as const,
       ),
@@ -104,7 +104,7 @@ t.test('a description contains the default, the values and the bounds of the rul
         [name, most ?? ''] as const,
       ]),
     ];
-    return said
+    return claims
       .filter(([name, value]) => fieldDescription(type, name)?.includes(String(value)) !== true)
       .map(([name, value]) => `${shortType(type)}.${name}: ${value}`);
   });
@@ -113,22 +113,22 @@ t.test('a description contains the default, the values and the bounds of the rul
 });
 
 t.test('the description of an immutable field says so', (t) => {
-  const told = (type: string, path: readonly string[]): boolean => {
+  const isDescribed = (type: string, path: readonly string[]): boolean => {
     const [name = '', ...rest] = path;
     const field = objectType(type).get(name);
     if (field === undefined) throw new Error(`${type} has no ${name}`);
     const inner = innerType(field.type);
     const texts = [fieldDescription(type, name), inner === undefined ? undefined : typeDescription(inner)];
     if (texts.some((text) => text?.includes('annot be changed'))) return true;
-    return inner !== undefined && rest.length > 0 && told(inner, rest);
+    return inner !== undefined && rest.length > 0 && isDescribed(inner, rest);
   };
-  const untold = kinds.flatMap(({ group, kind, schema: type }) =>
+  const undescribed = kinds.flatMap(({ group, kind, schema: type }) =>
     (kindRules[`${group}/${kind}`]?.immutable ?? [])
       .map((rule) => (typeof rule === 'string' ? rule : rule[0]))
-      .filter((path) => !told(type, path.split('.')))
+      .filter((path) => !isDescribed(type, path.split('.')))
       .map((path) => `${kind}.${path}`),
   );
-  t.same(untold, []);
+  t.same(undescribed, []);
   t.end();
 });
 

@@ -8,7 +8,7 @@ const word = fc.constantFrom('a', 'b', ':', '"', '\\', '\\"', '":', '\\\\', '__p
 const { text } = fc.letrec<{ text: string }>((tie) => ({
   text: fc.oneof(
     { maxDepth: 3 },
-    word.map((one) => JSON.stringify(one)),
+    word.map((text) => JSON.stringify(text)),
     fc.array(tie('text'), { maxLength: 3 }).map((items) => `[${items.join(', ')}]`),
     fc
       .array(fc.tuple(word, tie('text')), { maxLength: 4 })

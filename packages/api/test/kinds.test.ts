@@ -30,27 +30,27 @@ t.test(
   'every stable resource of the document is a kind, with its scope, verbs and subresources',
   async (t) => {
     for (const line of resources) {
-      const told = parseResource(line);
-      const kind = findKind(told);
+      const published = parseResource(line);
+      const kind = findKind(published);
       if (kind === undefined) {
-        t.ok(unserved.includes(told.kind), `${told.kind} is not served`);
+        t.ok(unserved.includes(published.kind), `${published.kind} is not served`);
         continue;
       }
       const { resource, namespaced, schema: root } = kind;
       t.same(
         { resource, namespaced, schema: root },
-        { resource: told.resource, namespaced: told.namespaced, schema: told.schema },
+        { resource: published.resource, namespaced: published.namespaced, schema: published.schema },
       );
-      t.same([...kind.verbs].sort(), [...told.verbs].sort(), `verbs of ${told.kind}`);
+      t.same([...kind.verbs].sort(), [...published.verbs].sort(), `verbs of ${published.kind}`);
       for (const sub of kind.subresources) {
-        const its = told.subresources.find(({ name }) => name === sub.name);
+        const its = published.subresources.find(({ name }) => name === sub.name);
         const verbs = (its?.verbs ?? []).flatMap((verb) => (verb === 'connect' ? connects(sub.name) : verb));
-        t.same([...sub.verbs].sort(), verbs.sort(), `${told.resource}/${sub.name}`);
+        t.same([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
       }
       const named = (name: string) =>
-        [told, kind].map((one) => one.subresources.some((sub) => sub.name === name));
+        [published, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
       for (const name of ['status', 'scale'])
-        t.same(named(name)[0], named(name)[1], `${told.resource}/${name}`);
+        t.same(named(name)[0], named(name)[1], `${published.resource}/${name}`);
     }
     t.equal(everyKind.length, resources.length - unserved.length);
   },
@@ -92,7 +92,7 @@ t.test('rules exist only for existing types and fields', async (t) => {
   const known = new Set(kinds.map(({ group, kind }) => `${group}/${kind}`));
   for (const [key, { status }] of Object.entries(kindRules)) {
     t.ok(known.has(key), key);
-    const kind = kinds.find((one) => `${one.group}/${one.kind}` === key);
+    const kind = kinds.find((candidate) => `${candidate.group}/${candidate.kind}` === key);
     if (status !== undefined) t.equal(kind?.hasStatus, true, `${key} has a status`);
   }
 });

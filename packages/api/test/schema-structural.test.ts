@@ -323,10 +323,10 @@ t.test('defaults are set', async (t) => {
     t.same(object, filled, JSON.stringify([schema, value]));
   }
   const schema = object({ a: { ...open, default: { x: [1] } } });
-  const [one, other] = [{}, {}];
-  applySchemaDefaults(schema, one);
+  const [first, other] = [{}, {}];
+  applySchemaDefaults(schema, first);
   applySchemaDefaults(schema, other);
-  Object.assign(Reflect.get(one, 'a'), { x: 2 });
+  Object.assign(Reflect.get(first, 'a'), { x: 2 });
   t.same(other, { a: { x: [1] } }, 'no two objects share one');
 });
 

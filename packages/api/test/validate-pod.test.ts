@@ -398,7 +398,7 @@ t.test('the selector of a workload must match its template, and is immutable', a
 });
 
 t.test('expressions of a selector are validated, without exceptions', async (t) => {
-  const expression = (one: object) => ofDeployment({ selector: { matchExpressions: [one] } });
+  const expression = (requirement: object) => ofDeployment({ selector: { matchExpressions: [requirement] } });
   const at = 'spec.selector.matchExpressions[0]';
   t.same(expression({ key: 'app', operator: 'Like' }), [
     `${at}.operator: Invalid value: "Like": not a valid selector operator`,

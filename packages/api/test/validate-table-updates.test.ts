@@ -7,7 +7,9 @@ const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
 const exists = (key: string) => ({ key, operator: 'Exists' });
 const choosing = (...all: object[][]) => ({
   affinity: {
-    nodeAffinity: { [required]: { nodeSelectorTerms: all.map((one) => ({ matchExpressions: one })) } },
+    nodeAffinity: {
+      [required]: { nodeSelectorTerms: all.map((requirements) => ({ matchExpressions: requirements })) },
+    },
   },
 });
 const gated = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });

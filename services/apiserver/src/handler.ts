@@ -262,7 +262,7 @@ function checkTarget(kind: KindInfo, { verb, name, namespace }: RequestInfo & { 
 
 async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: string): Promise<ApiReply> {
   const { kind, subresource } = request;
-  const known = kind.subresources.find((one) => one.name === subresource);
+  const known = kind.subresources.find((candidate) => candidate.name === subresource);
   if (known === undefined) return notServed(request.call);
   // A proxied program decides about methods that are no verbs, such as OPTIONS.
   if (!known.verbs.includes(verb) && subresource !== 'proxy') throw statusErrors.methodNotAllowed(kind, verb);

@@ -216,7 +216,7 @@ export async function serveApiserver(
   void storage.loadRest();
   bootstrap.start();
   const background = [custom, apiServices, flow, ...checks];
-  for (const one of background) one.start();
+  for (const task of background) task.start();
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     stopping = true;

@@ -5,9 +5,9 @@ import { type Answer, eventually, readyServer } from './harness.js';
 const v1 = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const container = (more: object = {}) => ({ name: 'c', image: 'i:1', ...more });
-const pod = (name: string, spec: object = {}, one: object = {}) => ({
+const pod = (name: string, spec: object = {}, containerFields: object = {}) => ({
   metadata: { name },
-  spec: { containers: [container(one)], ...spec },
+  spec: { containers: [container(containerFields)], ...spec },
 });
 const failed = (answer: Answer) => `${answer.code} ${answer.at('message')}`;
 
@@ -225,14 +225,14 @@ t.test('admission', async (t) => {
     );
     const warned = await call('POST', pods('strict'), { body: pod('y') });
     t.equal(warned.code, 201);
-    const told = [
+    const warning = [
       'would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false',
       '(container "c" must set securityContext.allowPrivilegeEscalation=false), unrestricted capabilities',
       '(container "c" must set securityContext.capabilities.drop=["ALL"]), runAsNonRoot != true',
       '(pod or container "c" must set securityContext.runAsNonRoot=true), seccompProfile',
       '(pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost")',
     ].join(' ');
-    t.equal(warned.headers.warning, `299 - ${JSON.stringify(told)}`);
+    t.equal(warned.headers.warning, `299 - ${JSON.stringify(warning)}`);
     const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [container()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
     const made = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });

@@ -19,8 +19,8 @@ function list(value: unknown): readonly unknown[] {
 
 async function available({ call }: TestServer, which = name): Promise<string> {
   const conditions = list((await call('GET', `${services}/${which}`)).at('status.conditions'));
-  const [one] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
-  return `${pick(one, 'status')} ${pick(one, 'reason')}`;
+  const [available] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
+  return `${pick(available, 'status')} ${pick(available, 'reason')}`;
 }
 
 async function post({ call }: TestServer, path: string, body: object): Promise<void> {
@@ -99,7 +99,8 @@ t.test('an extension apiserver', async (t) => {
     const seen = extension.seen.at(-1);
     t.match(seen, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
     t.equal(seen?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
-    const header = (key: string) => seen?.headers[key]?.map((one) => Buffer.from(one, 'latin1').toString());
+    const header = (key: string) =>
+      seen?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
     t.same(header('x-remote-user'), ['jané']);
     t.same(header('x-remote-group'), ['system:masters', 'a,b']);
     t.same(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
@@ -185,12 +186,14 @@ t.test('an extension apiserver', async (t) => {
   });
 
   t.test('discovery and OpenAPI include an extension API', async (t) => {
-    const groups = list((await call('GET', '/apis')).at('groups')).map((one) => pick(one, 'name'));
+    const groups = list((await call('GET', '/apis')).at('groups')).map((group) => pick(group, 'name'));
     t.ok(groups.includes('wardle.example.com'));
     t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
     t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = list(all.at('items')).find((one) => pick(one, 'metadata.name') === 'wardle.example.com');
+    const found = list(all.at('items')).find(
+      (group) => pick(group, 'metadata.name') === 'wardle.example.com',
+    );
     t.match(pick(found, 'versions.0'), {
       version: 'v1alpha1',
       freshness: 'Current',
@@ -222,7 +225,9 @@ t.test('an extension apiserver', async (t) => {
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
     await eventually('it is noticed', async () => (await available(server)) === 'False EndpointsNotFound');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = list(all.at('items')).find((one) => pick(one, 'metadata.name') === 'wardle.example.com');
+    const found = list(all.at('items')).find(
+      (group) => pick(group, 'metadata.name') === 'wardle.example.com',
+    );
     t.equal(pick(found, 'versions.0.freshness'), 'Stale');
     t.equal((await call('DELETE', `${services}/${name}`)).code, 200);
     await eventually('it is gone', async () => (await call('GET', flunders)).code === 404);

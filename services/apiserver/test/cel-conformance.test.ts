@@ -156,7 +156,7 @@ t.test('the CEL evaluator passes the test data of the language', async (t) => {
   };
   visit(tests, []);
   t.same(
-    failed.filter((one) => !formatted.test(one)),
+    failed.filter((name) => !formatted.test(name)),
     [],
   );
   t.equal(failed.length, formattedFailures);

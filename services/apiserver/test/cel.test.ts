@@ -193,7 +193,7 @@ const place = 'schema.properties[spec].x-kubernetes-validations[0]';
 const object = 'spec: Invalid value: "object": ';
 
 /** Rules that are false or cannot be evaluated, with the expected error. */
-const failing: readonly (readonly [rule: string, spec: object, said: string])[] = [
+const failing: readonly (readonly [rule: string, spec: object, expected: string])[] = [
   ['self.a > self.b', { a: 1, b: 2 }, `${object}failed rule: self.a > self.b`],
   ['self.a > 1', {}, `${object}no such key: a evaluating rule: self.a > 1`],
   ['self.a / self.b > 0', { a: 1, b: 0 }, `${object}division by zero evaluating rule: self.a / self.b > 0`],
@@ -207,7 +207,7 @@ const failing: readonly (readonly [rule: string, spec: object, said: string])[] 
 ];
 
 t.test('rules that are false', async (t) => {
-  for (const [rule, spec, said] of failing) t.equal(verdict(rule, spec), said, rule);
+  for (const [rule, spec, expected] of failing) t.equal(verdict(rule, spec), expected, rule);
 });
 
 const invalid = (rule: string, why: string) =>
@@ -247,7 +247,7 @@ const misspelled: readonly (readonly [rule: string, column: number, why: string]
   ['self.a # 1', 8, "Syntax error: token recognition error at: '#'"],
 ];
 
-const refused: readonly (readonly [rule: string, said: string, more?: Partial<Rule>])[] = [
+const refused: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
   ...misspelled.map(([rule, column, why]) => [rule, pointed(rule, column, why)] as const),
   ['self.a', invalid('self.a', 'cel expression must evaluate to a bool')],
   [' ', `${place}.rule: Required value: rule is not specified`],
@@ -279,7 +279,7 @@ const refused: readonly (readonly [rule: string, said: string, more?: Partial<Ru
 ];
 
 t.test('invalid rules', async (t) => {
-  for (const [rule, said, more] of refused) t.equal(verdict(rule, {}, undefined, more), said, rule);
+  for (const [rule, expected, more] of refused) t.equal(verdict(rule, {}, undefined, more), expected, rule);
   t.match(verdict('self.a >', {}), /^schema.*rule: Invalid value: "self.a >": compilation failed: /);
 });
 
@@ -446,8 +446,11 @@ t.test('short expressions and long texts take limited time and memory', async (t
   };
   const before = process.cpuUsage();
   t.equal(evaluate(`optional.of(1)${'.optMap(v, v + 1)'.repeat(12)}.value()`), 13n);
-  t.throws(() => evaluate(doubled((one) => `${one} + ${one}`, 'size(a40)')), /cost limit exceeded/);
-  const nested = doubled((one) => `[dyn(${one}), dyn(${one})]`, "'%s'.format([a40])");
+  t.throws(
+    () => evaluate(doubled((operand) => `${operand} + ${operand}`, 'size(a40)')),
+    /cost limit exceeded/,
+  );
+  const nested = doubled((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
   t.throws(() => evaluate(nested), /values with more than 5000000 parts/);
   t.throws(() => environment.compile(`1${' + 1'.repeat(20_000)}`), CompileError);
   const long = 200_000;

@@ -83,7 +83,7 @@ async function begin(test: { teardown(work: () => Promise<void>): void }) {
   return { server, hook, state, requests, call: server.call };
 }
 
-const said = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
+const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
 const cronTab = (name: string, hostPort: string) => ({
   apiVersion: `${group}/v1beta1`,
   kind: 'CronTab',
@@ -100,7 +100,7 @@ async function storedSpec({ store }: TestServer, name: string): Promise<unknown>
 t.test('objects are converted for writes, reads and lists', async (t) => {
   const { server, call, requests } = await begin(t);
   const made = await call('POST', beta, { body: cronTab('a', 'x:1') });
-  t.equal(made.code, 201, said(made));
+  t.equal(made.code, 201, outcome(made));
   t.match(made.json, { apiVersion: `${group}/v1beta1`, metadata: { name: 'a' }, spec: { hostPort: 'x:1' } });
   t.match(made.at('metadata.resourceVersion'), /^\d+$/);
   t.same(made.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
@@ -137,7 +137,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   );
 
   const patched = await call('PATCH', `${beta}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
-  t.same(patched.at('spec'), { hostPort: 'z:2' }, said(patched));
+  t.same(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
   t.same((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', beta, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
@@ -195,18 +195,21 @@ t.test(
     await hook.close();
     const why =
       /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
-    t.match(said(await call('POST', beta, { body: cronTab('b', 'x:1') })), why);
-    t.match(said(await call('GET', `${beta}/a`)), /^500 conversion webhook for stable.example.com\/v1, Kind/);
+    t.match(outcome(await call('POST', beta, { body: cronTab('b', 'x:1') })), why);
+    t.match(
+      outcome(await call('GET', `${beta}/a`)),
+      /^500 conversion webhook for stable.example.com\/v1, Kind/,
+    );
     t.equal((await call('POST', v1, { body: { metadata: { name: 'c' }, spec: {} } })).code, 201);
     t.equal(await ended, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
-      said(await call('GET', beta)),
+      outcome(await call('GET', beta)),
       /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
     );
     t.equal((await call('GET', v1)).code, 200);
     await hook.open();
     const again = await call('GET', beta);
-    t.same([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], said(again));
+    t.same([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], outcome(again));
   },
 );
 
@@ -216,7 +219,7 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   await hook.close();
   const query = { fieldManager: 'new' };
   const changed = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.same([changed.code, changed.at('spec.port')], [200, '2'], said(changed));
+  t.same([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
   const owners = changed.at('metadata.managedFields') as { manager: string }[];
   t.same(owners.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
@@ -229,7 +232,7 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
   t.equal((await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge })).code, 200);
   await eventually('it cannot be converted', async () => (await call('GET', beta)).code === 500);
   const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
-  t.same([elsewhere.code, elsewhere.at('items')], [200, []], said(elsewhere));
+  t.same([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
   await eventually('all are listed', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
@@ -272,7 +275,7 @@ t.test('only labels, annotations and the spec of a webhook conversion are used',
   ];
   for (const [edit, message] of wrong) {
     change(edit);
-    t.equal(said(await get()), `${about} ${message}`);
+    t.equal(outcome(await get()), `${about} ${message}`);
   }
   const responses: [object, string][] = [
     [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
@@ -281,10 +284,10 @@ t.test('only labels, annotations and the spec of a webhook conversion are used',
   ];
   for (const [response, message] of responses) {
     state.respond = () => response;
-    t.equal(said(await get()), `${about} ${message}`);
+    t.equal(outcome(await get()), `${about} ${message}`);
   }
   state.code = 404;
-  t.equal(said(await get()), `${about} failed: the server could not find the requested resource`);
+  t.equal(outcome(await get()), `${about} failed: the server could not find the requested resource`);
 });
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
@@ -294,7 +297,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     body: { spec: { versions: versions('v1beta1') } },
     headers: merge,
   });
-  t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], said(changed));
+  t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
   await eventually('new objects are stored in it', async () => {
     await call('DELETE', `${v1}/b`);
     await call('POST', v1, { body: { metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
@@ -332,25 +335,25 @@ t.test('fields keep their owners in each version', async (t) => {
     return Object.fromEntries(shown);
   };
   const first = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.same(owners(first), { new: 'v1 f:host f:port' }, said(first));
+  t.same(owners(first), { new: 'v1 f:host f:port' }, outcome(first));
   const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
-  t.same(owners(shared), { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' }, said(shared));
+  t.same(owners(shared), { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' }, outcome(shared));
   const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
-  t.equal(said(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
+  t.equal(outcome(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
   const same = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), said(same));
+  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), outcome(same));
 
   const moved = await apply('v1', 'old', { host: 'x' });
-  t.same(owners(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, said(moved));
+  t.same(owners(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
   t.same(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
   const forced = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
-  t.same(owners(forced), { new: 'v1 f:host f:port' }, said(forced));
+  t.same(owners(forced), { new: 'v1 f:host f:port' }, outcome(forced));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
   const edited = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.same(owners(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, said(edited));
+  t.same(owners(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
 });
 
 t.test('a definition with an invalid caBundle is not served until it is corrected', async (t) => {

@@ -146,8 +146,8 @@ t.test('objects with any content', async (t) => {
       if (made.code !== 201) throw new Error(made.text);
       const collection = `/apis/fuzz.example.com/v1/${plural}`;
       await eventually('served', async () => (await server.call('GET', collection)).code === 200);
-      for (const [at, one] of values.entries()) {
-        const body = { metadata: { name: `o${at}` }, spec: one };
+      for (const [at, spec] of values.entries()) {
+        const body = { metadata: { name: `o${at}` }, spec: spec };
         const path = `${collection}/o${at}`;
         const created = await server.call('POST', collection, { body });
         const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });

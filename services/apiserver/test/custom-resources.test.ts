@@ -106,47 +106,47 @@ async function establish(server: TestServer, made: ReturnType<typeof definition>
 async function twoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
-  const one = await readyServer();
-  const other = await readyServer(one.store, 'apiserver-1');
+  const first = await readyServer();
+  const other = await readyServer(first.store, 'apiserver-1');
   test.teardown(async () => {
     await other.stop();
-    await one.stop();
+    await first.stop();
   });
-  return [one, other];
+  return [first, other];
 }
 
-const said = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
+const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
 
 t.test('every apiserver serves the objects of a new definition at once', async (t) => {
-  const [one, other] = await twoServers(t);
-  t.equal((await one.call('GET', collection)).code, 404);
-  await establish(one, definition(cronTabs));
+  const [first, second] = await twoServers(t);
+  t.equal((await first.call('GET', collection)).code, 404);
+  await establish(first, definition(cronTabs));
 
-  const made = await other.call('POST', collection, {
+  const made = await second.call('POST', collection, {
     body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
   });
   t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
   t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
   t.same(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
-  t.same((await one.call('GET', `${collection}/a`)).json, made.json);
+  t.same((await first.call('GET', `${collection}/a`)).json, made.json);
 
   const strict = { fieldValidation: 'Strict' };
   t.equal(
-    said(
-      await one.call('POST', collection, {
+    outcome(
+      await first.call('POST', collection, {
         body: cronTab('b', { cronSpec: '* * * * *', nope: 1 }),
         query: strict,
       }),
     ),
     '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
   );
-  const ignored = await one.call('POST', collection, {
+  const ignored = await first.call('POST', collection, {
     body: cronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
     query: { fieldValidation: 'Ignore' },
   });
   t.match(ignored, { code: 201, headers: { warning: undefined } });
 
-  for (const server of [one, other]) {
+  for (const server of [first, other]) {
     const plain = await server.call('GET', '/apis/stable.example.com/v1');
     t.match(plain.at('resources'), [
       {
@@ -204,7 +204,7 @@ t.test('errors have the texts of Kubernetes, with their paths', async (t) => {
   ];
   for (const [spec, message] of cases)
     t.equal(
-      said(await server.call('POST', collection, { body: cronTab('x', spec) })),
+      outcome(await server.call('POST', collection, { body: cronTab('x', spec) })),
       `422 CronTab.stable.example.com "x" is invalid: ${message}`,
     );
   t.equal(
@@ -213,7 +213,9 @@ t.test('errors have the texts of Kubernetes, with their paths', async (t) => {
     201,
   );
   t.equal(
-    said(await server.call('PATCH', `${collection}/x`, { body: { spec: { image: 'j' } }, headers: merge })),
+    outcome(
+      await server.call('PATCH', `${collection}/x`, { body: { spec: { image: 'j' } }, headers: merge }),
+    ),
     '422 CronTab.stable.example.com "x" is invalid: spec: Invalid value: "object": image is immutable',
   );
 });
@@ -228,7 +230,7 @@ t.test('status, scale and generation', async (t) => {
   const status = { replicas: 3, labelSelector: 'a=b' };
   const blind = { ...cronTab('x', {}), status };
   t.equal(
-    said(await server.call('PUT', `${path}/status`, { body: blind })),
+    outcome(await server.call('PUT', `${path}/status`, { body: blind })),
     '422 CronTab.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0x0: must be specified for an update',
   );
   const metadata = { name: 'x', resourceVersion: made.at('metadata.resourceVersion') };
@@ -273,7 +275,7 @@ t.test('patches, server-side apply and lists', async (t) => {
     { name: 'b', port: 2 },
   ]);
   t.equal(
-    said(await as('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
+    outcome(await as('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
     '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
   );
   t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'what is left out goes');
@@ -320,10 +322,13 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
   const body = cronTab('x', spec);
   const query = { fieldManager: 'one', fieldValidation: 'Strict' };
   t.match(
-    said(await server.call('PATCH', `${collection}/x`, { body, headers: apply, query })),
+    outcome(await server.call('PATCH', `${collection}/x`, { body, headers: apply, query })),
     /^400 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
   );
-  t.match(said(await server.call('POST', collection, { body, query })), /"spec\.template\.metadata\.bogus"$/);
+  t.match(
+    outcome(await server.call('POST', collection, { body, query })),
+    /"spec\.template\.metadata\.bogus"$/,
+  );
   const made = await server.call('POST', collection, { body });
   t.match(String(made.headers.warning), 'spec.template.metadata.bogus');
   t.same(made.at('spec.template'), { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner' }, free: 1 });
@@ -428,7 +433,7 @@ t.test('objects are deleted before their definition', async (t) => {
     'a finalizer holds the object, and that the definition',
   );
   t.equal(
-    said(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),
+    outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),
     '405 create not allowed while custom resource definition is terminating',
   );
   await server.call('PATCH', `${collection}/held`, {
@@ -438,11 +443,11 @@ t.test('objects are deleted before their definition', async (t) => {
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
   for (const types of await Promise.all(watched))
     t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches tell of it, and end');
-  for (const one of [server, other]) {
-    await eventually('not served', async () => (await one.call('GET', collection)).code === 404);
+  for (const instance of [server, other]) {
+    await eventually('not served', async () => (await instance.call('GET', collection)).code === 404);
     await eventually(
       'not in discovery',
-      async () => !(await one.call('GET', '/apis')).text.includes('stable.example.com'),
+      async () => !(await instance.call('GET', '/apis')).text.includes('stable.example.com'),
     );
   }
 });
@@ -476,7 +481,7 @@ t.test('a definition whose rules do not compile is refused', async (t) => {
     schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
   };
   t.equal(
-    said(await server.call('POST', definitions, { body: definition(cronTabs, [broken]) })),
+    outcome(await server.call('POST', definitions, { body: definition(cronTabs, [broken]) })),
     '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: "self.nothing > 1": compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });

@@ -21,7 +21,9 @@ t.test('discovery and schema', async (t) => {
 
   t.test('resources are sorted; an Accept header may have its parameters in any order', async (t) => {
     for (const path of ['/api/v1', '/apis/apps/v1']) {
-      const names = list((await call('GET', path)).at('resources')).map((one) => String(pick(one, 'name')));
+      const names = list((await call('GET', path)).at('resources')).map((resource) =>
+        String(pick(resource, 'name')),
+      );
       t.same(names, [...names].sort(), path);
     }
     const accept = 'application/json;v=v2;as=APIGroupDiscoveryList;g=apidiscovery.k8s.io';
@@ -30,16 +32,16 @@ t.test('discovery and schema', async (t) => {
 
   t.test('every resource agrees with the published OpenAPI', async (t) => {
     const facts = new Map(discoveryFacts.map((line) => [line.split(' ').slice(0, 2).join(' '), line]));
-    for (const one of groupVersions()) {
-      const groupVersion = groupVersionOf(one);
-      const path = one.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+    for (const served of groupVersions()) {
+      const groupVersion = groupVersionOf(served);
+      const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of list((await call('GET', path)).at('resources'))) {
         const name = String(pick(resource, 'name'));
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
         const verbs = list(pick(resource, 'verbs')).map(String);
         t.same(verbs, [...verbs].sort(), `${name}: in order`);
-        const told = `${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`;
-        t.equal(told, facts.get(`${groupVersion} ${name}`));
+        const fact = `${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`;
+        t.equal(fact, facts.get(`${groupVersion} ${name}`));
       }
     }
   });
@@ -68,7 +70,7 @@ t.test('discovery and schema', async (t) => {
 
   t.test('storage versions are hashed as in Kubernetes', async (t) => {
     const pods = list((await call('GET', '/api/v1')).at('resources')).find(
-      (one) => pick(one, 'name') === 'pods',
+      (resource) => pick(resource, 'name') === 'pods',
     );
     t.equal(pick(pods, 'storageVersionHash'), 'xPOwRZ+Yhw8=');
   });
@@ -89,10 +91,10 @@ t.test('discovery and schema', async (t) => {
     const documents = new Map<string, unknown>();
     const v2 = await call('GET', '/openapi/v2');
     t.match(v2.json, { swagger: '2.0', info: { title: 'Kubernetes' } });
-    for (const one of groupVersions()) {
-      const name = `${one.group === '' ? 'api' : 'apis'}/${groupVersionOf(one)}`;
+    for (const served of groupVersions()) {
+      const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
       documents.set(name, (await call('GET', `/openapi/v3/${name}`)).at('paths'));
-      for (const kind of one.kinds) {
+      for (const kind of served.kinds) {
         const collection = `/${name}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
         for (const paths of [documents.get(name), v2.at('paths')]) {
           const actions = [collection, `${collection}/{name}`].flatMap((path) =>
@@ -100,10 +102,10 @@ t.test('discovery and schema', async (t) => {
               pick(operation, 'x-kubernetes-action'),
             ),
           );
-          const told = { create: 'post', update: 'put' };
+          const actionOfVerb = { create: 'post', update: 'put' };
           const wanted = kind.verbs
             .filter((verb) => verb !== 'watch')
-            .map((verb) => Reflect.get(told, verb) ?? verb);
+            .map((verb) => Reflect.get(actionOfVerb, verb) ?? verb);
           t.same(
             actions.filter((action) => action !== undefined).sort(),
             wanted.sort(),
@@ -118,7 +120,7 @@ t.test('discovery and schema', async (t) => {
       version: 'v1',
       kind: 'Deployment',
     });
-    t.ok(list(pick(patch, 'parameters')).some((one) => pick(one, 'name') === 'fieldValidation'));
+    t.ok(list(pick(patch, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'));
   });
 
   t.test('all references exist', async (t) => {
@@ -129,8 +131,8 @@ t.test('discovery and schema', async (t) => {
       [...names].filter((name) => Reflect.get(definitions, name) === undefined),
       [],
     );
-    for (const one of groupVersions()) {
-      const name = `${one.group === '' ? 'api' : 'apis'}/${groupVersionOf(one)}`;
+    for (const served of groupVersions()) {
+      const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
       const document = await call('GET', `/openapi/v3/${name}`);
       const schemas = Object(document.at('components.schemas'));
       const referred = new Set(
@@ -182,9 +184,9 @@ t.test('discovery and schema', async (t) => {
       server.store.away = false;
     });
     for (;;) {
-      const [code, told] = await text('/readyz', { exclude: 'etcd' });
+      const [code, report] = await text('/readyz', { exclude: 'etcd' });
       t.equal(code, 200, 'what is excluded is not asked');
-      t.equal(told, 'ok');
+      t.equal(report, 'ok');
       if ((await call('GET', '/readyz')).code === 500) break;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }

@@ -113,7 +113,7 @@ t.test('random bytes decoded as each type', async (t) => {
     fc.constantFrom(...seeds),
     fc.oneof(
       fc.uint8Array({ maxLength: 400 }),
-      fc.json({ maxDepth: 8 }).map((one) => encoder.encode(one)),
+      fc.json({ maxDepth: 8 }).map((json) => encoder.encode(json)),
     ),
     async ({ path, type }, body) => {
       await send(server, {

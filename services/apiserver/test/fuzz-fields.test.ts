@@ -61,7 +61,7 @@ const sampleOf = (kind: (typeof kinds)[number]) => {
 };
 
 let kept = 0;
-for (const kind of kinds.filter((one) => one.kind !== 'Namespace')) {
+for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) {
   t.test(`${groupVersionOf(kind)} ${kind.kind}: create, get and update keep every field`, async (t) => {
     const path = objectPath(kind, kind.namespaced ? 'default' : undefined);
     const sample = sampleOf(kind);
@@ -91,7 +91,7 @@ for (const kind of kinds.filter((one) => one.kind !== 'Namespace')) {
       const ignored = [...(decided[kind.kind] ?? []), ...replaced];
       for (const answer of [made, got, put, again]) {
         const gone = lost(fields, answer.json, '').filter(
-          (one) => !ignored.some((field) => one.startsWith(field)),
+          (loss) => !ignored.some((field) => loss.startsWith(field)),
         );
         if (gone.length > 0) throw new Error(gone.join('\n'));
       }
@@ -104,7 +104,7 @@ for (const kind of kinds.filter((one) => one.kind !== 'Namespace')) {
       const { object: wanted } = decodeQuietly(kind, body);
       if (wanted === undefined) return;
       const through = decodeObject(kind, decodeProtobuf(encodeProtobuf(wanted))).object;
-      const gone = lost(wanted, through, '').filter((one) => !/: (""|0|false) became undefined$/.test(one));
+      const gone = lost(wanted, through, '').filter((loss) => !/: (""|0|false) became undefined$/.test(loss));
       if (gone.length > 0) throw new Error(gone.join('\n'));
     };
     same(sampleOf(kind));

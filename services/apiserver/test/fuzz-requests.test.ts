@@ -180,7 +180,7 @@ const segment = fc.oneof(
     '',
   ),
   fc.constantFrom('%2f', '%', '%zz', '..', '.', '%00', 'é', 'x'.repeat(300)),
-  text.map((one) => one.replaceAll('/', '')),
+  text.map((segment) => segment.replaceAll('/', '')),
 );
 const known = fc.constantFrom(
   '/api/v1/configmaps',
@@ -240,7 +240,7 @@ t.test('requests with any method, path and body', async (t) => {
   const body = fc.oneof(
     fc.constant(new Uint8Array(0)),
     fc.uint8Array({ maxLength: 60 }),
-    fc.json().map((one) => new TextEncoder().encode(one)),
+    fc.json().map((json) => new TextEncoder().encode(json)),
   );
   const property = fc.asyncProperty(
     method,

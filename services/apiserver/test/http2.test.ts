@@ -119,7 +119,7 @@ t.test('HTTP/2', async (t) => {
         response.write('a part', () => response.destroy());
         return;
       }
-      const twice = (name: string, one: string, other: string) => [name, one, name, other];
+      const twice = (name: string, first: string, other: string) => [name, first, name, other];
       const options = twice('x-content-type-options', 'nosniff', 'nosniff');
       response.writeHead(200, [...options, ...twice('set-cookie', 'a=1', 'b=2')]).end();
     });

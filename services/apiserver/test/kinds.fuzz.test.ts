@@ -39,7 +39,7 @@ t.test(
       if (gone.code !== 200) throw new Error(`not deleted: ${gone.text}`);
     };
 
-    for (const kind of [...kinds, ...viewKinds].filter((one) => one.kind !== 'Namespace')) {
+    for (const kind of [...kinds, ...viewKinds].filter((candidate) => candidate.kind !== 'Namespace')) {
       const property = fc.asyncProperty(fc.gen(), (draw) => tried(kind, object(draw, kind.schema, 0)));
       const { failed, counterexample, errorInstance, seed } = await fc.check(property, {
         numRuns: runsPerKind,

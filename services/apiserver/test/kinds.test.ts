@@ -186,11 +186,12 @@ t.test('every kind', async (t) => {
         await call('GET', collection, { headers: table, query: { labelSelector: 'patched=yes' } })
       ).json;
       if (!isTable(printed)) throw new Error('no table');
-      const columns = printed.columnDefinitions.map((one) => ({
-        ...one,
-        name: one.name.replaceAll(' ', '-'),
+      const columns = printed.columnDefinitions.map((column) => ({
+        ...column,
+        name: column.name.replaceAll(' ', '-'),
       }));
-      const of = (wide: boolean) => columns.filter((one) => one.priority > 0 === wide).map((one) => one.name);
+      const of = (wide: boolean) =>
+        columns.filter((column) => column.priority > 0 === wide).map((column) => column.name);
       const text = [of(false).join(' '), of(true).join(' ')].filter((part) => part !== '').join(' | ');
       t.equal(text, headers[kind.kind]);
       for (const cell of printed.rows[0]?.cells ?? [undefined])

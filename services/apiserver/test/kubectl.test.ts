@@ -17,7 +17,7 @@ function findKubectls(): string[] {
   const fromEnvironment = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
   const folders = [...fromEnvironment, '/usr/lib/google-cloud-sdk/bin', '/usr/local/bin'];
   const found = new Set<string>();
-  for (const folder of folders.filter((one) => one !== '' && existsSync(one))) {
+  for (const folder of folders.filter((path) => path !== '' && existsSync(path))) {
     for (const name of readdirSync(folder)) {
       if (!/^kubectl(\.\d+\.\d+)?$/.test(name)) continue;
       const path = realpathSync(join(folder, name));

@@ -71,5 +71,5 @@ function checkKeys(operations: readonly Operation[]): Written {
 }
 
 function has(keys: readonly Uint8Array[], key: Uint8Array): boolean {
-  return keys.some((one) => Buffer.compare(one, key) === 0);
+  return keys.some((candidate) => Buffer.compare(candidate, key) === 0);
 }

@@ -6,7 +6,7 @@ const node = (name: string): UserInfo => ({
   name: `system:node:${name}`,
   groups: ['system:nodes', 'system:authenticated'],
 });
-const one = { user: node('node-1') };
+const asNode1 = { user: node('node-1') };
 const two = { user: node('node-2') };
 const merge = { 'content-type': 'application/merge-patch+json' };
 
@@ -17,19 +17,22 @@ t.test('a kubelet may write its own objects only', async (t) => {
   const { call } = server;
   const pods = '/api/v1/namespaces/default/pods';
   const message = async (answer: ReturnType<typeof call>) => (await answer).at('message');
-  const registered = await call('POST', '/api/v1/nodes', { ...one, body: { metadata: { name: 'node-1' } } });
+  const registered = await call('POST', '/api/v1/nodes', {
+    ...asNode1,
+    body: { metadata: { name: 'node-1' } },
+  });
   const nodeUid = registered.at('metadata.uid');
 
   t.test('a kubelet may create its Node, without role labels and without changing taints', async (t) => {
     t.equal(registered.code, 201);
     const make = (name: string, labels: object = {}) =>
-      message(call('POST', '/api/v1/nodes', { ...one, body: { metadata: { name, labels } } }));
+      message(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
     t.equal(
       await make('node-2'),
       'nodes "node-2" is forbidden: node "node-1" is not allowed to modify node "node-2"',
     );
     const patch = (body: object, path = '/api/v1/nodes/node-1') =>
-      call('PATCH', path, { ...one, headers: merge, body });
+      call('PATCH', path, { ...asNode1, headers: merge, body });
     t.equal((await patch({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code, 200);
     const labels = { 'node-restriction.kubernetes.io/zone': 'a', 'x.k8s.io/y': 'b' };
     t.equal(
@@ -54,7 +57,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('its lease', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
-    const make = (name: string) => call('POST', leases, { ...one, body: { metadata: { name }, spec: {} } });
+    const make = (name: string) =>
+      call('POST', leases, { ...asNode1, body: { metadata: { name }, spec: {} } });
     t.equal((await make('node-1')).code, 201);
     t.match(
       await message(make('node-2')),
@@ -66,9 +70,9 @@ t.test('a kubelet may write its own objects only', async (t) => {
     const body = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } };
     await call('POST', pods, { body });
     await call('POST', `${pods}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-    const status = (who: typeof one, change: object) =>
+    const status = (who: typeof asNode1, change: object) =>
       call('PATCH', `${pods}/p/status`, { ...who, headers: merge, body: change });
-    t.equal((await status(one, { status: { phase: 'Running' } })).code, 200);
+    t.equal((await status(asNode1, { status: { phase: 'Running' } })).code, 200);
     t.equal(
       await message(status(two, { status: { phase: 'Failed' } })),
       'pods "p" is forbidden: node "node-2" can only update pod status for pods with spec.nodeName set to itself',
@@ -78,14 +82,17 @@ t.test('a kubelet may write its own objects only', async (t) => {
       'pods "p" is forbidden: node "node-2" can only delete pods with spec.nodeName set to itself',
     );
     t.equal((await call('POST', `${pods}/p/eviction`, { ...two, body: {} })).code, 403);
-    t.equal((await call('DELETE', `${pods}/p`, { ...one, query: { gracePeriodSeconds: '0' } })).code, 200);
+    t.equal(
+      (await call('DELETE', `${pods}/p`, { ...asNode1, query: { gracePeriodSeconds: '0' } })).code,
+      200,
+    );
   });
 
   t.test('invalid mirror pods', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
     const make = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', pods, {
-        ...one,
+        ...asNode1,
         body: {
           metadata: {
             name: 'static',
@@ -149,7 +156,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     const ask = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
-      return call('POST', `${accounts}/runner/token`, { ...one, body });
+      return call('POST', `${accounts}/runner/token`, { ...asNode1, body });
     };
     await eventually('the pods are known', async () => (await ask({ name: 'here', uid: here })).code === 201);
     const table: readonly (readonly [object | undefined, string])[] = [
@@ -174,7 +181,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
     t.equal((await ask(own, ['vault', 'elsewhere'])).code, 403);
     t.match(
-      await message(call('POST', `${accounts}/other/token`, { ...one, body: { spec: {} } })),
+      await message(call('POST', `${accounts}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,
     );
   });

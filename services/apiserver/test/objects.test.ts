@@ -58,7 +58,7 @@ t.test('objects', async (t) => {
     const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
     const wanted = before.at('metadata.resourceVersion');
     t.same(
-      [put, patched].map((one) => one.at('metadata.resourceVersion')),
+      [put, patched].map((answer) => answer.at('metadata.resourceVersion')),
       [wanted, wanted],
     );
   });

@@ -162,9 +162,11 @@ async function* frames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
     while (rest.length >= 4 && rest.length >= 4 + rest.readUInt32BE(0)) {
       const size = rest.readUInt32BE(0);
       const fields = new Map(
-        [...rawFields(rest.subarray(4, 4 + size))].map((one) => [one.number, one.value]),
+        [...rawFields(rest.subarray(4, 4 + size))].map((field) => [field.number, field.value]),
       );
-      const object = new Map([...rawFields(bytesIn(fields.get(2)))].map((one) => [one.number, one.value]));
+      const object = new Map(
+        [...rawFields(bytesIn(fields.get(2)))].map((field) => [field.number, field.value]),
+      );
       yield {
         type: Buffer.from(bytesIn(fields.get(1))).toString(),
         object: decodeProtobuf(bytesIn(object.get(1))),
@@ -249,8 +251,8 @@ t.test('a server answers in protobuf', async (t) => {
 
   await t.test('metadata alone', async (t) => {
     await call('POST', maps, { body: body('meta', { big: 'x'.repeat(100) }) });
-    const one = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${asMetadata}` } });
-    const object = decodeProtobuf(one.bytes);
+    const single = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${asMetadata}` } });
+    const object = decodeProtobuf(single.bytes);
     t.same([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
     t.notOk('data' in object);
@@ -379,16 +381,16 @@ t.test('a server answers in protobuf', async (t) => {
 
 /** Decodes the parts of a list. */
 function listed(body: Uint8Array, itemsAt = 2) {
-  const unknown = new Map([...rawFields(body.subarray(4))].map((one) => [one.number, one.value]));
-  const typeMeta = [...rawFields(bytesIn(unknown.get(1)))].map((one) =>
-    Buffer.from(bytesIn(one.value)).toString(),
+  const unknown = new Map([...rawFields(body.subarray(4))].map((field) => [field.number, field.value]));
+  const typeMeta = [...rawFields(bytesIn(unknown.get(1)))].map((field) =>
+    Buffer.from(bytesIn(field.value)).toString(),
   );
   const fields = [...rawFields(bytesIn(unknown.get(2)))];
-  const metadata = fields.find((one) => one.number === 3 - itemsAt)?.value;
-  const version = [...rawFields(bytesIn(metadata))].find((one) => one.number === 2)?.value;
+  const metadata = fields.find((field) => field.number === 3 - itemsAt)?.value;
+  const version = [...rawFields(bytesIn(metadata))].find((field) => field.number === 2)?.value;
   return {
     typeMeta: { apiVersion: typeMeta[0], kind: typeMeta[1] },
     resourceVersion: Buffer.from(bytesIn(version)).toString(),
-    messages: fields.filter((one) => one.number === itemsAt).map((one) => hex(bytesIn(one.value))),
+    messages: fields.filter((field) => field.number === itemsAt).map((field) => hex(bytesIn(field.value))),
   };
 }

@@ -93,7 +93,7 @@ function fieldsOf(key: string): Map<string, string> {
 
 function find(type: string, scope: string): string | undefined {
   return [scope, 'meta/v1', 'core/v1']
-    .map((one) => `${one}.${type}`)
+    .map((scope) => `${scope}.${type}`)
     .find((key) => messages[key] !== undefined);
 }
 

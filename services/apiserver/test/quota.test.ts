@@ -26,11 +26,11 @@ async function quota(
   const made = await server.call('POST', path, { body: { metadata: { name }, spec } });
   const status = { hard: pick(spec, 'hard'), used };
   await server.call('PUT', `${path}/${name}/status`, { body: { ...(made.json as object), status } });
-  for (const one of servers)
+  for (const server of servers)
     await eventually('the quota is heard of', async () => {
       const body = pod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
-      const probe = await one.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
-      const { code } = await one.call('GET', `${path}/${name}`, { query: { resourceVersion: '0' } });
+      const probe = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
+      const { code } = await server.call('GET', `${path}/${name}`, { query: { resourceVersion: '0' } });
       return (
         code === 200 && probe.at('message') !== `pods "probe" is forbidden: status unknown for quota: ${name}`
       );
@@ -114,10 +114,10 @@ t.test('the texts of quotas, and the charged resources', async (t) => {
 t.test('scopes', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const one = { hard: { pods: '1' } };
+  const onePod = { hard: { pods: '1' } };
   const matchExpressions = [{ scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] }];
-  await quota([server], 'short', { ...one, scopes: ['Terminating'] }, { pods: '1' });
-  await quota([server], 'critical', { ...one, scopeSelector: { matchExpressions } }, { pods: '1' });
+  await quota([server], 'short', { ...onePod, scopes: ['Terminating'] }, { pods: '1' });
+  await quota([server], 'critical', { ...onePod, scopeSelector: { matchExpressions } }, { pods: '1' });
   const post = async (body: object) => {
     const answer = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
     return answer.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(answer.at('message')))?.[1];
@@ -165,7 +165,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   t.equal(
     codes.filter((code) => code === 403).length,
     40,
-    failed(answers.find((one) => one.code !== 201) ?? (answers[0] as Answer)),
+    failed(answers.find((answer) => answer.code !== 201) ?? (answers[0] as Answer)),
   );
   const items = (await first.call('GET', podsPath)).at('items');
   t.equal(Array.isArray(items) ? items.length : 0, 20);

@@ -381,8 +381,10 @@ t.test('reading', async (t) => {
       items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'c1' } }],
     });
     t.notMatch(partial.text, '"data"');
-    const one = await call('GET', `${path}/c1`, { headers: { accept: partialOf('PartialObjectMetadata') } });
-    t.match(one.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
+    const single = await call('GET', `${path}/c1`, {
+      headers: { accept: partialOf('PartialObjectMetadata') },
+    });
+    t.match(single.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
     const preferred = await call('GET', path, {
       headers: { accept: 'application/json;q=0.5, application/yaml' },
     });

@@ -316,7 +316,7 @@ t.test(
     const names = new Set(bootstrapRoles.map((role) => role.metadata.name));
     for (const { metadata, roleRef } of bootstrapBindings) t.ok(names.has(roleRef.name), metadata.name);
     for (const name of ['admin', 'edit', 'view']) {
-      const role = bootstrapRoles.find((one) => one.metadata.name === name);
+      const role = bootstrapRoles.find((candidate) => candidate.metadata.name === name);
       if (role === undefined) throw new Error(`no role ${name}`);
       t.ok((role.rules ?? []).length > 10, name);
       t.same(role.rules, aggregatedRules(role, bootstrapRoles), name);

@@ -58,10 +58,10 @@ class Client {
       if (found !== undefined) return found;
       await world.timers.sleep(10);
     }
-    throw new Error(`not said: ${JSON.stringify(this.frames)}`);
+    throw new Error(`not received: ${JSON.stringify(this.frames)}`);
   }
 
-  said(stream: number): string {
+  received(stream: number): string {
     const parts = this.frames.flatMap((frame) =>
       frame.type === 'data' && frame.stream === stream ? [frame.payload] : [],
     );
@@ -124,13 +124,13 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
   t.equal((block[1] ?? 0) & 0x20, 0x20);
   t.equal(block.readUInt32BE(2), 0xe3c6a7c2);
   t.same([...(await new HeaderCodec().decode(block))], [['streamtype', 'error']]);
-  const [one, other] = [new HeaderCodec(), new HeaderCodec()];
+  const [sender, receiver] = [new HeaderCodec(), new HeaderCodec()];
   for (const value of ['80', '8080', '443'])
-    t.same([...(await other.decode(await one.encode(new Map([['port', value]]))))], [['port', value]]);
-  const bomb = await one
+    t.same([...(await receiver.decode(await sender.encode(new Map([['port', value]]))))], [['port', value]]);
+  const bomb = await sender
     .encode(new Map([['port', 'x'.repeat(1_000_000)]]).set('a', 'b'))
     .catch(() => bytes('-'));
-  await t.rejects(other.decode(bomb), SpdyError);
+  await t.rejects(receiver.decode(bomb), SpdyError);
   await t.rejects(new HeaderCodec().decode(bytes('not zlib')), SpdyError);
 });
 
@@ -146,7 +146,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   const served = commandOverSpdy(world, client.transport, { type: 'command', wanted, stream, close });
   await client.open(1, { streamtype: 'error' }, true);
   await client.open(3, { streamtype: 'stdin' });
-  t.equal(client.said(5), '', 'nothing is said before every stream is there');
+  t.equal(client.received(5), '', 'nothing is sent before every stream is open');
   await client.open(5, { streamtype: 'stdout' });
   await client.open(7, { streamType: 'stderr' });
   client.say(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
@@ -158,9 +158,9 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   incoming.put({ head: { channel: channels.error }, payload: bytes('{"status":"Success"}') });
   incoming.end();
   for (const id of [1, 5, 7]) await client.ended(id);
-  t.equal(client.said(5), 'early out');
-  t.equal(client.said(7), 'err');
-  t.equal(client.said(1), '{"status":"Success"}');
+  t.equal(client.received(5), 'early out');
+  t.equal(client.received(7), 'err');
+  t.equal(client.received(1), '{"status":"Success"}');
   await served;
   t.ok(client.closed);
   t.ok(closed > 0);
@@ -176,7 +176,7 @@ t.test('the end of a kubelet is reported on the error stream', async (t) => {
   await client.open(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
   await client.ended(1);
-  t.match(client.said(1), /"status":"Failure".*the connection closed/);
+  t.match(client.received(1), /"status":"Failure".*the connection closed/);
   await served;
 });
 
@@ -201,7 +201,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   if (first === undefined || second === undefined) throw new Error('not dialled');
   second.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.ended(7);
-  t.match(client.said(5), /error forwarding port 81: connection refused/);
+  t.match(client.received(5), /error forwarding port 81: connection refused/);
   client.say(dataFrames(3, bytes('ask')), finFrame(3));
   t.match(await first.sent.next(), { value: { payload: bytes('ask') } });
   t.equal((await first.sent.next()).done, true, 'its half is ended, and the answer still comes');
@@ -209,8 +209,8 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   first.incoming.put({ head: null, payload: bytes('answer') });
   first.incoming.end();
   await client.ended(3);
-  t.equal(client.said(3), 'answer');
-  t.equal(client.said(1), '');
+  t.equal(client.received(3), 'answer');
+  t.equal(client.received(1), '');
   client.up.end();
   await served;
   t.ok(closed);

@@ -149,19 +149,19 @@ function canonical(value: unknown): unknown {
 /** Returns all events of a watch up to the revision `through`, sorted by revision and key. */
 async function eventsOf(store: Store, request: WatchRequest, through: number): Promise<string> {
   const watch = store.watch(request);
-  const told: WatchResponse['events'][number][] = [];
+  const received: WatchResponse['events'][number][] = [];
   const asking = setInterval(() => watch.requestProgress(), 20);
   try {
     for await (const { header, events } of watch) {
-      told.push(...events);
+      received.push(...events);
       if (header.revision >= through) break;
     }
   } finally {
     clearInterval(asking);
     watch.close();
   }
-  told.sort((a, b) => a.kv.modRevision - b.kv.modRevision || compareKeys(a.kv.key, b.kv.key));
-  return plain(told);
+  received.sort((a, b) => a.kv.modRevision - b.kv.modRevision || compareKeys(a.kv.key, b.kv.key));
+  return plain(received);
 }
 
 t.test('the memory store gives the same responses as etcd', async (t) => {

@@ -31,9 +31,9 @@ t.test('the surface', async (t) => {
       preferredVersion: { groupVersion: 'autoscaling/v2' },
     });
     t.match((await call('GET', '/apis/autoscaling')).at('preferredVersion.version'), 'v2');
-    for (const one of [...groupVersions(), metricsGroupVersion]) {
-      const groupVersion = groupVersionOf(one);
-      const path = one.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+    for (const served of [...groupVersions(), metricsGroupVersion]) {
+      const groupVersion = groupVersionOf(served);
+      const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of list((await call('GET', path)).at('resources')))
         plain.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
     }
@@ -61,15 +61,15 @@ t.test('the surface', async (t) => {
 
   t.test('OpenAPI has every group and version, with descriptions and enums', async (t) => {
     const { json } = await call('GET', '/openapi/v3');
-    for (const one of groupVersions()) {
-      const groupVersion = groupVersionOf(one);
-      const name = one.group === '' ? `api/${groupVersion}` : `apis/${groupVersion}`;
+    for (const served of groupVersions()) {
+      const groupVersion = groupVersionOf(served);
+      const name = served.group === '' ? `api/${groupVersion}` : `apis/${groupVersion}`;
       const paths = pick(json, 'paths');
       const url = String(Reflect.get(Object(Reflect.get(Object(paths), name)), 'serverRelativeURL'));
       const [path = '', hash = ''] = url.split('?hash=');
       const document = await call('GET', path, { query: { hash } });
       const schemas = pick(document.json, 'components.schemas');
-      for (const kind of one.kinds.filter((each) => !reviewKinds.includes(each))) {
+      for (const kind of served.kinds.filter((each) => !reviewKinds.includes(each))) {
         const schema: unknown = Reflect.get(Object(schemas), kind.schema);
         t.match(pick(schema, 'description'), /\.$/, kind.kind);
       }

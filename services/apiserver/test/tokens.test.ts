@@ -366,18 +366,18 @@ t.test('tokens of service accounts', async (t) => {
 
 t.test('apiservers accept tokens of each other, and those of a previous key', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const one = await readyServer(store, 'apiserver-0');
-  t.teardown(() => one.stop());
+  const first = await readyServer(store, 'apiserver-0');
+  t.teardown(() => first.stop());
   const keyPem = generateSigningKeyPem();
-  const former = String(one.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
-  const rotated = { ...one.tokens, keys: serviceAccountKeys(keyPem, former) };
+  const former = String(first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
+  const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, former) };
   const two = await readyServer(store, 'apiserver-1', rotated);
   t.teardown(() => two.stop());
-  await account(one, 'robot');
-  const [ofOne, ofTwo] = [await tokenOf(one, 'robot'), await tokenOf(two, 'robot')];
+  await account(first, 'robot');
+  const [ofOne, ofTwo] = [await tokenOf(first, 'robot'), await tokenOf(two, 'robot')];
   t.equal((await whoami(two, ofOne)).code, 201, 'its key is accepted still');
   t.equal((await whoami(two, ofTwo)).code, 201);
-  t.equal((await whoami(one, ofTwo)).code, 401, 'one that was not told the new key does not take it');
+  t.equal((await whoami(first, ofTwo)).code, 401, 'one that was not told the new key does not take it');
 });
 
 t.test('a cluster may use RSA keys', async (t) => {
@@ -450,8 +450,8 @@ t.test('a token is not passed on beyond the transport', async (t) => {
   );
   t.equal(heard.code, 200);
   t.equal(seen[0]?.headers['x-other'], 'shown');
-  const { signal: _signal, ...told } = seen[0] ?? {};
-  t.notMatch(JSON.stringify(told), /very-secret/);
+  const { signal: _signal, ...sent } = seen[0] ?? {};
+  t.notMatch(JSON.stringify(sent), /very-secret/);
 });
 
 t.test('certificates are tried first, then tokens, then the anonymous user', async (t) => {

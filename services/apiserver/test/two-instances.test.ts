@@ -17,14 +17,14 @@ t.test('two instances', async (t) => {
   t.teardown(() => second.stop());
   const both = [first, second];
   const other = (at: number) => both[(at + 1) % 2] ?? first;
-  const one = (at: number) => both[at % 2] ?? first;
+  const writer = (at: number) => both[at % 2] ?? first;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and counted at the other',
     async (t) => {
       for (let at = 0; at < 20; at += 1) {
         const name = `w${at}`;
-        const made = await one(at).call('POST', configMaps, {
+        const made = await writer(at).call('POST', configMaps, {
           body: { metadata: { name, labels: { at: `${at}` } } },
         });
         t.equal(made.code, 201);
@@ -38,7 +38,7 @@ t.test('two instances', async (t) => {
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(made.at('metadata.resourceVersion')));
-        await one(at).call('DELETE', `${configMaps}/${name}`);
+        await writer(at).call('DELETE', `${configMaps}/${name}`);
         t.equal((await other(at).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
           items(await other(at).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
@@ -63,7 +63,7 @@ t.test('two instances', async (t) => {
   t.test('names are generated once', async (t) => {
     const made = await Promise.all(
       Array.from({ length: 100 }, (_, at) =>
-        one(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
+        writer(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
     t.same(new Set(made.map(({ code }) => code)), new Set([201]));
@@ -74,7 +74,7 @@ t.test('two instances', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const made = await Promise.all(
       Array.from({ length: 40 }, (_, at) =>
-        one(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
+        writer(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
       ),
     );
     t.same(new Set(made.map(({ code }) => code)), new Set([201]));
@@ -85,7 +85,7 @@ t.test('two instances', async (t) => {
     const wanted = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, at) =>
-        one(at).call('POST', services, { body: { metadata: { name: `r${at}` }, spec: wanted } }),
+        writer(at).call('POST', services, { body: { metadata: { name: `r${at}` }, spec: wanted } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);
@@ -97,7 +97,7 @@ t.test('two instances', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, at) =>
-        one(at).call('PATCH', `${configMaps}/counter`, {
+        writer(at).call('PATCH', `${configMaps}/counter`, {
           body: { data: { [`k${at}`]: 'v' } },
           headers: merge,
         }),

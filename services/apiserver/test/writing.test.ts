@@ -193,7 +193,10 @@ t.test('writing', async (t) => {
     const now = await call('GET', `${path}/d`);
     t.equal(now.at('metadata.generation'), 2);
     const fields = now.at('metadata.managedFields');
-    const writers = (Array.isArray(fields) ? fields : []).map((one) => [one.manager, one.subresource ?? '']);
+    const writers = (Array.isArray(fields) ? fields : []).map((entry) => [
+      entry.manager,
+      entry.subresource ?? '',
+    ]);
     t.ok(writers.some(([manager, sub]) => manager === 'controller' && sub === 'status'));
     t.ok(writers.some(([, sub]) => sub === 'scale'));
     t.match(
@@ -319,5 +322,5 @@ t.test('if a generated name exists, another one is generated', async (t) => {
       server.call('POST', maps, { body: { metadata: { generateName: 'g-' } } }),
     ),
   );
-  t.equal(new Set(made.map((one) => one.at('metadata.name'))).size, 20);
+  t.equal(new Set(made.map((answer) => answer.at('metadata.name'))).size, 20);
 });

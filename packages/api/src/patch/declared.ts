@@ -19,8 +19,10 @@ export function undeclaredText(
     kind.custom === undefined && isObject(intent)
       ? undeclaredFields(kind.schema, intent)
       : unknownFields.map((field) => `.${field}`);
-  const said = fields.map((field) => `${field}: field not declared in schema`);
-  return said.length === 1 ? said.join('') : `errors:\n${said.map((one) => `  ${one}`).join('\n')}`;
+  const messages = fields.map((field) => `${field}: field not declared in schema`);
+  return messages.length === 1
+    ? messages.join('')
+    : `errors:\n${messages.map((message) => `  ${message}`).join('\n')}`;
 }
 
 /** Returns the paths of fields that the type does not declare, such as `.spec.containers[name="a"].bogus`. */

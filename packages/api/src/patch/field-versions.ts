@@ -81,7 +81,7 @@ export function abandonedFields(
     const [whole = merged] = converted(versions, [merged], { from: kind, to });
     const [rest = left] = converted(versions, [left], { from, to });
     const owned = owners
-      .filter((one) => kindOf(one) === to)
+      .filter((owner) => kindOf(owner) === to)
       .reduce((all, { set }) => union(all, set), emptySet);
     const gone = difference(fieldsOf(to.schema, whole), union(fieldsOf(to.schema, rest), owned));
     if (to === kind) return gone;

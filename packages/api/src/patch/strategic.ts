@@ -124,7 +124,7 @@ function mergeList(
     items.filter((item) => item.$patch === 'delete'),
     mergeKey,
   );
-  const live = current.filter((one) => !(isObject(one) && inGone(one) >= 0));
+  const live = current.filter((element) => !(isObject(element) && inGone(element) >= 0));
   const inLive = positionsIn(live, mergeKey);
   const inPatch = positionsIn(plain, mergeKey);
   const result = [...live];
@@ -216,7 +216,7 @@ function withoutDirectives(value: JsonObject): JsonObject {
       isObject(item)
         ? withoutDirectives(item)
         : Array.isArray(item)
-          ? item.map((one) => (isObject(one) ? withoutDirectives(one) : one))
+          ? item.map((element) => (isObject(element) ? withoutDirectives(element) : element))
           : item,
     ]),
   );

@@ -35,14 +35,14 @@ export function rulesOf(typeName: string): Required<TypeRules> {
   if (known !== undefined) return known;
   const own = tables[shortType(typeName)];
   const fields = [...objectType(typeName).values()];
-  const told = {
+  const imported = {
     defaults: fields.flatMap(({ name, fallback }) =>
       fallback === undefined ? [] : [[name, fallback] as const],
     ),
     enums: fields.flatMap(({ name, values }) => (values.length === 0 ? [] : [[name, values] as const])),
   };
   const rules = {
-    defaults: { ...Object.fromEntries(told.defaults), ...own?.defaults },
+    defaults: { ...Object.fromEntries(imported.defaults), ...own?.defaults },
     required: [
       ...fields
         .filter(({ required, type }) => required && type.is === 'scalar' && type.scalar === 'string')
@@ -50,7 +50,7 @@ export function rulesOf(typeName: string): Required<TypeRules> {
         .filter((name) => own?.optional?.includes(name) !== true),
       ...(own?.required ?? []),
     ],
-    enums: { ...Object.fromEntries(told.enums), ...own?.enums },
+    enums: { ...Object.fromEntries(imported.enums), ...own?.enums },
     ranges: own?.ranges ?? {},
     formats: own?.formats ?? {},
     optional: own?.optional ?? [],

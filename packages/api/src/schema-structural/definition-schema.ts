@@ -93,14 +93,18 @@ function children(schema: Schema, path: string): [Schema, string, boolean][] {
   const items = itemsOf(schema);
   const additional = additionalOf(schema);
   const list = (name: 'allOf' | 'anyOf' | 'oneOf') =>
-    (schema[name] ?? []).map((one, at): [Schema, string, boolean] => [one, `${path}.${name}[${at}]`, false]);
+    (schema[name] ?? []).map((branch, at): [Schema, string, boolean] => [
+      branch,
+      `${path}.${name}[${at}]`,
+      false,
+    ]);
   return [
     ...(items === undefined ? [] : [[items, `${path}.items`, true] as [Schema, string, boolean]]),
     ...(additional === undefined
       ? []
       : [[additional, `${path}.additionalProperties`, true] as [Schema, string, boolean]]),
-    ...propertiesOf(schema).map(([name, one]): [Schema, string, boolean] => [
-      one,
+    ...propertiesOf(schema).map(([name, property]): [Schema, string, boolean] => [
+      property,
       `${path}.properties[${name}]`,
       true,
     ]),
@@ -336,14 +340,14 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
   const skipAnyOf = isIntOrString(schema) && deepEqual(schema.anyOf, intOrStringAnyOf);
   const skipAllOf = isIntOrString(schema) && deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
   if (!skipAnyOf)
-    for (const [at, one] of (schema.anyOf ?? []).entries())
-      errors.push(...nestedErrors(one, `${path}.anyOf[${at}]`));
-  for (const [at, one] of (schema.allOf ?? []).entries()) {
-    const { anyOf: _known, ...rest } = one;
-    errors.push(...nestedErrors(skipAllOf && at === 0 ? rest : one, `${path}.allOf[${at}]`));
+    for (const [at, branch] of (schema.anyOf ?? []).entries())
+      errors.push(...nestedErrors(branch, `${path}.anyOf[${at}]`));
+  for (const [at, branch] of (schema.allOf ?? []).entries()) {
+    const { anyOf: _known, ...rest } = branch;
+    errors.push(...nestedErrors(skipAllOf && at === 0 ? rest : branch, `${path}.allOf[${at}]`));
   }
-  for (const [at, one] of (schema.oneOf ?? []).entries())
-    errors.push(...nestedErrors(one, `${path}.oneOf[${at}]`));
+  for (const [at, branch] of (schema.oneOf ?? []).entries())
+    errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));
   if (schema.not !== undefined) errors.push(...nestedErrors(schema.not, `${path}.not`));
   if ((schema.pattern ?? '') !== '') {
     const why = patternFault(schema.pattern ?? '');
@@ -412,8 +416,8 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
 function completenessErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const nested = (list: readonly Schema[] | undefined, name: string) => {
-    for (const [at, one] of (list ?? []).entries())
-      errors.push(...nestedCompleteness(one, schema, path, `${path}.${name}[${at}]`));
+    for (const [at, branch] of (list ?? []).entries())
+      errors.push(...nestedCompleteness(branch, schema, path, `${path}.${name}[${at}]`));
   };
   nested(schema.allOf, 'allOf');
   nested(schema.anyOf, 'anyOf');
@@ -443,8 +447,8 @@ function nestedCompleteness(
       ),
     );
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
-    for (const [index, one] of (nested[name] ?? []).entries())
-      errors.push(...nestedCompleteness(one, structure, path, `${at}.${name}[${index}]`));
+    for (const [index, branch] of (nested[name] ?? []).entries())
+      errors.push(...nestedCompleteness(branch, structure, path, `${at}.${name}[${index}]`));
   if (nested.not !== undefined) errors.push(...nestedCompleteness(nested.not, structure, path, `${at}.not`));
   return errors;
 }

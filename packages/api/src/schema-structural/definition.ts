@@ -56,7 +56,7 @@ export function definitionErrors(
 
 function sameSchemas(versions: readonly CustomResourceDefinitionVersion[]): boolean {
   const [first] = versions;
-  return versions.every((one) => deepEqual(one.schema, first?.schema));
+  return versions.every((version) => deepEqual(version.schema, first?.schema));
 }
 
 /**

@@ -62,7 +62,7 @@ export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
 export function oldItem(schema: Schema, old: unknown, item: unknown): unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old) || !isObject(item)) return undefined;
   const key = keyText(schema, item);
-  return old.find((one) => isObject(one) && keyText(schema, one) === key);
+  return old.find((oldItem) => isObject(oldItem) && keyText(schema, oldItem) === key);
 }
 
 function keyText(schema: Schema, item: JsonObject): string {

@@ -79,11 +79,11 @@ function checkType(schema: Schema, value: unknown, path: string, { errors }: Res
 }
 
 function typeInvalid(path: string, wanted: string, given: string): FieldError {
-  const told = JSON.stringify(given);
+  const quoted = JSON.stringify(given);
   return {
     reason: 'FieldValueTypeInvalid',
     field: shown(path),
-    message: `Invalid value: ${told}: ${path} in body must be of type ${wanted}: ${told}`,
+    message: `Invalid value: ${quoted}: ${path} in body must be of type ${wanted}: ${quoted}`,
   };
 }
 
@@ -116,14 +116,14 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   // A schema with x-kubernetes-int-or-string checks the type already.
   const anyOf = schema.anyOf ?? [];
   if (anyOf.length > 0) {
-    const tried = anyOf.map((one) => check(one, value, path, undefined));
-    const first = tried.find((one) => one.errors.length === 0);
+    const tried = anyOf.map((branch) => check(branch, value, path, undefined));
+    const first = tried.find((outcome) => outcome.errors.length === 0);
     if (first === undefined) errors.push(composite(path, 'must validate at least one schema (anyOf)'));
     add(result, first ?? nearest(tried));
   }
   if (oneOf.length > 0) {
-    const tried = oneOf.map((one) => check(one, value, path, undefined));
-    const valid = tried.filter((one) => one.errors.length === 0);
+    const tried = oneOf.map((branch) => check(branch, value, path, undefined));
+    const valid = tried.filter((outcome) => outcome.errors.length === 0);
     const [first] = valid;
     if (valid.length !== 1) {
       const many = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
@@ -133,9 +133,9 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     else if (valid.length === 1) add(result, first);
   }
   if (allOf.length > 0) {
-    const tried = allOf.map((one) => check(one, value, path, undefined));
-    for (const one of tried) add(result, one);
-    const wrong = tried.filter((one) => one.errors.length > 0).length;
+    const tried = allOf.map((branch) => check(branch, value, path, undefined));
+    for (const outcome of tried) add(result, outcome);
+    const wrong = tried.filter((outcome) => outcome.errors.length > 0).length;
     const none = wrong === tried.length ? '. None validated' : '';
     if (wrong > 0) errors.push(composite(path, `must validate all the schemas (allOf)${none}`));
   }
@@ -145,7 +145,7 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
 
 function nearest(tried: readonly Result[]): Result {
   return tried.reduce(
-    (best, one) => (one.matches > best.matches ? one : best),
+    (best, outcome) => (outcome.matches > best.matches ? outcome : best),
     tried[0] ?? { errors: [], matches: 0 },
   );
 }
@@ -200,9 +200,9 @@ function checkList(
 
 function checkEnum(schema: Schema, value: unknown, path: string, { errors }: Result): void {
   const values = schema.enum ?? [];
-  if (values.length === 0 || values.some((one) => deepEqual(one, value))) return;
-  const told = values.map((one) => (typeof one === 'string' ? one : jsonText(one)));
-  errors.push(fieldErrors.notSupported(shown(path), value ?? 'null', told));
+  if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
+  const supported = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
+  errors.push(fieldErrors.notSupported(shown(path), value ?? 'null', supported));
 }
 
 function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: Result): void {

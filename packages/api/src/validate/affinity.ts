@@ -25,10 +25,10 @@ export function affinityErrors(affinity: Affinity | undefined, field: string): F
     const here = `${node}.${preferred}[${at}]`;
     errors.push(...weightErrors(weight, here), ...termErrors(preference ?? {}, `${here}.preference`));
   }
-  for (const [name, one] of Object.entries({ podAffinity, podAntiAffinity })) {
-    for (const [at, term] of (one?.[required] ?? []).entries())
+  for (const [name, rules] of Object.entries({ podAffinity, podAntiAffinity })) {
+    for (const [at, term] of (rules?.[required] ?? []).entries())
       errors.push(...podTermErrors(term, `${field}.${name}.${required}[${at}]`));
-    for (const [at, { weight, podAffinityTerm }] of (one?.[preferred] ?? []).entries()) {
+    for (const [at, { weight, podAffinityTerm }] of (rules?.[preferred] ?? []).entries()) {
       const here = `${field}.${name}.${preferred}[${at}]`;
       errors.push(...weightErrors(weight, here));
       errors.push(...podTermErrors(podAffinityTerm ?? { topologyKey: '' }, `${here}.podAffinityTerm`));
@@ -54,8 +54,10 @@ function termErrors(
   field: string,
 ): FieldError[] {
   return [
-    ...matchExpressions.flatMap((one, at) => expressionErrors(one, `${field}.matchExpressions[${at}]`)),
-    ...matchFields.flatMap((one, at) => matchFieldErrors(one, `${field}.matchFields[${at}]`)),
+    ...matchExpressions.flatMap((requirement, at) =>
+      expressionErrors(requirement, `${field}.matchExpressions[${at}]`),
+    ),
+    ...matchFields.flatMap((requirement, at) => matchFieldErrors(requirement, `${field}.matchFields[${at}]`)),
   ];
 }
 
@@ -146,9 +148,9 @@ export function spreadErrors(
   field: string,
 ): FieldError[] {
   const seen = new Set<string>();
-  return (constraints ?? []).flatMap((one, at) => {
+  return (constraints ?? []).flatMap((constraint, at) => {
     const here = `${field}[${at}]`;
-    const { maxSkew = 0, topologyKey = '', whenUnsatisfiable = '', minDomains, labelSelector } = one;
+    const { maxSkew = 0, topologyKey = '', whenUnsatisfiable = '', minDomains, labelSelector } = constraint;
     const errors: FieldError[] = [];
     if (maxSkew <= 0) errors.push(fieldErrors.invalid(`${here}.maxSkew`, maxSkew, notPositive));
     if (topologyKey === '') errors.push(fieldErrors.required(`${here}.topologyKey`, 'can not be empty'));
@@ -163,9 +165,9 @@ export function spreadErrors(
         errors.push(fieldErrors.invalid(`${here}.minDomains`, minDomains, text));
       }
     }
-    errors.push(...oneOf(`${here}.nodeAffinityPolicy`, one.nodeAffinityPolicy, ['Honor', 'Ignore']));
-    errors.push(...oneOf(`${here}.nodeTaintsPolicy`, one.nodeTaintsPolicy, ['Honor', 'Ignore']));
-    errors.push(...labelKeyErrors(one.matchLabelKeys, `${here}.matchLabelKeys`, labelSelector));
+    errors.push(...oneOf(`${here}.nodeAffinityPolicy`, constraint.nodeAffinityPolicy, ['Honor', 'Ignore']));
+    errors.push(...oneOf(`${here}.nodeTaintsPolicy`, constraint.nodeTaintsPolicy, ['Honor', 'Ignore']));
+    errors.push(...labelKeyErrors(constraint.matchLabelKeys, `${here}.matchLabelKeys`, labelSelector));
     return [...errors, ...selectorErrors(labelSelector, `${here}.labelSelector`)];
   });
 }

@@ -43,8 +43,8 @@ export function containerErrors(
       ports.map((port) => port.name),
       (index) => `${field}.ports[${index}].name`,
     ),
-    errorsOfEach(env, (one, index) => envErrors(one, `${field}.env[${index}]`)),
-    errorsOfEach(envFrom, (one, index) => envFromErrors(one, `${field}.envFrom[${index}]`)),
+    errorsOfEach(env, (variable, index) => envErrors(variable, `${field}.env[${index}]`)),
+    errorsOfEach(envFrom, (source, index) => envFromErrors(source, `${field}.envFrom[${index}]`)),
     mountErrors(container.volumeMounts ?? [], `${field}.volumeMounts`, volumes),
     lifecycleErrors(container.lifecycle, `${field}.lifecycle`),
     probeErrors(container.livenessProbe, `${field}.livenessProbe`, { succeedsOnce: true }),
@@ -119,7 +119,7 @@ function envSourceErrors(
 ): FieldError[] {
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = source;
   const given = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter(
-    (one) => one !== undefined,
+    (source) => source !== undefined,
   );
   const errors: FieldError[] = [];
   if (fieldRef !== undefined && (fieldRef.fieldPath ?? '') === '')

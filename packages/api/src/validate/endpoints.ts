@@ -38,10 +38,12 @@ function subsetErrors(subset: EndpointSubset, field: string): FieldError[] {
     ...(addresses.length + notReadyAddresses.length === 0
       ? [fieldErrors.required(field, 'must specify `addresses` or `notReadyAddresses`')]
       : []),
-    ...addresses.flatMap((one, index) => addressErrors(one, `${field}.addresses[${index}]`)),
-    ...notReadyAddresses.flatMap((one, index) => addressErrors(one, `${field}.notReadyAddresses[${index}]`)),
-    ...ports.flatMap((one, index) =>
-      endpointPortErrors(one, `${field}.ports[${index}]`, { isNamed: ports.length > 1 }),
+    ...addresses.flatMap((address, index) => addressErrors(address, `${field}.addresses[${index}]`)),
+    ...notReadyAddresses.flatMap((address, index) =>
+      addressErrors(address, `${field}.notReadyAddresses[${index}]`),
+    ),
+    ...ports.flatMap((port, index) =>
+      endpointPortErrors(port, `${field}.ports[${index}]`, { isNamed: ports.length > 1 }),
     ),
   ];
 }
@@ -81,7 +83,7 @@ export function endpointSliceErrors(slice: EndpointSlice, old: EndpointSlice | u
       : oneOf('addressType', addressType, ['FQDN', 'IPv4', 'IPv6'])),
     ...(endpoints.length > sliceEndpointsMax
       ? [fieldErrors.tooMany('endpoints', endpoints.length, sliceEndpointsMax)]
-      : endpoints.flatMap((one, index) => endpointErrors(one, addressType, `endpoints[${index}]`))),
+      : endpoints.flatMap((endpoint, index) => endpointErrors(endpoint, addressType, `endpoints[${index}]`))),
     ...(ports.length > slicePortsMax
       ? [fieldErrors.tooMany('ports', ports.length, slicePortsMax)]
       : slicePortErrors(ports)),
@@ -99,8 +101,8 @@ function endpointErrors(endpoint: Endpoint, addressType: string, field: string):
         : [];
   return [
     ...count,
-    ...addresses.flatMap((one, index) =>
-      sliceAddressErrors(one, addressType, `${field}.addresses[${index}]`),
+    ...addresses.flatMap((address, index) =>
+      sliceAddressErrors(address, addressType, `${field}.addresses[${index}]`),
     ),
     ...formatErrors('subdomain', `${field}.nodeName`, nodeName),
     ...optionalNameErrors('label', `${field}.hostname`, hostname),

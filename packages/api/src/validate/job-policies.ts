@@ -114,10 +114,10 @@ export function parseIndexes(text: string, completions: number): Interval[] | st
     const [low = '', high, ...more] = part.split('-');
     if (more.length > 0)
       return `the fragment "${part}" violates the requirement that an index interval can have at most two parts separated by '-'`;
-    for (const one of [low, ...(high === undefined ? [] : [high])])
-      if (!/^\d+$/.test(one)) return `cannot convert string to integer for index: "${one}"`;
+    for (const bound of [low, ...(high === undefined ? [] : [high])])
+      if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;
     const [from, to] = [Number(low), Number(high ?? low)];
-    for (const one of [from, to]) if (one >= completions) return `too large index: "${one}"`;
+    for (const index of [from, to]) if (index >= completions) return `too large index: "${index}"`;
     if (from <= last) return `non-increasing order, previous: ${last}, current: ${from}`;
     if (high !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
     intervals.push([from, to]);

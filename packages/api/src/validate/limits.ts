@@ -47,7 +47,7 @@ export function resourceQuotaErrors({ spec }: ResourceQuota): FieldError[] {
     )
       errors.push(fieldErrors.invalid('spec.scopes', scopes, 'unsupported scope applied to resource'));
   }
-  if (pairs.some(([one, other]) => scopes.includes(one) && scopes.includes(other)))
+  if (pairs.some(([first, other]) => scopes.includes(first) && scopes.includes(other)))
     errors.push(fieldErrors.invalid('spec.scopes', scopes, 'conflicting scopes'));
   for (const { scopeName, operator, values = [] } of scopeSelector?.matchExpressions ?? []) {
     const field = 'spec.scopeSelector.matchExpressions';

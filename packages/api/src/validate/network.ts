@@ -119,8 +119,8 @@ export function networkPolicyErrors({ spec }: NetworkPolicy): FieldError[] {
         errors.push(fieldErrors.invalid(here, except, 'must be a strict subset of `cidr`'));
     }
   }
-  for (const { port: one, field } of ports) {
-    const { port, endPort } = one;
+  for (const { port: policyPort, field } of ports) {
+    const { port, endPort } = policyPort;
     if (port !== undefined) errors.push(...portOrNameErrors(`${field}.port`, port));
     if (endPort === undefined) continue;
     if (typeof port !== 'number')

@@ -124,9 +124,9 @@ function ephemeralErrors(spec: PodSpec, field: string): FieldError[] {
   if (ephemeralContainers.length === 0) return [];
   const names = new Set([...containers, ...initContainers].map(({ name }: Container) => name));
   const targets = new Set(containers.map(({ name }) => name));
-  return errorsOfEach(ephemeralContainers, (one: EphemeralContainer, at) => {
+  return errorsOfEach(ephemeralContainers, (container: EphemeralContainer, at) => {
     const here = `${field}.ephemeralContainers[${at}]`;
-    const { name = '', image = '', targetContainerName = '' } = one;
+    const { name = '', image = '', targetContainerName = '' } = container;
     const errors = nameErrors('label', `${here}.name`, name);
     if (name !== '' && names.has(name)) errors.push(fieldErrors.duplicate(`${here}.name`, name));
     names.add(name);
@@ -134,12 +134,12 @@ function ephemeralErrors(spec: PodSpec, field: string): FieldError[] {
     if (targetContainerName !== '' && !targets.has(targetContainerName))
       errors.push(fieldErrors.notFound(`${here}.targetContainerName`, targetContainerName));
     for (const key of notEphemeral) {
-      const value = one[key];
+      const value = container[key];
       const empty = value === undefined || Object.keys(value).length === 0;
       if (!empty)
         errors.push(fieldErrors.forbidden(`${here}.${key}`, 'cannot be set for an Ephemeral Container'));
     }
-    for (const [index, mount] of (one.volumeMounts ?? []).entries())
+    for (const [index, mount] of (container.volumeMounts ?? []).entries())
       if ((mount.subPath ?? '') !== '')
         errors.push(
           fieldErrors.forbidden(

@@ -72,7 +72,7 @@ function narrowedAffinityErrors(spec: PodSpec, old: PodSpec): FieldError[] {
   return errorsOfEach(before, (was, at) => {
     const term = terms[at] ?? {};
     const keeps = (list: 'matchExpressions' | 'matchFields') =>
-      (was[list] ?? []).every((one, index) => deepEqual(one, term[list]?.[index]));
+      (was[list] ?? []).every((requirement, index) => deepEqual(requirement, term[list]?.[index]));
     const wasEmpty = Object.keys(was).length === 0;
     if (wasEmpty ? Object.keys(term).length === 0 : keeps('matchExpressions') && keeps('matchFields'))
       return [];

@@ -59,11 +59,11 @@ function podSpecErrors(spec: PodSpec, field: string): FieldError[] {
       (index) => `${field}.volumes[${index}].name`,
     ),
     containers.length === 0 ? [fieldErrors.required(`${field}.containers`)] : [],
-    errorsOfEach(containers, (one, index) =>
-      containerErrors(one, `${field}.containers[${index}]`, volumeNames),
+    errorsOfEach(containers, (container, index) =>
+      containerErrors(container, `${field}.containers[${index}]`, volumeNames),
     ),
-    errorsOfEach(initContainers, (one, index) =>
-      initContainerErrors(one, `${field}.initContainers[${index}]`, volumeNames),
+    errorsOfEach(initContainers, (container, index) =>
+      initContainerErrors(container, `${field}.initContainers[${index}]`, volumeNames),
     ),
     containerNameErrors(containers, initContainers, field),
     podResourceErrors(spec, `${field}.resources`),
@@ -88,11 +88,11 @@ function podSpecErrors(spec: PodSpec, field: string): FieldError[] {
     podSecurityErrors(spec, `${field}.securityContext`),
     podFieldErrors(spec, field),
     errorsOfEach(['containers', 'initContainers'] as const, (list) =>
-      errorsOfEach(spec[list], (one, index) =>
+      errorsOfEach(spec[list], (container, index) =>
         allErrors(
-          mountRuleErrors(one, `${field}.${list}[${index}]`, spec),
-          sleepErrors(one, `${field}.${list}[${index}].lifecycle`, spec.terminationGracePeriodSeconds),
-          containerSecurityErrors(one, `${field}.${list}[${index}].securityContext`, spec),
+          mountRuleErrors(container, `${field}.${list}[${index}]`, spec),
+          sleepErrors(container, `${field}.${list}[${index}].lifecycle`, spec.terminationGracePeriodSeconds),
+          containerSecurityErrors(container, `${field}.${list}[${index}].securityContext`, spec),
         ),
       ),
     ),

@@ -65,14 +65,14 @@ function malformedAddresses(addresses: readonly string[]): FieldError[] {
 }
 
 /** Whether two states of a Service have the same addresses, families and policy. */
-export function hasSameFamilies(one: Spec, other: Spec): boolean {
+export function hasSameFamilies(spec: Spec, other: Spec): boolean {
   const view = ({ clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy }: Spec) => [
     clusterIP,
     clusterIPs,
     ipFamilies,
     ipFamilyPolicy,
   ];
-  return deepEqual(view(one), view(other));
+  return deepEqual(view(spec), view(other));
 }
 
 /** A Service of type ExternalName is only a DNS name, so it has no addresses. */

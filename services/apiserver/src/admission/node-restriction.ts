@@ -148,7 +148,7 @@ function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Ref
   const uid = graph.node(node)?.metadata.uid;
   if (uid === undefined) throw statusErrors.notFound(nodeKind, node);
   if (owner.uid !== uid) throw refuse(`node ${node} UID mismatch: expected ${owner.uid} got ${uid}`);
-  const named = namedBy(pod).map((one) => one.split('/')[0]);
+  const named = namedBy(pod).map((reference) => reference.split('/')[0]);
   const texts = [
     ['serviceaccounts', 'a service account'],
     ['secrets', 'secrets'],
@@ -179,7 +179,7 @@ function restrictOwnNode(node: string, write: NodeWrite, refuse: Refuse): void {
     throw refuse(`node "${node}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
   if (forbidden.length > 0) throw refuse(`is not allowed to modify labels: ${forbidden.join(', ')}`);
-  const owners = (one: Node) => one.metadata.ownerReferences ?? [];
+  const owners = (version: Node) => version.metadata.ownerReferences ?? [];
   if (!deepEqual(owners(next), owners(old)))
     throw refuse(`node "${node}" is not allowed to modify ownerReferences`);
 }
@@ -193,7 +193,7 @@ function forbiddenLabels(next: Labels, old: Labels): string[] {
 
 function isForbiddenLabel(key: string): boolean {
   const domain = key.includes('/') ? key.slice(0, key.indexOf('/')) : '';
-  const within = (one: string) => domain === one || domain.endsWith(`.${one}`);
+  const within = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
   if (within(restrictedLabels)) return true;
   if (!within('kubernetes.io') && !within('k8s.io')) return false;
   return !kubeletLabels.has(key) && !kubeletLabelDomains.some(within);
@@ -201,8 +201,8 @@ function isForbiddenLabel(key: string): boolean {
 
 function restrictClaim(node: string, write: NodeWrite, refuse: Refuse): void {
   if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
-  const comparable = (one: KubeObject) => {
-    const { metadata, status, ...rest } = one as PersistentVolumeClaim;
+  const comparable = (claim: KubeObject) => {
+    const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
     const { managedFields: _managed, resourceVersion: _version, ...identity } = metadata;
     const {
       capacity: _c,

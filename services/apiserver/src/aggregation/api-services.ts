@@ -161,12 +161,13 @@ export class ApiServices {
     );
     const own = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
     const isBefore = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
-    const isPreferred = (one: (typeof remote)[number]) => one.groupPriorityMinimum > customPriority.group;
+    const isPreferred = (groupVersion: (typeof remote)[number]) =>
+      groupVersion.groupPriorityMinimum > customPriority.group;
     return [
       ...own.filter(isBefore),
       ...remote.filter(isPreferred),
-      ...own.filter((one) => !isBefore(one)),
-      ...remote.filter((one) => !isPreferred(one)),
+      ...own.filter((groupVersion) => !isBefore(groupVersion)),
+      ...remote.filter((groupVersion) => !isPreferred(groupVersion)),
     ];
   }
 
@@ -329,7 +330,7 @@ export class ApiServices {
     await cache.waitFor(0);
     const known = new Set(cache.all().map(({ object }) => object.metadata.name));
     const missing = localServices(custom.groupVersions()).filter(({ metadata }) => !known.has(metadata.name));
-    const creations = missing.map((one) => registry.create(scope, apiServiceKind, '', one));
+    const creations = missing.map((apiService) => registry.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isOurs = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';

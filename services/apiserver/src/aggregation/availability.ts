@@ -36,7 +36,7 @@ export function serviceFault(
   const fault = (reason: string, message: string): Availability => ({ status: 'False', reason, message });
   if (service === undefined) return fault('ServiceNotFound', `${where} is not present`);
   if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined;
-  const wanted = (service.spec?.ports ?? []).find((one) => one.port === port);
+  const wanted = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
   if (wanted === undefined) return fault('ServicePortError', `${where} is not listening on port ${port}`);
   if (slices.length === 0) return fault('EndpointsNotFound', `cannot find endpointslices for ${where}`);
   const portName = wanted.name ?? '';

@@ -83,7 +83,7 @@ export function authenticationData(
     JSON.stringify([...new Set([...listIn(existing[key]), value])]);
   const certificates = (key: string, pem: string) => {
     const all = [...blocksIn(existing[key] ?? ''), ...blocksIn(pem)];
-    return [...new Set(all)].filter((one) => isValidAt(one, nowMs)).join('');
+    return [...new Set(all)].filter((certificate) => isValidAt(certificate, nowMs)).join('');
   };
   return {
     'client-ca-file': certificates('client-ca-file', clientCaPem),

@@ -17,29 +17,35 @@ export function resourcesOf(
     return undefined;
   const found = new Map<string, DiscoveredResource>();
   const all = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
-  const responseKind = (one: Record<string, unknown>) => ({
-    group: textOf(one.group) || group,
-    version: textOf(one.version) || version,
-    kind: textOf(one.kind),
+  const responseKind = (reported: Record<string, unknown>) => ({
+    group: textOf(reported.group) || group,
+    version: textOf(reported.version) || version,
+    kind: textOf(reported.kind),
   });
-  const scope = (one: Record<string, unknown>) => (one.namespaced === true ? 'Namespaced' : 'Cluster');
+  const scope = (reported: Record<string, unknown>) =>
+    reported.namespaced === true ? 'Namespaced' : 'Cluster';
   const isSubresource = ({ name }: Record<string, unknown>) => textOf(name).includes('/');
-  for (const one of all.filter((resource) => !isSubresource(resource)))
-    found.set(textOf(one.name), {
-      resource: textOf(one.name),
-      responseKind: responseKind(one),
-      scope: scope(one),
-      singularResource: textOf(one.singularName),
-      verbs: one.verbs ?? [],
-      ...(one.shortNames === undefined ? {} : { shortNames: one.shortNames }),
-      ...(one.categories === undefined ? {} : { categories: one.categories }),
+  for (const reported of all.filter((resource) => !isSubresource(resource)))
+    found.set(textOf(reported.name), {
+      resource: textOf(reported.name),
+      responseKind: responseKind(reported),
+      scope: scope(reported),
+      singularResource: textOf(reported.singularName),
+      verbs: reported.verbs ?? [],
+      ...(reported.shortNames === undefined ? {} : { shortNames: reported.shortNames }),
+      ...(reported.categories === undefined ? {} : { categories: reported.categories }),
     });
-  for (const one of all.filter(isSubresource)) {
-    const [resource = '', subresource = ''] = textOf(one.name).split('/');
+  for (const reported of all.filter(isSubresource)) {
+    const [resource = '', subresource = ''] = textOf(reported.name).split('/');
     // A subresource can exist without its resource.
-    const parent = found.get(resource) ?? { resource, scope: scope(one), singularResource: '', verbs: [] };
+    const parent = found.get(resource) ?? {
+      resource,
+      scope: scope(reported),
+      singularResource: '',
+      verbs: [],
+    };
     found.set(resource, parent);
-    const entry = { subresource, responseKind: responseKind(one), verbs: one.verbs ?? [] };
+    const entry = { subresource, responseKind: responseKind(reported), verbs: reported.verbs ?? [] };
     parent.subresources = [...(parent.subresources ?? []), entry];
   }
   return [...found.values()];

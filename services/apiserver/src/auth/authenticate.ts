@@ -60,8 +60,8 @@ export function bearerToken({ authorization, webSocketProtocols }: Credentials):
   if (scheme.toLowerCase() === 'bearer' && token !== '') return token;
   const protocol = (webSocketProtocols ?? '')
     .split(',')
-    .map((one) => one.trim())
-    .find((one) => one.startsWith(webSocketPrefix));
+    .map((protocol) => protocol.trim())
+    .find((protocol) => protocol.startsWith(webSocketPrefix));
   if (protocol === undefined) return undefined;
   const decoded = Buffer.from(protocol.slice(webSocketPrefix.length), 'base64url').toString();
   return decoded === '' ? undefined : decoded;

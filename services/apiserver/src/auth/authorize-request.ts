@@ -19,7 +19,8 @@ function authorizeVerb(authorizer: Authorizer, call: ApiCall, info: ResourceInfo
   const selected = ['list', 'watch', 'deletecollection'].includes(verb)
     ? parseFieldSelector(call.query.fieldSelector?.[0] ?? '')
     : [];
-  const byName = selected.find((one) => one.field === 'metadata.name' && one.equal)?.value ?? '';
+  const byName =
+    selected.find((requirement) => requirement.field === 'metadata.name' && requirement.equal)?.value ?? '';
   const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
   const object = name === '' ? byName : name;
   const attributes = { verb, group, resource, subresource, namespace, name: object, fieldSelector: selected };

@@ -98,7 +98,7 @@ function granting({ rules, aggregationRule, roleRef, subjects }: KubeObject): un
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  return wanted.flatMap(apart).filter((one) => !held.some((rule) => covers(rule, one)));
+  return wanted.flatMap(apart).filter((needed) => !held.some((rule) => covers(rule, needed)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -111,8 +111,8 @@ function apart(rule: PolicyRule): PolicyRule[] {
     (rule.resources ?? []).flatMap((resource) =>
       rule.verbs.flatMap((verb) =>
         names.map((name): PolicyRule => {
-          const one: PolicyRule = { apiGroups: [group], resources: [resource], verbs: [verb] };
-          return name === undefined ? one : { ...one, resourceNames: [name] };
+          const rule: PolicyRule = { apiGroups: [group], resources: [resource], verbs: [verb] };
+          return name === undefined ? rule : { ...rule, resourceNames: [name] };
         }),
       ),
     ),
@@ -120,24 +120,24 @@ function apart(rule: PolicyRule): PolicyRule[] {
   return [...paths, ...resources];
 }
 
-function covers(held: PolicyRule, one: PolicyRule): boolean {
+function covers(held: PolicyRule, needed: PolicyRule): boolean {
   const within = (list: readonly string[] | undefined, wanted: readonly string[] | undefined) =>
     (wanted ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
-  if (!within(held.verbs, one.verbs)) return false;
-  const [url] = one.nonResourceURLs ?? [];
+  if (!within(held.verbs, needed.verbs)) return false;
+  const [url] = needed.nonResourceURLs ?? [];
   if (url !== undefined) {
     return (held.nonResourceURLs ?? []).some((known) =>
       known.endsWith('*') ? url.startsWith(known.slice(0, -1)) : known === url,
     );
   }
   const names = held.resourceNames ?? [];
-  const namesFit = names.length === 0 || one.resourceNames?.every((name) => names.includes(name)) === true;
-  const [resource = ''] = one.resources ?? [];
+  const namesFit = names.length === 0 || needed.resourceNames?.every((name) => names.includes(name)) === true;
+  const [resource = ''] = needed.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceFits =
-    within(held.resources, one.resources) ||
+    within(held.resources, needed.resources) ||
     (subresource !== undefined && held.resources?.includes(`*/${subresource}`) === true);
-  return namesFit && resourceFits && within(held.apiGroups, one.apiGroups);
+  return namesFit && resourceFits && within(held.apiGroups, needed.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */

@@ -107,7 +107,12 @@ export class NodeAuthorizer {
     if (verb === 'create' || verb === 'delete') return allowed;
     if (verb === 'get') return this.#get(node, 'pods', asked);
     if (verb !== 'list' && verb !== 'watch') return noOpinion;
-    if (fieldSelector.some((one) => one.field === 'spec.nodeName' && one.equal && one.value === node))
+    if (
+      fieldSelector.some(
+        (requirement) =>
+          requirement.field === 'spec.nodeName' && requirement.equal && requirement.value === node,
+      )
+    )
       return allowed;
     if (name !== '') return this.#related(node, 'pods', asked);
     return silent('can only list/watch pods with spec.nodeName field selector');

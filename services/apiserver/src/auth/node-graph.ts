@@ -188,7 +188,7 @@ function volumeSecrets({ spec }: PersistentVolume, claimNamespace: string): stri
       ? undefined
       : { name: azureFile.secretName, namespace: azureFile.secretNamespace ?? claimNamespace },
   ];
-  return references.flatMap((one) =>
-    one?.name === undefined ? [] : [`${one.namespace ?? claimNamespace}/${one.name}`],
+  return references.flatMap((reference) =>
+    reference?.name === undefined ? [] : [`${reference.namespace ?? claimNamespace}/${reference.name}`],
   );
 }

@@ -254,7 +254,7 @@ class Checker {
       const wanted = declaredType(type, field);
       if (wanted === undefined) this.#report(place, `undefined field '${field}'`);
       else if (!this.mapping.assign([given], [wanted])) {
-        const [a, b] = [wanted, given].map((one) => formatType(this.mapping.resolve(one)));
+        const [a, b] = [wanted, given].map((type) => formatType(this.mapping.resolve(type)));
         this.#report(place, `expected type of field '${field}' is '${a}' but provided type is '${b}'`);
       }
     }

@@ -152,7 +152,7 @@ function traversal(value: Value): number {
   visit(1);
   if (typeof value === 'string' || value instanceof Uint8Array)
     return Math.floor(sizeOf(value) * perCharacter);
-  if (isList(value)) return value.reduce<number>((total, one) => total + traversal(one), 0);
+  if (isList(value)) return value.reduce<number>((total, element) => total + traversal(element), 0);
   if (!(value instanceof MapValue)) return 1;
   let total = 0;
   for (const key of value.keys()) total += traversal(key) + traversal(value.get(key) ?? null);

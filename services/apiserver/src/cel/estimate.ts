@@ -154,7 +154,7 @@ class Estimator {
         entries: joined(second.entries, third.entries),
       };
     if (overloads.length === 0) return { cost: sum(access, total) };
-    const operands = estimates.map((one, at) => this.#operand(all[at], one));
+    const operands = estimates.map((estimate, at) => this.#operand(all[at], estimate));
     const found = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = found.flatMap(({ size }) => size ?? []);
     const own = {

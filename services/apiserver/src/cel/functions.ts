@@ -21,13 +21,17 @@ export type Library = readonly Overload[];
  */
 type Implementation = (a: never, b: never, c: never, d: never) => Value;
 
-const one = constantCost(1);
+const unitCost = constantCost(1);
 
 /**
  * Declares a function: `size(string): int`, or `string->startsWith(string): bool` for a member function.
  * Capital letters are type parameters.
  */
-export function declare(signature: string, implementation: Implementation, cost: CostRule = one): Overload {
+export function declare(
+  signature: string,
+  implementation: Implementation,
+  cost: CostRule = unitCost,
+): Overload {
   const [, target, name = '', args = '', result = 'dyn'] =
     /^(?:([^(]+)->)?([^(]+)\((.*)\): (.+)$/.exec(signature) ?? [];
   const all = [...(target === undefined ? [] : [target]), ...splitTypes(args)].map(parseType);

@@ -242,9 +242,9 @@ class Planner {
       const first = init(run);
       // A list literal is created anew for each evaluation, so it can grow in place.
       locals[slot] = first;
-      for (const [one, other] of elements) {
-        locals[slot + 1] = one;
-        if (variable2 !== undefined) locals[slot + 2] = other;
+      for (const [element, element2] of elements) {
+        locals[slot + 1] = element;
+        if (variable2 !== undefined) locals[slot + 2] = element2;
         if (condition(run) !== true) break;
         locals[slot] = settled(() => next(run));
       }

@@ -132,6 +132,6 @@ export function sameType(a: Type, b: Type): boolean {
       a.name === b.name &&
       (a.isNullable ?? false) === (b.isNullable ?? false) &&
       a.params.length === b.params.length &&
-      a.params.every((one, at) => sameType(one, b.params[at] ?? types.error)))
+      a.params.every((param, at) => sameType(param, b.params[at] ?? types.error)))
   );
 }

@@ -34,8 +34,8 @@ export class Mapping {
     if (known !== undefined) return this.resolve(known, toDyn);
     if (type.kind === 'param') return toDyn ? types.dyn : type;
     if (type.params.length === 0) return type;
-    const params = type.params.map((one) => this.resolve(one, toDyn));
-    return params.every((one, at) => one === type.params[at]) ? type : { ...type, params };
+    const params = type.params.map((param) => this.resolve(param, toDyn));
+    return params.every((param, at) => param === type.params[at]) ? type : { ...type, params };
   }
 
   #find(type: Type): Type | undefined {
@@ -45,7 +45,7 @@ export class Mapping {
   #areAssignable(given: readonly Type[], wanted: readonly Type[]): boolean {
     return (
       given.length === wanted.length &&
-      given.every((one, at) => this.#isAssignable(one, wanted[at] ?? types.error))
+      given.every((type, at) => this.#isAssignable(type, wanted[at] ?? types.error))
     );
   }
 
@@ -86,7 +86,7 @@ export class Mapping {
       const known = this.#find(type);
       return known !== undefined && this.#refersTo(known, parameter);
     }
-    return type.params.some((one) => this.#refersTo(one, parameter));
+    return type.params.some((param) => this.#refersTo(param, parameter));
   }
 }
 
@@ -104,7 +104,7 @@ function isLessSpecific(a: Type, b: Type): boolean {
   if (b.kind === 'dyn' || b.kind === 'param' || a.kind !== b.kind || a.name !== b.name) return false;
   if (a.kind === 'type') return true;
   if (a.params.length === 0) return a.isNullable === true || b.isNullable !== true;
-  return a.params.every((one, at) => isLessSpecific(one, b.params[at] ?? types.error));
+  return a.params.every((param, at) => isLessSpecific(param, b.params[at] ?? types.error));
 }
 
 /** Replaces the type parameters of a declaration by new ones. */
@@ -114,7 +114,7 @@ export function renewed(type: Type, names: Map<string, Type>, mapping: Mapping):
     names.set(type.name, known);
     return known;
   }
-  const params = type.params.map((one) => renewed(one, names, mapping));
+  const params = type.params.map((param) => renewed(param, names, mapping));
   const [first = types.dyn, second = types.dyn] = params;
   switch (type.kind) {
     case 'list':

@@ -196,7 +196,7 @@ export function fromJson(json: unknown, type: Type = types.dyn): Value {
   if (typeof json === 'string') return fromText(json, type);
   if (Array.isArray(json)) {
     const [item = types.dyn] = type.kind === 'list' ? type.params : [];
-    return json.map((one) => fromJson(one, item));
+    return json.map((element) => fromJson(element, item));
   }
   return isObject(json) ? new JsonMap(json, type) : String(json);
 }
@@ -275,7 +275,7 @@ export function isEqual(a: Value, b: Value): boolean {
   if (isList(a)) {
     if (!isList(b) || a.length !== b.length) return false;
     visit(1);
-    return a.every((one, at) => isEqual(one, b[at] ?? null));
+    return a.every((element, at) => isEqual(element, b[at] ?? null));
   }
   if (a instanceof MapValue) return b instanceof MapValue && isEqualMap(a, b);
   if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0;
@@ -293,8 +293,8 @@ function isEqualMap(a: MapValue, b: MapValue): boolean {
   visit(1);
   if (a.size !== b.size) return false;
   for (const key of a.keys()) {
-    const [one, other] = [a.get(key), b.get(key)];
-    if (one === undefined || other === undefined || !isEqual(one, other)) return false;
+    const [own, other] = [a.get(key), b.get(key)];
+    if (own === undefined || other === undefined || !isEqual(own, other)) return false;
   }
   return true;
 }

@@ -13,7 +13,7 @@ export function customColumns({ additionalPrinterColumns = [] }: CustomResourceD
 
 function columnOf({ name, type, jsonPath, priority, description, format }: ColumnDefinition): Column {
   const path = parseJsonPath(jsonPath);
-  const known = types.find((one) => one === type);
+  const known = types.find((candidate) => candidate === type);
   return {
     name,
     type: known ?? 'number',

@@ -41,7 +41,7 @@ export function webhookConverter(
   const schemas = new Map(
     versions.map(({ name, schema }) => [`${group}/${name}`, schema?.openAPIV3Schema ?? {}]),
   );
-  const reviewVersion = conversionReviewVersions.find((one) => one === 'v1' || one === 'v1beta1');
+  const reviewVersion = conversionReviewVersions.find((version) => version === 'v1' || version === 'v1beta1');
   const convert = async (objects: readonly KubeObject[], apiVersion: string) => {
     const uid = world.random.uuid();
     const request = { uid, desiredAPIVersion: apiVersion, objects };

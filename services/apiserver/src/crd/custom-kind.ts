@@ -71,7 +71,7 @@ export function serveVersion(
   made += 1;
   const typeName = `custom ${made} ${openApiName(group, version.name, names.kind)}`;
   const dispose = defineSchemaTypes(typeName, schema);
-  const storage = versions.find((one) => one.storage)?.name ?? version.name;
+  const storage = versions.find((candidate) => candidate.storage)?.name ?? version.name;
   const { kind, listKind, plural, singular, shortNames, categories } = names;
   const info: KindInfo = {
     group,

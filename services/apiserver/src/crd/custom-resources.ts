@@ -71,7 +71,7 @@ export class CustomResources {
     this.#registry = registry;
     this.#log = log;
     const lookup = new Lookup(registry.storage);
-    this.#webhook = { callWebhook, findService: (...of) => lookup.one<Service>(serviceKind, ...of) };
+    this.#webhook = { callWebhook, findService: (...of) => lookup.get<Service>(serviceKind, ...of) };
     this.#begun = new Promise((resolve) => {
       this.#began = resolve;
     });
@@ -103,8 +103,10 @@ export class CustomResources {
 
   /** Finds a served kind. */
   kindOf(group: string, version: string, kind: string): KindInfo | undefined {
-    const versions = this.#groupVersions.filter((one) => one.group === group && one.version === version);
-    return versions.flatMap(({ kinds }) => kinds).find((one) => one.kind === kind);
+    const versions = this.#groupVersions.filter(
+      (served) => served.group === group && served.version === version,
+    );
+    return versions.flatMap(({ kinds }) => kinds).find((candidate) => candidate.kind === kind);
   }
 
   scalePaths(kind: KindInfo): ScalePaths | undefined {
@@ -145,7 +147,7 @@ export class CustomResources {
   /** Applies changes from the cache, and starts the reconciliation of all definitions. */
   #sync(): void {
     if (this.#stopped) return;
-    const found = new Map(this.#definitions().map((one) => [one.metadata.name, one]));
+    const found = new Map(this.#definitions().map((definition) => [definition.metadata.name, definition]));
     let changed = false;
     for (const [name, entry] of this.#entries) {
       const definition = found.get(name);
@@ -171,8 +173,8 @@ export class CustomResources {
     const convert = webhookConverter(this.#world, this.#webhook, definition);
     const version = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
     const conversion = convert === undefined ? undefined : { convert, version };
-    const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((one) =>
-      serveVersion(definition, one, conversion),
+    const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((version) =>
+      serveVersion(definition, version, conversion),
     );
     for (const { kind } of versions) this.#registry.storage.addKind(kind);
     return { definition, versions };
@@ -189,7 +191,10 @@ export class CustomResources {
       versions.filter(({ version }) => version.served),
     );
     this.#byResource = new Map(
-      served.map((one) => [`${one.kind.group}/${one.kind.version}/${one.kind.resource}`, one]),
+      served.map((version) => [
+        `${version.kind.group}/${version.kind.version}/${version.kind.resource}`,
+        version,
+      ]),
     );
     this.#groupVersions = [
       ...groupVersions(),
@@ -204,10 +209,10 @@ export class CustomResources {
 
   #customGroupVersions(): { group: string; version: string; served: ServedVersion[] }[] {
     const found = new Map<string, { group: string; version: string; served: ServedVersion[] }>();
-    for (const one of this.#byResource.values()) {
-      const { group, version } = one.kind;
+    for (const served of this.#byResource.values()) {
+      const { group, version } = served.kind;
       const entry = found.get(`${group}/${version}`) ?? { group, version, served: [] };
-      entry.served.push(one);
+      entry.served.push(served);
       found.set(`${group}/${version}`, entry);
     }
     const byName = (a: ServedVersion, b: ServedVersion) => (a.kind.resource < b.kind.resource ? -1 : 1);
@@ -244,7 +249,7 @@ export class CustomResources {
   /** Returns true if no work is left. */
   async #attempt(name: string): Promise<boolean> {
     try {
-      const definition = this.#definitions().find((one) => one.metadata.name === name);
+      const definition = this.#definitions().find((candidate) => candidate.metadata.name === name);
       if (definition === undefined) return true;
       if (definition.metadata.deletionTimestamp !== undefined) return await this.#cleanUp(definition);
       await this.#decide(definition);
@@ -282,7 +287,7 @@ export class CustomResources {
     if (left > 0) return false;
     const ref = { kind: definitionKind, namespace: '', name };
     await this.#registry.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {
-      metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== cleanupFinalizer);
+      metadata.finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
     });
     return true;
   }
@@ -330,7 +335,7 @@ function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefi
       [...(status?.conditions ?? [])]
         .map(({ type, status: is, reason, message }) => [type, is, reason, message])
         .sort(),
-      Object.entries(status?.acceptedNames ?? {}).sort(([one], [other]) => (one < other ? -1 : 1)),
+      Object.entries(status?.acceptedNames ?? {}).sort(([key], [other]) => (key < other ? -1 : 1)),
     ]);
   return essence(a) === essence(b);
 }

@@ -37,5 +37,5 @@ export class MadeDocuments {
 }
 
 function isSame(a: readonly unknown[], b: readonly unknown[]): boolean {
-  return a.length === b.length && a.every((one, at) => one === b[at]);
+  return a.length === b.length && a.every((element, at) => element === b[at]);
 }

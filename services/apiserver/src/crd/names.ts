@@ -5,7 +5,9 @@ type Status = NonNullable<CustomResourceDefinition['status']>;
 type Names = Status['acceptedNames'];
 
 export function isTrue(definition: CustomResourceDefinition, type: string): boolean {
-  return (definition.status?.conditions ?? []).some((one) => one.type === type && one.status === 'True');
+  return (definition.status?.conditions ?? []).some(
+    (condition) => condition.type === type && condition.status === 'True',
+  );
 }
 
 /**
@@ -21,10 +23,10 @@ export function decideNames(
   const wanted = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
   const rivals = others.filter(
-    (one) =>
-      one.spec?.group === group &&
-      one.metadata.name !== definition.metadata.name &&
-      goesBefore(one, definition),
+    (rival) =>
+      rival.spec?.group === group &&
+      rival.metadata.name !== definition.metadata.name &&
+      goesBefore(rival, definition),
   );
   const taken = takenNames(rivals);
   const before = definition.status?.acceptedNames;
@@ -59,7 +61,7 @@ export function decideNames(
     ? [named]
     : [named, establishedCondition(definition, last === undefined)];
   const conditions = changes.reduce(
-    (list, one) => withCondition(list, one, nowMs),
+    (list, change) => withCondition(list, change, nowMs),
     definition.status?.conditions ?? [],
   );
   return {
@@ -85,11 +87,12 @@ function establishedCondition({ spec }: CustomResourceDefinition, isNamed: boole
 }
 
 /** Definitions with accepted names come first, then older ones. All apiservers use the same order. */
-function goesBefore(one: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
-  if (isTrue(one, 'NamesAccepted') !== isTrue(other, 'NamesAccepted')) return isTrue(one, 'NamesAccepted');
+function goesBefore(definition: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
+  if (isTrue(definition, 'NamesAccepted') !== isTrue(other, 'NamesAccepted'))
+    return isTrue(definition, 'NamesAccepted');
   const age = ({ metadata }: CustomResourceDefinition) =>
     `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
-  return age(one) < age(other);
+  return age(definition) < age(other);
 }
 
 function takenNames(rivals: readonly CustomResourceDefinition[]) {

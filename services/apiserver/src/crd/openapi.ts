@@ -83,10 +83,10 @@ const alternatives = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
  */
 function plainSchema(schema: Schema): Record<string, unknown> {
   const { description } = schema;
-  const told = description === undefined ? {} : { description };
-  if (schema.nullable === true) return told;
-  if (isIntOrString(schema)) return { ...told, 'x-kubernetes-int-or-string': true };
-  if (preservesUnknown(schema)) return { ...told, 'x-kubernetes-preserve-unknown-fields': true };
+  const described = description === undefined ? {} : { description };
+  if (schema.nullable === true) return described;
+  if (isIntOrString(schema)) return { ...described, 'x-kubernetes-int-or-string': true };
+  if (preservesUnknown(schema)) return { ...described, 'x-kubernetes-preserve-unknown-fields': true };
   const rest = Object.fromEntries(Object.entries(schema).filter(([name]) => !alternatives.includes(name)));
   const [items, additional, properties] = [itemsOf(schema), additionalOf(schema), propertiesOf(schema)];
   return {
@@ -95,7 +95,11 @@ function plainSchema(schema: Schema): Record<string, unknown> {
     ...(additional === undefined ? {} : { additionalProperties: plainSchema(additional) }),
     ...(schema.properties === undefined
       ? {}
-      : { properties: Object.fromEntries([...properties].map(([name, one]) => [name, plainSchema(one)])) }),
+      : {
+          properties: Object.fromEntries(
+            [...properties].map(([name, property]) => [name, plainSchema(property)]),
+          ),
+        }),
   };
 }
 

@@ -61,8 +61,8 @@ export async function componentStatuses(
     };
     return reply(call, 200, tableOf(columns, found, options), form);
   }
-  const [one] = found;
-  if (info.name !== '' && one !== undefined) return reply(call, 200, one, form);
+  const [first] = found;
+  if (info.name !== '' && first !== undefined) return reply(call, 200, first, form);
   const items = found.filter(({ metadata }) => matchesAll(labels, metadata.labels ?? {}));
   const list = { kind: componentStatusKind.listKind, apiVersion: 'v1', metadata: {}, items };
   return reply(call, 200, list, jsonForm);

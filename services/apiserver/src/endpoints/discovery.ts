@@ -51,13 +51,13 @@ function topLevel(call: ApiCall, root: 'api' | 'apis', all: readonly ServedVersi
 /** The first version is the preferred one. */
 function groupObject(group: string, all: readonly ServedVersion[]) {
   const versions = all
-    .filter((one) => one.group === group)
+    .filter((served) => served.group === group)
     .map(({ version }) => ({ groupVersion: `${group}/${version}`, version }));
   return { name: group, versions, preferredVersion: versions[0] };
 }
 
 function oneGroup(call: ApiCall, group: string, all: readonly ServedVersion[]): ApiReply | undefined {
-  if (group === '' || !all.some((one) => one.group === group)) return undefined;
+  if (group === '' || !all.some((served) => served.group === group)) return undefined;
   return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...groupObject(group, all) }, jsonForm);
 }
 
@@ -67,7 +67,7 @@ function resourceList(
   group: string,
   version: string,
 ): ApiReply | undefined {
-  const found = all.find((one) => one.group === group && one.version === version);
+  const found = all.find((served) => served.group === group && served.version === version);
   if (found === undefined || !('kinds' in found)) return undefined;
   const groupVersion = groupVersionOf(found);
   const resources = inOrder(found.kinds).flatMap((kind) => [
@@ -85,7 +85,7 @@ function inOrder(kinds: readonly KindInfo[]): readonly KindInfo[] {
     .sort(byText(({ resource }) => resource));
 }
 
-function byText<T>(textOf: (one: T) => string): (a: T, b: T) => number {
+function byText<T>(textOf: (value: T) => string): (a: T, b: T) => number {
   return (a, b) => (textOf(a) < textOf(b) ? -1 : 1);
 }
 
@@ -135,11 +135,11 @@ function aggregatedList(
     .map((group) => ({
       metadata: group === '' ? { creationTimestamp: null } : { name: group, creationTimestamp: null },
       versions: all
-        .filter((one) => one.group === group)
-        .map((one) => ({
-          version: one.version,
-          freshness: 'isStale' in one && one.isStale ? 'Stale' : 'Current',
-          resources: 'kinds' in one ? inOrder(one.kinds).map(aggregatedResource) : one.resources,
+        .filter((served) => served.group === group)
+        .map((served) => ({
+          version: served.version,
+          freshness: 'isStale' in served && served.isStale ? 'Stale' : 'Current',
+          resources: 'kinds' in served ? inOrder(served.kinds).map(aggregatedResource) : served.resources,
         })),
     }));
   const body = {

@@ -66,15 +66,18 @@ export class EventEncoder {
   bookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
     const { form, version } = this.#form;
     const resourceVersion = String(revision);
-    const told = annotations === undefined ? {} : { annotations };
+    const annotated = annotations === undefined ? {} : { annotations };
     if (form === 'table') {
       const head = { kind: 'Table', apiVersion: `meta.k8s.io/${version}`, columnDefinitions: [] };
       // Tables have no annotations, so a row without cells carries them.
-      const object = { ...this.#bare(), metadata: { resourceVersion, creationTimestamp: null, ...told } };
+      const object = {
+        ...this.#bare(),
+        metadata: { resourceVersion, creationTimestamp: null, ...annotated },
+      };
       const rows = annotations === undefined ? [] : [{ cells: [], object }];
       return this.#line('BOOKMARK', { ...head, metadata: { resourceVersion }, rows });
     }
-    const metadata = { resourceVersion, creationTimestamp: null, ...told };
+    const metadata = { resourceVersion, creationTimestamp: null, ...annotated };
     const head =
       form === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }

@@ -70,9 +70,9 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
     const names = unknown.map((name) => JSON.stringify(name)).join(', ');
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
   }
-  const told = `${lines.join('\n')}\n${endpoint} check`;
-  if (failed.length > 0) return textReply(500, `${told} failed\n`);
-  return textReply(200, call.query.verbose === undefined ? 'ok' : `${told} passed\n`);
+  const report = `${lines.join('\n')}\n${endpoint} check`;
+  if (failed.length > 0) return textReply(500, `${report} failed\n`);
+  return textReply(200, call.query.verbose === undefined ? 'ok' : `${report} passed\n`);
 }
 
 function single(check: HealthCheck | undefined): ApiReply {

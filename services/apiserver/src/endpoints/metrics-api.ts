@@ -175,9 +175,9 @@ function podMetrics(registry: Registry, info: { readonly namespace: string }, re
       if (info.namespace !== '' && namespace !== info.namespace) return [];
       const report = used.get(`${namespace}/${name}`);
       if (report === undefined || (object as Pod).status?.phase !== 'Running') return [];
-      const containers = (report.pods.get(`${namespace}/${name}`) ?? []).map((one) => ({
-        name: one.name,
-        usage: quantities(one),
+      const containers = (report.pods.get(`${namespace}/${name}`) ?? []).map((container) => ({
+        name: container.name,
+        usage: quantities(container),
       }));
       return [{ ...head('PodMetrics', { name, namespace, labels }, report), containers }];
     });
@@ -211,14 +211,14 @@ function readReport(value: unknown): Report | undefined {
   if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
     return undefined;
   const nodes = new Map<string, Usage>();
-  for (const one of listOf(value.nodes)) {
-    const usage = usageOf(one);
+  for (const node of listOf(value.nodes)) {
+    const usage = usageOf(node);
     if (usage !== undefined) nodes.set(usage.name, usage);
   }
   const pods = new Map<string, (Usage & { readonly name: string })[]>();
-  for (const one of listOf(value.pods)) {
-    const containers = listOf(one.containers).flatMap((container) => usageOf(container) ?? []);
-    pods.set(`${String(one.namespace)}/${String(one.name)}`, containers);
+  for (const pod of listOf(value.pods)) {
+    const containers = listOf(pod.containers).flatMap((container) => usageOf(container) ?? []);
+    pods.set(`${String(pod.namespace)}/${String(pod.name)}`, containers);
   }
   return { timeMs: value.timeMs, windowMs: value.windowMs, nodes, pods };
 }

@@ -143,7 +143,8 @@ function labelsOf(info: RequestInfo, apply: boolean, dryRun: boolean) {
     };
   const { group, version, resourceName: resource, namespace, name } = info;
   const isKnown =
-    info.subresource !== '' && info.kind.subresources.some((one) => one.name === info.subresource);
+    info.subresource !== '' &&
+    info.kind.subresources.some((subresource) => subresource.name === info.subresource);
   const subresource = isKnown ? info.subresource : '';
   const scope =
     name !== '' || info.verb === 'create' ? 'resource' : namespace === '' ? 'cluster' : 'namespace';

@@ -84,8 +84,8 @@ interface Preference {
 export function preferences(accept = ''): Preference[] {
   return accept
     .split(',')
-    .map((one) => one.trim())
-    .filter((one) => one !== '')
+    .map((range) => range.trim())
+    .filter((range) => range !== '')
     .map(parsedPreference)
     .filter(({ quality }) => quality > 0)
     .sort((a, b) => b.quality - a.quality);
@@ -179,7 +179,7 @@ export function taggedReply(
 ): ApiReply {
   const etag = `"${hash}"`;
   const headers: Record<string, string> = { 'cache-control': 'public', ...answer.headers, etag };
-  const known = (call.headers['if-none-match'] ?? '').split(',').map((one) => one.trim().replace(/^W\//, ''));
+  const known = (call.headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
   if (!known.includes(etag)) return { ...answer, headers };
   const { 'content-type': _none, ...rest } = headers;
   return { code: 304, headers: rest, body: new Uint8Array(0) };

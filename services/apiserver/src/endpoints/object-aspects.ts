@@ -21,7 +21,7 @@ export function approvalAspect(now: string): Aspect {
       const before = conditionsOf(old);
       const conditions = conditionsOf(sent).map((condition) => {
         const { type, status, lastUpdateTime = now, lastTransitionTime } = condition;
-        const same = before.find((one) => one.type === type && one.status === status);
+        const same = before.find((condition) => condition.type === type && condition.status === status);
         const since = lastTransitionTime ?? same?.lastTransitionTime ?? now;
         return { ...condition, lastUpdateTime, lastTransitionTime: since };
       });

@@ -29,8 +29,12 @@ export const ephemeralAspect: Aspect = {
     next.metadata.managedFields = sent.metadata.managedFields ?? [];
     applyDefaults(podKind, next);
     Reflect.set(next, 'status', old.status);
-    const now = new Map((next.spec.ephemeralContainers ?? []).map((one) => [one.name, one]));
-    const findings = (before.ephemeralContainers ?? []).flatMap((one) => changed(one, now.get(one.name)));
+    const now = new Map(
+      (next.spec.ephemeralContainers ?? []).map((container) => [container.name, container]),
+    );
+    const findings = (before.ephemeralContainers ?? []).flatMap((container) =>
+      changed(container, now.get(container.name)),
+    );
     if (findings.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, findings);
     return next;
   },

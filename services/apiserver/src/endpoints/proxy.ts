@@ -71,7 +71,7 @@ async function podTarget(
   const { registry, namespace } = request;
   const pod = (await registry.get({ kind: podKind, namespace, name })) as Pod;
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
-  const named = ports.find((one) => (port === '' ? true : one.name === port))?.containerPort;
+  const named = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
   const number = /^\d+$/.test(port) ? Number(port) : (named ?? (scheme === 'https' ? 443 : 80));
   return throughKubelet(request, pod, number, context, tls);
 }
@@ -110,8 +110,8 @@ export async function serviceTarget(
   const { registry, namespace, world } = request;
   const service = (await registry.get({ kind: serviceKind, namespace, name })) as Service;
   const ports = service.spec?.ports ?? [];
-  const wanted = ports.find((one) =>
-    port === '' ? ports.length === 1 : one.name === port || String(one.port) === port,
+  const wanted = ports.find((servicePort) =>
+    port === '' ? ports.length === 1 : servicePort.name === port || String(servicePort.port) === port,
   );
   if (wanted === undefined && /^\d+$/.test(port))
     throw statusErrors.serviceUnavailable(`no service port ${port} found for service "${name}"`);
@@ -125,7 +125,7 @@ export async function serviceTarget(
         metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
     )
     .flatMap((slice) => {
-      const number = slice.ports?.find((one) => (one.name ?? '') === portName)?.port;
+      const number = slice.ports?.find((slicePort) => (slicePort.name ?? '') === portName)?.port;
       const ready = (slice.endpoints ?? []).filter(
         ({ conditions, targetRef }) =>
           conditions?.ready !== false && (!podsOnly || isPodIn(namespace, targetRef)),

@@ -69,7 +69,7 @@ export async function createToken(
   const isExtended =
     bound.pod !== undefined &&
     spec.seconds === admittedSeconds &&
-    spec.audiences.every((one) => tokens.config.audiences.includes(one));
+    spec.audiences.every((audience) => tokens.config.audiences.includes(audience));
   const claims: TokenClaims = {
     namespace,
     serviceAccount: { name, uid: account.metadata.uid ?? '' },

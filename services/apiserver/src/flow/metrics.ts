@@ -58,7 +58,7 @@ export class FlowMetrics {
       current: gauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
     this.#metrics.collect(() => {
-      for (const one of [dispatched, executing, waiting, seats, ...Object.values(limits)]) one.clear();
+      for (const metric of [dispatched, executing, waiting, seats, ...Object.values(limits)]) metric.clear();
       for (const { schema, level, counts } of flow.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };

@@ -150,7 +150,7 @@ export class PriorityLevel {
       };
       const entry: Waiting = { seats, schema, start };
       const leave = (reason: Rejection) => {
-        queue.waiting = queue.waiting.filter((one) => one !== entry);
+        queue.waiting = queue.waiting.filter((other) => other !== entry);
         settled(false);
         reject(this.#refusal(schema, reason));
         this.dispatch();
@@ -169,7 +169,7 @@ export class PriorityLevel {
     for (const index of hand) {
       const queue = this.#queues.get(index) ?? { waiting: [], executing: 0, used: this.#served };
       this.#queues.set(index, queue);
-      const load = (one: Queue) => one.waiting.length + one.executing;
+      const load = (candidate: Queue) => candidate.waiting.length + candidate.executing;
       if (best === undefined || load(queue) < load(best)) best = queue;
     }
     if (best === undefined) throw new Error('a hand has at least one queue');

@@ -29,7 +29,7 @@ class Tables implements Documents {
   readonly names = this.#groups.map(documentName);
 
   async v3(name: string, turn: Turn): Promise<Document | undefined> {
-    const kinds = this.#groups.find((one) => documentName(one) === name)?.kinds;
+    const kinds = this.#groups.find((groupVersion) => documentName(groupVersion) === name)?.kinds;
     if (kinds === undefined) return undefined;
     return this.#once(name, async () => {
       const value = await openapiV3(kinds, turn);
@@ -47,7 +47,7 @@ class Tables implements Documents {
   }
 
   swagger(turn: Turn): Promise<Swagger> {
-    const kinds = this.#groups.flatMap((one) => one.kinds);
+    const kinds = this.#groups.flatMap((groupVersion) => groupVersion.kinds);
     this.#swagger ??= swaggerOf(kinds, turn);
     return this.#swagger;
   }
@@ -117,8 +117,8 @@ export function makeDocument(value: object): Document {
   return document(Buffer.from(jsonText(value)));
 }
 
-function documentName(one: { readonly group: string; readonly version: string }): string {
-  return `${one.group === '' ? 'api' : 'apis'}/${groupVersionOf(one)}`;
+function documentName(served: { readonly group: string; readonly version: string }): string {
+  return `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
 }
 
 function document(bytes: Uint8Array): Document {

@@ -55,7 +55,10 @@ function pathItem(item: unknown): Piece[] {
     const found = item[method];
     return isObject(found) ? [messageField(field, operation(found))] : [];
   });
-  return [...operations, ...list(item.parameters).map((one) => messageField(9, parametersItem(one)))];
+  return [
+    ...operations,
+    ...list(item.parameters).map((parameter) => messageField(9, parametersItem(parameter))),
+  ];
 }
 
 function operation(item: Record<string, unknown>): Piece[] {
@@ -64,7 +67,7 @@ function operation(item: Record<string, unknown>): Piece[] {
     ...texts(5, item.operationId),
     ...texts(6, item.produces),
     ...texts(7, item.consumes),
-    ...list(item.parameters).map((one) => messageField(8, parametersItem(one))),
+    ...list(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
     messageField(9, responses(item.responses)),
     ...texts(10, item.schemes),
     ...extensions(13, item),
@@ -76,10 +79,10 @@ function operation(item: Record<string, unknown>): Piece[] {
  * Response { description, schema } } }.
  */
 function responses(value: unknown): Piece[] {
-  return Object.entries(isObject(value) ? value : {}).map(([code, one]) => {
-    if (!isObject(one)) return named(1, code, []);
-    const body = messageField(2, [messageField(1, schema(one.schema))]);
-    return named(1, code, [messageField(1, [...texts(1, one.description), body])]);
+  return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
+    if (!isObject(response)) return named(1, code, []);
+    const body = messageField(2, [messageField(1, schema(response.schema))]);
+    return named(1, code, [messageField(1, [...texts(1, response.description), body])]);
   });
 }
 
@@ -107,7 +110,7 @@ function schema(value: unknown): Piece[] {
     ...texts(2, value.format),
     ...texts(4, value.description),
     ...texts(19, value.required),
-    ...list(value.enum).map((one) => messageField(20, any(one))),
+    ...list(value.enum).map((choice) => messageField(20, any(choice))),
     ...(isObject(additionalProperties)
       ? [messageField(21, [messageField(1, schema(additionalProperties))])]
       : []),
@@ -117,7 +120,7 @@ function schema(value: unknown): Piece[] {
       ? [
           messageField(
             25,
-            Object.entries(properties).map(([name, one]) => named(1, name, schema(one))),
+            Object.entries(properties).map(([name, property]) => named(1, name, schema(property))),
           ),
         ]
       : []),
@@ -128,7 +131,7 @@ function schema(value: unknown): Piece[] {
 function extensions(field: number, value: Record<string, unknown>): Piece[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
-    .map(([name, one]) => named(field, name, any(one)));
+    .map(([name, extension]) => named(field, name, any(extension)));
 }
 
 /** Any { yaml = 2 }: JSON is YAML. */
@@ -137,7 +140,7 @@ function any(value: unknown): Piece[] {
 }
 
 function texts(field: number, value: unknown): Piece[] {
-  return (typeof value === 'string' ? [value] : list(value).filter((one) => typeof one === 'string')).map(
+  return (typeof value === 'string' ? [value] : list(value).filter((entry) => typeof entry === 'string')).map(
     (text) => textField(field, text),
   );
 }

@@ -107,7 +107,9 @@ const replicaSet = [
 
 function externalIp({ spec, status }: Service): string {
   if (spec?.type === 'ExternalName') return spec.externalName ?? none;
-  const ingress = (status?.loadBalancer?.ingress ?? []).map((one) => one.ip ?? one.hostname ?? '');
+  const ingress = (status?.loadBalancer?.ingress ?? []).map(
+    (address) => address.ip ?? address.hostname ?? '',
+  );
   const all = [...ingress, ...(spec?.externalIPs ?? [])];
   if (all.length > 0) return all.join(',');
   return spec?.type === 'LoadBalancer' ? '<pending>' : none;

@@ -73,7 +73,7 @@ const statefulSet = [
 
 function jobStatus({ metadata, status }: Job): string {
   const holds = (type: string) =>
-    (status?.conditions ?? []).some((one) => one.type === type && one.status === 'True');
+    (status?.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
   if (holds('Complete')) return 'Complete';
   if (holds('Failed')) return 'Failed';
   if (metadata.deletionTimestamp !== undefined) return 'Terminating';
@@ -144,7 +144,7 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
 function amount(value: unknown, target: unknown): string {
   const field =
     ['averageUtilization', 'averageValue', 'value'].find(
-      (one) => isObject(target) && target[one] !== undefined,
+      (field) => isObject(target) && target[field] !== undefined,
     ) ?? 'value';
   const found = isObject(value) ? value[field] : undefined;
   if (found === undefined) return '<unknown>';

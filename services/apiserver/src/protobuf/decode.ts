@@ -51,7 +51,7 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 /** Maps are encoded as a list of messages { 1 key, 2 value }. */
 function mapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number): [string, unknown] {
   const entry = [...rawFields(asBytes(raw))];
-  const value = entry.find((one) => one.number === 2) ?? { number: 2, value: new Uint8Array(0) };
+  const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
   return [textOf(bytesOf(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
 }
 
@@ -93,7 +93,7 @@ const scalars: Readonly<Record<string, (raw: RawField) => unknown>> = {
   },
   FieldsV1: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
   RawExtension: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
-  ExtraValue: (raw) => [...rawFields(asBytes(raw))].map((one) => textOf(asBytes(one))),
+  ExtraValue: (raw) => [...rawFields(asBytes(raw))].map((part) => textOf(asBytes(part))),
 };
 
 function integer(raw: RawField): number {

@@ -23,7 +23,7 @@ const parsed = new Map<string, MessageSpec>();
 /** Looks for a type in the group of the containing message, then in meta, then in core. */
 export function lookUp(type: string, scope: string): MessageSpec | undefined {
   const scopes = scope === 'meta/v1' ? [scope] : [scope, 'meta/v1', 'core/v1'];
-  const found = scopes.find((one) => messages[`${one}.${type}`] !== undefined);
+  const found = scopes.find((scope) => messages[`${scope}.${type}`] !== undefined);
   if (found === undefined) return undefined;
   const key = `${found}.${type}`;
   const spec = parsed.get(key) ?? { scope: found, fields: parseFields(messages[key] ?? '') };

@@ -374,7 +374,7 @@ export class Bootstrap {
     const alive = responses
       .flatMap((response) => (response.type === 'range' ? response.kvs : []))
       .flatMap((kv) => instanceOf(textOf(kv.value)))
-      .filter((one) => nowMs - one.aliveMs < instanceTimeoutMs);
+      .filter((instance) => nowMs - instance.aliveMs < instanceTimeoutMs);
     const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' };
     const metadata = { name: 'kubernetes', namespace: 'default', labels };
     const byPort = new Map<number, string[]>();

@@ -50,7 +50,7 @@ export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[]
   const before = new Set(old.metadata.finalizers ?? []);
   const added = (next.metadata.finalizers ?? []).filter((finalizer) => !before.has(finalizer));
   if (added.length === 0) return [];
-  const list = added.map((one) => JSON.stringify(one)).join(', ');
+  const list = added.map((finalizer) => JSON.stringify(finalizer)).join(', ');
   const rule = 'no new finalizers can be added if the object is being deleted';
   const text = `${rule}, found new finalizers []string{${list}}`;
   return [fieldErrors.forbidden('metadata.finalizers', text)];

@@ -31,7 +31,7 @@ export function reconciledRole(
     // The aggregation controller writes the rules of this role.
     const known = found.aggregationRule?.clusterRoleSelectors ?? [];
     const selectors = wanted.aggregationRule.clusterRoleSelectors ?? [];
-    const missing = selectors.filter((one) => !known.some((other) => deepEqual(one, other)));
+    const missing = selectors.filter((selector) => !known.some((other) => deepEqual(selector, other)));
     if (missing.length > 0) next.aggregationRule = { clusterRoleSelectors: [...known, ...missing] };
   }
   return deepEqual(next, found) ? found : next;
@@ -48,7 +48,9 @@ export function reconciledBinding(
   if (isProtected(found)) return found;
   if (!deepEqual(found.roleRef, wanted.roleRef)) return undefined;
   const known = found.subjects ?? [];
-  const missing = (wanted.subjects ?? []).filter((one) => !known.some((other) => deepEqual(one, other)));
+  const missing = (wanted.subjects ?? []).filter(
+    (subject) => !known.some((other) => deepEqual(subject, other)),
+  );
   const next: ClusterRoleBinding = { ...found, metadata: withMarks(found, wanted) };
   if (missing.length > 0) next.subjects = [...known, ...missing];
   return deepEqual(next, found) ? found : next;
@@ -69,7 +71,7 @@ export function withoutSubjects(
 }
 
 function without<T>(all: readonly T[], some: readonly T[]): T[] {
-  return all.filter((one) => !some.some((other) => deepEqual(one, other)));
+  return all.filter((element) => !some.some((other) => deepEqual(element, other)));
 }
 
 function isProtected({ metadata }: KubeObject): boolean {

@@ -448,8 +448,8 @@ export class Registry {
   }
 }
 
-function isSameRevision(one: KubeObject, other: KubeObject): boolean {
-  return one.metadata.resourceVersion === other.metadata.resourceVersion;
+function isSameRevision(object: KubeObject, other: KubeObject): boolean {
+  return object.metadata.resourceVersion === other.metadata.resourceVersion;
 }
 
 function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObject): Attributes {

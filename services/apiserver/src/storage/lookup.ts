@@ -24,7 +24,7 @@ export class Lookup {
    * Reads from the cache, and from the store if the cache does not contain the object,
    * so that new objects are found.
    */
-  async one<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): Promise<T | undefined> {
+  async get<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): Promise<T | undefined> {
     const cached = this.#storage.cache(kind).get(objectKeyText(kind, namespace, name))?.object;
     return (cached ?? (await this.#storage.get(kind, namespace, name))) as T | undefined;
   }

@@ -102,12 +102,12 @@ export class StoreFeed {
     this.#watch = watch;
     // Listeners read the state after this point, so it is at least as new as `header.revision`.
     // The watch reports later changes.
-    for (const listeners of this.#listeners.values()) for (const one of listeners) one.begin();
+    for (const listeners of this.#listeners.values()) for (const listener of listeners) listener.begin();
     this.#advance(header.revision);
     try {
-      for await (const { header: told, events } of watch) {
-        for (const { type, kv } of events) this.#tell(type, kv);
-        this.#advance(told.revision);
+      for await (const { header: responseHeader, events } of watch) {
+        for (const { type, kv } of events) this.#dispatch(type, kv);
+        this.#advance(responseHeader.revision);
       }
     } finally {
       this.#watch = undefined;
@@ -115,16 +115,16 @@ export class StoreFeed {
     }
   }
 
-  #tell(type: 'put' | 'delete', kv: KeyValue): void {
+  #dispatch(type: 'put' | 'delete', kv: KeyValue): void {
     this.#bytes += kv.key.byteLength + kv.value.byteLength;
     const key = textOf(kv.key);
     const listeners = this.#listeners.get(prefixOf(key));
-    if (listeners !== undefined) for (const one of listeners) one.event(type, key, kv);
+    if (listeners !== undefined) for (const listener of listeners) listener.event(type, key, kv);
   }
 
   #advance(revision: number): void {
     if (revision > this.#revision) this.#revision = revision;
-    for (const one of [...this.waiting]) one.advanced();
+    for (const listener of [...this.waiting]) listener.advanced();
   }
 }
 

@@ -36,8 +36,8 @@ export class TurnQueue {
     this.#isScheduled = true;
     this.#timers.setImmediate(() => {
       this.#isScheduled = false;
-      const next = this.#waiting.reduce((first, one) => (one.order < first.order ? one : first));
-      this.#waiting = this.#waiting.filter((one) => one !== next);
+      const next = this.#waiting.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
+      this.#waiting = this.#waiting.filter((waiter) => waiter !== next);
       next.proceed();
       this.#schedule();
     });

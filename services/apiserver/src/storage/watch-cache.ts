@@ -230,7 +230,7 @@ export class WatchCache implements FeedListener {
         ask.cancel();
         late.cancel();
         signal?.removeEventListener('abort', aborted);
-        this.#waiters = this.#waiters.filter((one) => one !== waiter);
+        this.#waiters = this.#waiters.filter((other) => other !== waiter);
         if (this.#waiters.length === 0) this.#feed.waiting.delete(this);
       };
     });
@@ -393,9 +393,9 @@ export class WatchCache implements FeedListener {
   #replace({ found, revision }: LoadedState): void {
     this.#objects.clear();
     this.#undecodable.clear();
-    for (const one of found) {
-      if (one instanceof UndecodableError) this.#spoiled(one, undefined);
-      else this.#objects.set(one);
+    for (const decoded of found) {
+      if (decoded instanceof UndecodableError) this.#spoiled(decoded, undefined);
+      else this.#objects.set(decoded);
     }
     this.#window = [];
     this.#windowBytes = 0;

@@ -109,7 +109,7 @@ function offered({ request, protocol }: UpgradeRequest): string[] {
     return names.length === 0 ? [''] : names;
   }
   const versions = request.headersDistinct['x-stream-protocol-version'] ?? [];
-  return versions.flatMap((value) => value.split(',').map((one) => one.trim()));
+  return versions.flatMap((value) => value.split(',').map((version) => version.trim()));
 }
 
 /** Returns the preferred protocol among those that the client offers, or undefined if none is supported. */

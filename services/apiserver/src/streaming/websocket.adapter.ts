@@ -37,8 +37,8 @@ const tokenPrefix = 'base64url.bearer.authorization.k8s.io.';
 export function offeredProtocols({ headers }: IncomingMessage): string[] {
   return (headers['sec-websocket-protocol'] ?? '')
     .split(',')
-    .map((one) => one.trim())
-    .filter((one) => one !== '' && !one.startsWith(tokenPrefix));
+    .map((protocol) => protocol.trim())
+    .filter((protocol) => protocol !== '' && !protocol.startsWith(tokenPrefix));
 }
 
 /** Completes the handshake. Invalid requests get 400. */

@@ -57,7 +57,7 @@ async function targetOf(
   const host = type === 'ExternalName' ? externalName : clusterIP;
   if (host === undefined || host === '' || host === 'None')
     throw new Error(`service "${name}" has no cluster address`);
-  if (!(found.spec?.ports ?? []).some((one) => one.port === port))
+  if (!(found.spec?.ports ?? []).some((servicePort) => servicePort.port === port))
     throw new Error(`no service port ${port} found for service "${name}"`);
   const slashed = path === '' || path.startsWith('/') ? path : `/${path}`;
   return {
@@ -81,8 +81,8 @@ const failures: Readonly<Record<number, string>> = {
 function failureOf({ code, text }: WebhookReply): string {
   const known = failures[code];
   if (known !== undefined) return known;
-  const told = text.trim().slice(0, 2048) || 'unknown';
+  const detail = text.trim().slice(0, 2048) || 'unknown';
   return code >= 500
-    ? `an error on the server (${JSON.stringify(told)}) has prevented the request from succeeding`
+    ? `an error on the server (${JSON.stringify(detail)}) has prevented the request from succeeding`
     : `the server responded with the status code ${code} but did not return more information`;
 }

@@ -58,7 +58,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const bindings = byName(await this.#lookup.all<B>(this.#bindingKind));
     if (bindings.length === 0) return [];
     const labelsOf = async (name: string) =>
-      (await this.#lookup.one(namespaceKind, '', name))?.metadata.labels ?? {};
+      (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
     const known = { labelsOf, equivalents: this.#equivalents };
     const found: Bound<P, B>[] = [];
     for (const policy of byName(await this.#lookup.all<P>(this.#policyKind))) {
@@ -89,7 +89,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     return {
       ...authorizerValues(this.#parts.authorizer, attributes, as),
       request: fromJson(requestOf(attributes, as)),
-      namespaceObject: inside ? fromJson(await this.#lookup.one(namespaceKind, '', namespace)) : null,
+      namespaceObject: inside ? fromJson(await this.#lookup.get(namespaceKind, '', namespace)) : null,
     };
   }
 
@@ -122,8 +122,8 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     { name, selector }: ParamRef,
   ): Promise<readonly KubeObject[]> {
     if (name !== undefined && name !== '') {
-      const one = await this.#lookup.one<KubeObject>(kind, namespace, name);
-      return one === undefined ? [] : [one];
+      const param = await this.#lookup.get<KubeObject>(kind, namespace, name);
+      return param === undefined ? [] : [param];
     }
     const all = await this.#lookup.all(kind, kind.namespaced ? namespace : undefined);
     return all.filter(({ metadata }) => matchesSelector(selector, metadata.labels ?? {}));

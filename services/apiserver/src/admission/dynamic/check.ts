@@ -63,7 +63,7 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
     variables = [],
     auditAnnotations = [],
   } = spec ?? {};
-  const one = (field: string, text: string, wanted: ResultType) =>
+  const errorsOf = (field: string, text: string, wanted: ResultType) =>
     expressionErrors(policyExpressions, { field, text, wanted });
   const nothing = validations.length + auditAnnotations.length === 0;
   return [
@@ -77,18 +77,20 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
         ]
       : []),
     ...conditionErrors(policyExpressions, matchConditions, 'spec'),
-    ...variables.flatMap(({ expression }, at) => one(`spec.variables[${at}].expression`, expression, 'dyn')),
+    ...variables.flatMap(({ expression }, at) =>
+      errorsOf(`spec.variables[${at}].expression`, expression, 'dyn'),
+    ),
     ...validations.flatMap(({ expression, messageExpression }, at) => {
       const field = `spec.validations[${at}]`;
       return [
-        ...one(`${field}.expression`, expression, 'bool'),
+        ...errorsOf(`${field}.expression`, expression, 'bool'),
         ...(messageExpression === undefined || messageExpression === ''
           ? []
-          : one(`${field}.messageExpression`, messageExpression, 'string')),
+          : errorsOf(`${field}.messageExpression`, messageExpression, 'string')),
       ];
     }),
     ...auditAnnotations.flatMap(({ valueExpression }, at) =>
-      one(`spec.auditAnnotations[${at}].valueExpression`, valueExpression, 'dyn'),
+      errorsOf(`spec.auditAnnotations[${at}].valueExpression`, valueExpression, 'dyn'),
     ),
   ];
 }

@@ -24,7 +24,7 @@ export class Equivalents {
     const storage = storageOf(kind);
     const found = all
       .flatMap(({ kinds }) => kinds)
-      .filter((one) => one !== kind && storageOf(one) === storage);
+      .filter((other) => other !== kind && storageOf(other) === storage);
     this.#found.set(kind.schema, found);
     return found;
   }

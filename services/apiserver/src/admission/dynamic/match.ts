@@ -69,11 +69,11 @@ function matchesRule(
   rule: AnyRule,
 ): boolean {
   const has = (list: readonly string[] | undefined, value: string) =>
-    (list ?? []).some((one) => one === '*' || one === value);
+    (list ?? []).some((entry) => entry === '*' || entry === value);
   if (!has(rule.operations, operation) || !has(rule.apiGroups, kind.group)) return false;
   if (!has(rule.apiVersions, kind.version)) return false;
-  const isResource = (rule.resources ?? []).some((one) => {
-    const [resource = '', sub = ''] = one.split('/');
+  const isResource = (rule.resources ?? []).some((pattern) => {
+    const [resource = '', sub = ''] = pattern.split('/');
     return (resource === '*' || resource === kind.resource) && (sub === '*' || sub === subresource);
   });
   if (!isResource) return false;
@@ -90,8 +90,8 @@ function matchesObject(
   if (isEmpty(selector)) return true;
   // Options of connections have no labels.
   if (operation === 'CONNECT') return false;
-  const of = (one: KubeObject | undefined) =>
-    one !== undefined && matchesSelector(selector, one.metadata.labels ?? {});
+  const of = (candidate: KubeObject | undefined) =>
+    candidate !== undefined && matchesSelector(selector, candidate.metadata.labels ?? {});
   return of(object) || of(old);
 }
 

@@ -67,13 +67,13 @@ export function mutatingPolicies(parts: PluginParts): AdmissionPlugin {
       const seen: Seen = new Map();
       seenOf.set(object, seen);
       const first = jsonText(object);
-      for (const one of invocations) {
-        const known = before?.get(one.key);
+      for (const invocation of invocations) {
+        const known = before?.get(invocation.key);
         if (again === true && (known === undefined || known === jsonText(object))) continue;
-        const values = await bound.values(attributes, one.as);
-        const isInvoked = await invoke(attributes, one, { values, failures });
-        if (isInvoked && one.policy.spec?.reinvocationPolicy === 'IfNeeded')
-          seen.set(one.key, jsonText(object));
+        const values = await bound.values(attributes, invocation.as);
+        const isInvoked = await invoke(attributes, invocation, { values, failures });
+        if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
+          seen.set(invocation.key, jsonText(object));
       }
       if (failures.length > 0) throw refusal(kind, object, failures);
       return again !== true && jsonText(object) !== first ? 'again' : undefined;
@@ -87,15 +87,17 @@ async function invocationsOf(
   { selected, failures }: { readonly selected: readonly BoundPolicy[]; readonly failures: Failure[] },
 ): Promise<Invocation[]> {
   const found: Invocation[] = [];
-  for (const one of selected) {
-    const params = await policies.params(attributes, one);
+  for (const selection of selected) {
+    const params = await policies.params(attributes, selection);
     if (typeof params === 'string')
-      fail(one, { reason: 'Forbidden', message: `failed to configure binding: ${params}` }, failures);
+      fail(selection, { reason: 'Forbidden', message: `failed to configure binding: ${params}` }, failures);
     else
       for (const object of params) {
         const { namespace = '', name = '' } = object?.metadata ?? {};
-        const key = [one.policy.metadata.name, one.binding.metadata.name, namespace, name].join('/');
-        found.push({ ...one, params: object, key });
+        const key = [selection.policy.metadata.name, selection.binding.metadata.name, namespace, name].join(
+          '/',
+        );
+        found.push({ ...selection, params: object, key });
       }
   }
   return found;
@@ -121,10 +123,10 @@ async function invoke(
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
   const shown = await objectsOf(attributes, as);
   let current = decodeObject(as, deepClone(shown.object)).object;
-  const namesFor = (one: KubeObject): NamesWithin => {
+  const namesFor = (current: KubeObject): NamesWithin => {
     const all = {
       ...values,
-      object: fromJson(one),
+      object: fromJson(current),
       oldObject: fromJson(shown.oldObject),
       params: fromJson(params),
     };

@@ -99,7 +99,7 @@ const operations: ReadonlySet<unknown> = new Set(['add', 'copy', 'move', 'remove
 
 function patched(object: KubeObject, result: Value): unknown {
   const given = jsonOf(result);
-  const patch = (Array.isArray(given) ? given : []).map((one) => ({ op: '', path: '', ...one }));
+  const patch = (Array.isArray(given) ? given : []).map((operation) => ({ op: '', path: '', ...operation }));
   const unknown = patch.find(({ op }) => !operations.has(op));
   if (unknown !== undefined) throw new ExpressionError(`JSON Patch: Unexpected kind: ${unknown.op}`);
   try {

@@ -93,7 +93,7 @@ class Policies {
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };
-    return params.flatMap((one) => evaluatePolicy(policy, { ...values, params: fromJson(one) }));
+    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }));
   }
 }
 
@@ -110,10 +110,10 @@ export function evaluatePolicy({ spec }: ValidatingAdmissionPolicy, values: Name
     if (!meetsConditions(matchConditions, namesWithin)) return [];
     const budget = policyBudget();
     const all = namesWithin(budget);
-    return validations.flatMap((one) => {
+    return validations.flatMap((validation) => {
       try {
-        const isValid = evaluateNamed(policyExpressions, one.expression.trim(), all, budget) === true;
-        return isValid ? [] : [denial(one, all, budget)];
+        const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), all, budget) === true;
+        return isValid ? [] : [denial(validation, all, budget)];
       } catch (error) {
         return failed(errorOfOne(error));
       }
@@ -129,7 +129,7 @@ function denial(
   values: Names,
   budget: Budget,
 ): Denial {
-  const known = reasons.find((one) => one === reason) ?? 'Invalid';
+  const known = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
   const plain = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
   return { reason: known, message: madeMessage(messageExpression, values, budget) ?? plain };
 }

@@ -17,8 +17,8 @@ export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<
   const { scope, operation, kind, bodyKind, subresource, object } = attributes;
   const { user, dryRun } = scope;
   const resourceOf = ({ group, version, resource }: KindInfo) => ({ group, version, resource });
-  const kindOf = (one: KindInfo) => {
-    const { group, version, kind: name } = bodyKind ?? one;
+  const kindOf = (versionKind: KindInfo) => {
+    const { group, version, kind: name } = bodyKind ?? versionKind;
     return operation === 'CONNECT'
       ? { group: '', version: 'v1', kind: object.kind }
       : { group, version, kind: name };
@@ -75,8 +75,8 @@ export async function objectsOf(
     return { object: options, oldObject: null };
   }
   const shown = bodyKind ?? as;
-  const typed = async (one: KubeObject) => ({
-    ...(await convertObject(one, bodyKind ?? kind, shown)),
+  const typed = async (original: KubeObject) => ({
+    ...(await convertObject(original, bodyKind ?? kind, shown)),
     apiVersion: groupVersionOf(shown),
     kind: shown.kind,
   });
@@ -103,9 +103,9 @@ export interface ReviewAnswer {
 export function parseAnswer(text: string, uid: string): ReviewAnswer {
   const body: unknown = JSON.parse(text);
   const of = (value: unknown, key: string): unknown => (isObject(value) ? value[key] : undefined);
-  const told = `${String(of(body, 'apiVersion') ?? '')}, Kind=${String(of(body, 'kind') ?? '')}`;
-  if (told !== `${apiVersion}, Kind=AdmissionReview`)
-    throw new Error(`expected webhook response of ${apiVersion}, Kind=AdmissionReview, got ${told}`);
+  const received = `${String(of(body, 'apiVersion') ?? '')}, Kind=${String(of(body, 'kind') ?? '')}`;
+  if (received !== `${apiVersion}, Kind=AdmissionReview`)
+    throw new Error(`expected webhook response of ${apiVersion}, Kind=AdmissionReview, got ${received}`);
   const response = of(body, 'response');
   if (!isObject(response)) throw new Error('webhook response was absent');
   if (response.uid !== uid)

@@ -56,7 +56,7 @@ class Webhooks {
     this.#authorizer = parts.authorizer;
     this.#caller = {
       callWebhook: parts.callWebhook,
-      findService: (...of) => this.#lookup.one<Service>(serviceKind, ...of),
+      findService: (...of) => this.#lookup.get<Service>(serviceKind, ...of),
     };
     this.#kind = kind;
     this.#equivalents = new Equivalents(parts.groupVersions);
@@ -81,7 +81,7 @@ class Webhooks {
     const { rules = [], matchPolicy, namespaceSelector, objectSelector } = hook;
     const selecting = { rules, matchPolicy, namespaceSelector, objectSelector };
     const labelsOf = async (name: string) =>
-      (await this.#lookup.one(namespaceKind, '', name))?.metadata.labels ?? {};
+      (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
     const as = await selectedKind(attributes, selecting, { labelsOf, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
     if (as === undefined || conditions.length === 0) return as;
@@ -163,7 +163,7 @@ export function validatingWebhooks(parts: PluginParts): AdmissionPlugin {
   const askAll = async (attributes: ReviewedAttributes) => {
     const concerned = await hooks.concerned(attributes);
     if (concerned.length === 0) return;
-    const outcomes = await Promise.allSettled(concerned.map((one) => hooks.ask(attributes, one)));
+    const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.ask(attributes, hook)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   };
   return {
@@ -187,7 +187,7 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
   const hooks = new Webhooks(parts, mutatingWebhookKind);
   const seenOf = new WeakMap<KubeObject, Seen>();
   const askEach = async (attributes: ReviewedAttributes) => {
-    for (const one of await hooks.concerned(attributes)) await hooks.ask(attributes, one);
+    for (const hook of await hooks.concerned(attributes)) await hooks.ask(attributes, hook);
   };
   return {
     name: 'MutatingAdmissionWebhook',

@@ -52,10 +52,10 @@ export function certificateSigning(parts: PluginParts): AdmissionPlugin {
     validate: (attributes) => {
       const { subresource, object, old } = attributes;
       if (subresource !== 'status') return;
-      const certificate = (one: KubeObject | undefined) =>
-        (one as CertificateSigningRequest | undefined)?.status?.certificate;
-      const failed = (one: KubeObject | undefined) =>
-        ((one as CertificateSigningRequest | undefined)?.status?.conditions ?? []).filter(
+      const certificate = (request: KubeObject | undefined) =>
+        (request as CertificateSigningRequest | undefined)?.status?.certificate;
+      const failed = (request: KubeObject | undefined) =>
+        ((request as CertificateSigningRequest | undefined)?.status?.conditions ?? []).filter(
           ({ type }) => type === 'Failed',
         );
       const same = certificate(object) === certificate(old) && deepEqual(failed(object), failed(old));

@@ -14,13 +14,15 @@ export function persistentVolumeClaimResize({ storage }: PluginParts): Admission
       if (subresource !== '') return;
       const { spec, metadata } = object as PersistentVolumeClaim;
       const before = (old as PersistentVolumeClaim | undefined)?.spec;
-      const [size, oldSize] = [spec, before].map((one) => one?.resources?.requests?.storage ?? '0');
+      const [size, oldSize] = [spec, before].map(
+        (claimSpec) => claimSpec?.resources?.requests?.storage ?? '0',
+      );
       if (compareQuantities(size ?? '0', oldSize ?? '0') <= 0) return;
       const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
       if ((old as PersistentVolumeClaim).status?.phase !== 'Bound')
         throw refuse('Only bound persistent volume claims can be expanded');
       const name = spec?.storageClassName ?? '';
-      const found = name === '' ? undefined : await lookup.one<StorageClass>(storageClassKind, '', name);
+      const found = name === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', name);
       if (found?.allowVolumeExpansion === true) return;
       throw refuse(
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',

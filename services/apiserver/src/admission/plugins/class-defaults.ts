@@ -27,8 +27,10 @@ export function defaultStorageClass({ storage }: PluginParts): AdmissionPlugin {
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const classes = (await lookup.all(storageClassKind)).filter((one) => marked(one, markers));
-      const time = (one: KubeObject) => Date.parse(one.metadata.creationTimestamp ?? '');
+      const classes = (await lookup.all(storageClassKind)).filter((storageClass) =>
+        marked(storageClass, markers),
+      );
+      const time = (storageClass: KubeObject) => Date.parse(storageClass.metadata.creationTimestamp ?? '');
       const [newest] = [...classes].sort(
         (a, b) => time(b) - time(a) || (a.metadata.name < b.metadata.name ? -1 : 1),
       );
@@ -49,8 +51,8 @@ export function defaultIngressClass({ storage }: PluginParts): AdmissionPlugin {
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;
-      const classes = (await lookup.all(ingressClassKind)).filter((one) =>
-        marked(one, ['ingressclass.kubernetes.io/is-default-class']),
+      const classes = (await lookup.all(ingressClassKind)).filter((ingressClass) =>
+        marked(ingressClass, ['ingressclass.kubernetes.io/is-default-class']),
       );
       const [only] = classes;
       if (classes.length > 1)

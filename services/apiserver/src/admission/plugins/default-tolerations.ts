@@ -16,7 +16,7 @@ export function defaultTolerationSeconds(parts: PluginParts): AdmissionPlugin {
       if (spec === undefined) return;
       const tolerations = spec.tolerations ?? [];
       for (const [key, tolerationSeconds] of defaults) {
-        if (tolerations.some((one) => toleratesEviction(one, key))) continue;
+        if (tolerations.some((toleration) => toleratesEviction(toleration, key))) continue;
         tolerations.push({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds });
       }
       spec.tolerations = tolerations;

@@ -62,18 +62,20 @@ function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const maxima = Object.assign({}, ...ofContainers.map((item) => item.default ?? {}));
   // The pod is not validated yet, so `containers` may be missing.
   const { containers = [] } = spec;
-  const told = [
-    ...containers.flatMap((one) => filled(one, requests, maxima, 'container')),
-    ...(spec.initContainers ?? []).flatMap((one) => filled(one, requests, maxima, 'init container')),
+  const changes = [
+    ...containers.flatMap((container) => filled(container, requests, maxima, 'container')),
+    ...(spec.initContainers ?? []).flatMap((container) =>
+      filled(container, requests, maxima, 'init container'),
+    ),
   ];
-  if (told.length === 0) return;
-  const text = `LimitRanger plugin set: ${told.join('; ')}`;
+  if (changes.length === 0) return;
+  const text = `LimitRanger plugin set: ${changes.join('; ')}`;
   metadata.annotations = { ...metadata.annotations, [annotation]: text };
 }
 
 function filled(container: Container, requests: Resources, limits: Resources, what: string): string[] {
   const resources = { ...container.resources };
-  const told: string[] = [];
+  const changes: string[] = [];
   for (const [list, word, defaults] of [
     ['requests', 'request', requests],
     ['limits', 'limit', limits],
@@ -83,10 +85,10 @@ function filled(container: Container, requests: Resources, limits: Resources, wh
       .sort();
     if (absent.length === 0) continue;
     resources[list] = { ...defaults, ...resources[list] };
-    told.push(`${absent.join(', ')} ${word} for ${what} ${container.name}`);
+    changes.push(`${absent.join(', ')} ${word} for ${what} ${container.name}`);
   }
-  if (told.length > 0) container.resources = resources;
-  return told;
+  if (changes.length > 0) container.resources = resources;
+  return changes;
 }
 
 interface Amounts {
@@ -110,7 +112,7 @@ function podFindings({ spec }: Pod, items: readonly LimitRangeItem[]): string[] 
 function podAmounts(spec: PodSpec): Amounts {
   const total = (list: 'requests' | 'limits') => {
     const sum = spec.containers.reduce<Resources>(
-      (all, one) => addResources(all, one.resources?.[list] ?? {}),
+      (all, container) => addResources(all, container.resources?.[list] ?? {}),
       {},
     );
     const most: Record<string, string> = { ...sum };

@@ -20,7 +20,7 @@ export function namespaceLifecycle({ storage }: PluginParts): AdmissionPlugin {
       const { namespace = '' } = object.metadata;
       const name = shownName(object.metadata);
       if (operation !== 'CREATE' || !kind.namespaced) return;
-      const found = await lookup.one(namespaceKind, '', namespace);
+      const found = await lookup.get(namespaceKind, '', namespace);
       if (found === undefined) throw statusErrors.notFound(namespaceKind, namespace);
       if (found.metadata.deletionTimestamp === undefined) return;
       const why = `unable to create new content in namespace ${namespace} because it is being terminated`;

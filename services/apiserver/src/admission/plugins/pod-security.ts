@@ -42,7 +42,7 @@ const templates: Readonly<Record<string, readonly string[]>> = {
 export function podSecurity({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const labelsOf = async (namespace: string) =>
-    (await lookup.one(namespaceKind, '', namespace))?.metadata.labels;
+    (await lookup.get(namespaceKind, '', namespace))?.metadata.labels;
   return {
     name: 'PodSecurity',
     validate: async (attributes) => {
@@ -81,7 +81,7 @@ async function violations(
   const found = evaluate(policy, pod);
   const name = pod.spec.runtimeClassName ?? '';
   if (policy.level === 'privileged' || name === '') return found;
-  const selected = await lookup.one<RuntimeClass>(runtimeClassKind, '', name);
+  const selected = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
   if (selected?.handler !== 'process') return found;
   const detail = `pod must not use the RuntimeClass "${name}", which runs it as a process of the node`;
   return [...found, { reason: 'host process', detail }];

@@ -11,10 +11,10 @@ import { shownName } from '../shown-name.js';
 export function priority({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   /** Of several default classes, the one with the lowest value is used. */
-  const everybodys = async () => {
+  const globalDefault = async () => {
     const classes = await lookup.all<PriorityClass>(priorityClassKind);
     return classes
-      .filter((one) => one.globalDefault === true)
+      .filter((priorityClass) => priorityClass.globalDefault === true)
       .sort((a, b) => (a.value ?? 0) - (b.value ?? 0))[0];
   };
   return {
@@ -34,7 +34,7 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
       }
       const name = spec.priorityClassName ?? '';
       const found =
-        name === '' ? await everybodys() : await lookup.one<PriorityClass>(priorityClassKind, '', name);
+        name === '' ? await globalDefault() : await lookup.get<PriorityClass>(priorityClassKind, '', name);
       if (name !== '' && found === undefined)
         throw statusErrors.forbidden(
           kind,
@@ -59,7 +59,8 @@ export function priority({ storage }: PluginParts): AdmissionPlugin {
       if (kind !== priorityClassKind || object.globalDefault !== true) return;
       const classes = await lookup.all<PriorityClass>(priorityClassKind);
       const other = classes.find(
-        (one) => one.globalDefault === true && one.metadata.name !== object.metadata.name,
+        (priorityClass) =>
+          priorityClass.globalDefault === true && priorityClass.metadata.name !== object.metadata.name,
       );
       if (other === undefined) return;
       const why = `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`;

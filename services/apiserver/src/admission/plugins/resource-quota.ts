@@ -102,15 +102,15 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
   const asked = nonZero(delta);
   if (Object.keys(asked).length === 0) return undefined;
   const unknown = Object.keys(asked)
-    .filter((one) => hard[one] === undefined || used[one] === undefined)
+    .filter((resource) => hard[resource] === undefined || used[resource] === undefined)
     .sort();
   if (unknown.length > 0)
     throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
   const next = addResources(used, asked);
   const over = Object.keys(asked).filter(
-    (one) =>
-      compareQuantities(asked[one] ?? '0', '0') > 0 &&
-      compareQuantities(next[one] ?? '0', hard[one] ?? '0') > 0,
+    (resource) =>
+      compareQuantities(asked[resource] ?? '0', '0') > 0 &&
+      compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (over.length > 0) {
     const [requested, before, limited] = [asked, used, hard].map((list) => shown(only(list, over)));

@@ -22,7 +22,7 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
           throw refuse('pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
         return;
       }
-      const found = await lookup.one<RuntimeClass>(runtimeClassKind, '', name);
+      const found = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
       if (found === undefined) throw refuse(`pod rejected: RuntimeClass "${name}" not found`);
       const overhead = found.overhead?.podFixed;
       if (spec.overhead !== undefined && !deepEqual(spec.overhead, overhead))
@@ -38,7 +38,7 @@ export function runtimeClass({ storage }: PluginParts): AdmissionPlugin {
       }
       if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector };
       const before = spec.tolerations ?? [];
-      const added = tolerations.filter((one) => !before.some((own) => deepEqual(own, one)));
+      const added = tolerations.filter((toleration) => !before.some((own) => deepEqual(own, toleration)));
       if (added.length > 0) spec.tolerations = [...before, ...added];
     },
   };

@@ -31,7 +31,7 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const find = async (timers: Timers, namespace: string, name: string) => {
     for (let attempt = 1; ; attempt += 1) {
-      const found = await lookup.one<ServiceAccount>(serviceAccountKind, namespace, name);
+      const found = await lookup.get<ServiceAccount>(serviceAccountKind, namespace, name);
       if (found !== undefined || name !== defaultAccount || attempt >= defaultAccountTries) return found;
       await timers.sleep(defaultAccountWaitMs);
     }
@@ -64,7 +64,7 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
         if (why !== undefined) throw statusErrors.forbidden(kind, name, why);
       }
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
-        spec.imagePullSecrets = account.imagePullSecrets?.map((one) => ({ ...one }));
+        spec.imagePullSecrets = account.imagePullSecrets?.map((secret) => ({ ...secret }));
       mountToken(spec, account, scope.world.random);
     },
   };
@@ -72,8 +72,8 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
 
 /** Describes the first secret that the pod uses and the account does not list. */
 function unmountable(spec: PodSpec, account: ServiceAccount): string | undefined {
-  const names = new Set((account.secrets ?? []).map((one) => one.name));
-  const pulls = new Set((account.imagePullSecrets ?? []).map((one: LocalObjectReference) => one.name));
+  const names = new Set((account.secrets ?? []).map((secret) => secret.name));
+  const pulls = new Set((account.imagePullSecrets ?? []).map((secret: LocalObjectReference) => secret.name));
   const wanted = `is not referenced by ServiceAccount ${account.metadata.name}`;
   for (const { name, secret } of spec.volumes ?? []) {
     const used = secret?.secretName ?? '';

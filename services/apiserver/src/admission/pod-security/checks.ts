@@ -35,8 +35,8 @@ function quoted(names: readonly string[]): string {
   return names.map((name) => `"${name}"`).join(', ');
 }
 
-function plural(one: string, many: string, count: number): string {
-  return count === 1 ? one : many;
+function plural(singular: string, many: string, count: number): string {
+  return count === 1 ? singular : many;
 }
 
 function named(names: readonly string[]): string {
@@ -93,9 +93,10 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
   const podType = spec.securityContext?.appArmorProfile?.type;
   const names = violating(spec, (context) => isWrong(context.appArmorProfile?.type));
   const types = unique(
-    [podType, ...containersOf(spec).map((one) => one.securityContext?.appArmorProfile?.type)].flatMap(
-      (type) => (type !== undefined && isWrong(type) ? [type] : []),
-    ),
+    [
+      podType,
+      ...containersOf(spec).map((container) => container.securityContext?.appArmorProfile?.type),
+    ].flatMap((type) => (type !== undefined && isWrong(type) ? [type] : [])),
   );
   const who = setters(isWrong(podType), names);
   if (who !== undefined) wrong.unshift(`${who} must not set AppArmor profile type to ${quoted(types)}`);
@@ -106,10 +107,10 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
 
 const capabilitiesBaseline: Check = ({ spec }) => {
   const extra = (context: Context) =>
-    (context.capabilities?.add ?? []).filter((one) => !baselineCapabilities.has(one));
+    (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
   const names = violating(spec, (context) => extra(context).length > 0);
   if (names.length === 0) return undefined;
-  const added = unique(containersOf(spec).flatMap((one) => extra(one.securityContext ?? {})));
+  const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
   const detail = `${named(names)} must not include ${quoted(added)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
@@ -118,14 +119,14 @@ const capabilitiesRestricted: Check = (pod) => {
   if (isForWindows(pod)) return undefined;
   const { spec } = pod;
   const extra = (context: Context) =>
-    (context.capabilities?.add ?? []).filter((one) => one !== 'NET_BIND_SERVICE');
+    (context.capabilities?.add ?? []).filter((capability) => capability !== 'NET_BIND_SERVICE');
   const keeping = violating(spec, (context) => context.capabilities?.drop?.includes('ALL') !== true);
   const adding = violating(spec, (context) => extra(context).length > 0);
   const details: string[] = [];
   if (keeping.length > 0)
     details.push(`${named(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
   if (adding.length > 0) {
-    const added = unique(containersOf(spec).flatMap((one) => extra(one.securityContext ?? {})));
+    const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
     details.push(`${named(adding)} must not include ${quoted(added)} in securityContext.capabilities.add`);
   }
   return details.length === 0
@@ -140,7 +141,9 @@ const hostNamespaces: Check = ({ spec }) => {
 };
 
 const hostPathVolumes: Check = ({ spec }) => {
-  const names = (spec.volumes ?? []).filter((one) => one.hostPath !== undefined).map(({ name }) => name);
+  const names = (spec.volumes ?? [])
+    .filter((volume) => volume.hostPath !== undefined)
+    .map(({ name }) => name);
   if (names.length === 0) return undefined;
   return {
     reason: 'hostPath volumes',
@@ -192,8 +195,8 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
   const pod = spec.securityContext ?? {};
   const who = setters(is(pod), violating(spec, is));
   if (who === undefined) return undefined;
-  const options = [pod, ...containersOf(spec).map((one) => one.securityContext ?? {})].map(
-    (one) => one.seLinuxOptions ?? {},
+  const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
+    (context) => context.seLinuxOptions ?? {},
   );
   const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowed.includes(type)));
   const facts = [
@@ -213,7 +216,10 @@ function badSeccomp({ spec }: CheckedPod): Violation | undefined {
   const names = violating(spec, (context) => is(context.seccompProfile?.type));
   const who = setters(is(podType), names);
   if (who === undefined) return undefined;
-  const types = [podType, ...containersOf(spec).map((one) => one.securityContext?.seccompProfile?.type)];
+  const types = [
+    podType,
+    ...containersOf(spec).map((container) => container.securityContext?.seccompProfile?.type),
+  ];
   const values = unique(types.flatMap((type) => (type !== undefined && is(type) ? [type] : [])));
   const detail = `${who} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
   return { reason: 'seccompProfile', detail };
@@ -286,7 +292,7 @@ const restrictedVolumeTypes = new Set<keyof Volume>([
 ]);
 
 const restrictedVolumes: Check = ({ spec }) => {
-  const isAllowed = (type: string) => [...restrictedVolumeTypes].some((one) => one === type);
+  const isAllowed = (type: string) => [...restrictedVolumeTypes].some((allowed) => allowed === type);
   const wrong = (spec.volumes ?? []).flatMap((volume) => {
     const type = Object.keys(volume).find((key) => !isAllowed(key));
     return type === undefined ? [] : [{ name: volume.name, type }];

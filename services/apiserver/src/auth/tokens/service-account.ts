@@ -85,7 +85,7 @@ async function judge(
 ): Promise<Verdict> {
   const read = readTokenClaims(claims);
   if (read === undefined) return refused('the claims are not those of a service account');
-  const audiences = read.audiences.filter((one) => wanted.includes(one));
+  const audiences = read.audiences.filter((audience) => wanted.includes(audience));
   if (audiences.length === 0)
     return refused(
       `token audiences ${audiencesText(read.audiences)} is invalid for the target audiences ${audiencesText(wanted)}`,

@@ -14,5 +14,5 @@ export type TokenKind = (token: string, audiences: readonly string[]) => Promise
 export const refused = (why: string): Verdict => ({ holds: false, why });
 
 export function audiencesText(audiences: readonly string[]): string {
-  return `[${audiences.map((one) => JSON.stringify(one)).join(' ')}]`;
+  return `[${audiences.map((audience) => JSON.stringify(audience)).join(' ')}]`;
 }

@@ -7,14 +7,15 @@ function extreme(name: string, isBetter: (a: Value, b: Value) => boolean) {
   return (list: Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`${name} called on empty list`);
-    return others.reduce((best, one) => (isBetter(one, best) ? one : best), first);
+    return others.reduce((best, element) => (isBetter(element, best) ? element : best), first);
   };
 }
 
-const isSorted = (list: Value[]) => list.every((one, at) => at === 0 || !isLess(one, list[at - 1] ?? one));
+const isSorted = (list: Value[]) =>
+  list.every((element, at) => at === 0 || !isLess(element, list[at - 1] ?? element));
 const ordered = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp', 'duration'];
 const holds = (a: readonly Value[], b: readonly Value[]) =>
-  b.every((one) => a.some((other) => isEqual(one, other)));
+  b.every((element) => a.some((other) => isEqual(element, other)));
 
 /** Kubernetes' lists, and cel-go's sets extension. */
 export const listLibrary: Library = [
@@ -41,12 +42,12 @@ export const listLibrary: Library = [
   ),
   declare(
     'list<A>->indexOf(A): int',
-    (list: Value[], value: Value) => BigInt(list.findIndex((one) => isEqual(one, value))),
+    (list: Value[], value: Value) => BigInt(list.findIndex((element) => isEqual(element, value))),
     listCost,
   ),
   declare(
     'list<A>->lastIndexOf(A): int',
-    (list: Value[], value: Value) => BigInt(list.findLastIndex((one) => isEqual(one, value))),
+    (list: Value[], value: Value) => BigInt(list.findLastIndex((element) => isEqual(element, value))),
     listCost,
   ),
   declare('sets.contains(list<A>, list<A>): bool', holds, setCost(1)),
@@ -57,7 +58,7 @@ export const listLibrary: Library = [
   ),
   declare(
     'sets.intersects(list<A>, list<A>): bool',
-    (a: Value[], b: Value[]) => a.some((one) => b.some((other) => isEqual(one, other))),
+    (a: Value[], b: Value[]) => a.some((element) => b.some((other) => isEqual(element, other))),
     setCost(1),
   ),
 ];

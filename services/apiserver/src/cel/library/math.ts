@@ -10,7 +10,7 @@ function best(name: string, isBetter: (a: Value, b: Value) => boolean): Library 
   const among = (list: readonly Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`math.@${name}(list) argument must not be empty`);
-    return others.reduce((found, one) => (isBetter(one, found) ? one : found), first);
+    return others.reduce((found, candidate) => (isBetter(candidate, found) ? candidate : found), first);
   };
   const title = name === 'min' ? 'least' : 'greatest';
   const both = (a: Value, b: Value) => among([a, b]);

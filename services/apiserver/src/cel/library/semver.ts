@@ -48,7 +48,7 @@ function compare(a: Semver, b: Semver): number {
     const other = b.prerelease[at];
     if (other === undefined) return 1;
     if (part === other) continue;
-    const [isNumber, isOther] = [part, other].map((one) => /^\d+$/.test(one));
+    const [isNumber, isOther] = [part, other].map((identifier) => /^\d+$/.test(identifier));
     if (isNumber && isOther) return BigInt(part) < BigInt(other) ? -1 : 1;
     return isNumber !== isOther ? (isNumber ? -1 : 1) : part < other ? -1 : 1;
   }

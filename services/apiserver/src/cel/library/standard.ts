@@ -137,7 +137,7 @@ const containers: Library = [
   declare('_!=_(A, A): bool', (a: Value, b: Value) => !isEqual(a, b), comparisonCost),
   declare(
     '@in(A, list<A>): bool',
-    (a: Value, list: Value[]) => list.some((one) => isEqual(a, one)),
+    (a: Value, list: Value[]) => list.some((element) => isEqual(a, element)),
     membershipCost,
   ),
   declare('@in(A, map<A, B>): bool', (key: Value, map: MapValue) => map.get(key) !== undefined),

@@ -76,7 +76,7 @@ export class RuleCosts {
     const what = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
     return [
       ...this.errors,
-      ...costly.map((one) => fieldErrors.forbidden(one.field, why)),
+      ...costly.map((rule) => fieldErrors.forbidden(rule.field, why)),
       fieldErrors.forbidden(field, exceeds(what, this.#total, schemaCostMax)),
     ];
   }

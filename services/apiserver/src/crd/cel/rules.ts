@@ -207,7 +207,7 @@ class Compiler {
     const program = compile('rule', rule.rule);
     const message =
       rule.messageExpression === undefined ? undefined : compile('messageExpression', rule.messageExpression);
-    const usesOldSelf = [program, message].some((one) => one?.variables.has('oldSelf') === true);
+    const usesOldSelf = [program, message].some((compiled) => compiled?.variables.has('oldSelf') === true);
     if (program !== undefined) this.errors.push(...ruleFieldErrors(schema, rule, place, usesOldSelf));
     if (program === undefined || this.errors.length > before) return [];
     return [{ rule, program, message, usesOldSelf, fieldPath: rule.fieldPath ?? '' }];
@@ -334,14 +334,14 @@ class Run {
       if (usesOldSelf && old === undefined && !optional) continue;
       const context = { self, oldSelf: optional ? new Optional(oldSelf) : oldSelf };
       const before = this.errors.length;
-      this.#one(compiled, context, schema.type ?? '', path);
+      this.#evaluateRule(compiled, context, schema.type ?? '', path);
       // Violations in unchanged values are ignored (KEP-4008), except those of transition rules.
       const mayIgnore = this.errors.length > before && !usesOldSelf && !this.#stopped;
       if (mayIgnore && old !== undefined && deepEqual(value, old)) this.errors.length = before;
     }
   }
 
-  #one(compiled: CompiledRule, context: Context, typeName: string, path: string): void {
+  #evaluateRule(compiled: CompiledRule, context: Context, typeName: string, path: string): void {
     const { rule, program, fieldPath } = compiled;
     const shown = path === '' ? '<nil>' : path;
     const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(shown, typeName, why));

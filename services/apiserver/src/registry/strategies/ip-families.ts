@@ -42,7 +42,7 @@ function isSettled(spec: ServiceSpec, before: ServiceSpec | undefined): boolean 
   return before !== undefined && before.type !== 'ExternalName' && hasSameFamilies(spec, before);
 }
 
-const isSame = (one: readonly string[], other: readonly string[]) => one.join() === other.join();
+const isSame = (list: readonly string[], other: readonly string[]) => list.join() === other.join();
 const isReduced = (now: readonly string[], before: readonly string[]) =>
   now.length > 0 && now.length < before.length;
 

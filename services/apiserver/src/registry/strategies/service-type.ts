@@ -36,7 +36,7 @@ function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
   if (!needsNodePorts(spec)) return;
   for (const port of spec.ports ?? []) {
     const same = (before.ports ?? []).find(
-      (one) => one.port === port.port && (one.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
+      (oldPort) => oldPort.port === port.port && (oldPort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
     );
     if ((port.nodePort ?? 0) === 0 && (same?.nodePort ?? 0) !== 0) port.nodePort = same?.nodePort;
   }

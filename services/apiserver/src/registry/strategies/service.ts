@@ -120,7 +120,7 @@ export class ServiceAllocator {
     const errors: FieldError[] = [];
     const addresses = [...(spec.clusterIPs ?? [])];
     for (const [at, family] of (spec.ipFamilies ?? []).entries()) {
-      const range = this.#ranges.find((one) => one.family === family);
+      const range = this.#ranges.find((candidate) => candidate.family === family);
       if (addresses[at] !== undefined) errors.push(...(await this.#addressErrors(addresses, at, held)));
       // A Service keeps the second family of a cluster that no longer has it, without an address.
       else if (range !== undefined) addresses[at] = await this.#freeAddress(range);

@@ -37,7 +37,7 @@ export async function commandOverSpdy(
       if (channel === undefined) return;
       open.set(channel, stream);
       channelsOpen.set(stream.id, channel);
-      if (expected.every((one) => one !== undefined && open.has(one))) complete();
+      if (expected.every((streamType) => streamType !== undefined && open.has(streamType))) complete();
     },
     data: async ({ id }, payload) => {
       const channel = channelsOpen.get(id);

@@ -431,7 +431,9 @@ t.test('merging large objects that shrink, or cause conflicts, takes time in pro
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers } };
   };
   const mapWith = (items: number) => ({
-    ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'a' },
     data: Object.fromEntries(Array.from({ length: items }, (_, at) => [`k${at}`, ''])),
   });
   const force = false;

@@ -26,12 +26,14 @@ const settings = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', 
 const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
 const service = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
 const event = (more: object) => ({
-  ...{
-    metadata: { name: 'e', namespace: 'default' },
-    eventTime: '2026-01-01T00:00:00.000000Z',
-    type: 'Normal',
-  },
-  ...{ reportingController: 'a', reportingInstance: 'b', action: 'c', reason: 'd', ...more },
+  metadata: { name: 'e', namespace: 'default' },
+  eventTime: '2026-01-01T00:00:00.000000Z',
+  type: 'Normal',
+  reportingController: 'a',
+  reportingInstance: 'b',
+  action: 'c',
+  reason: 'd',
+  ...more,
 });
 
 type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];

@@ -138,7 +138,9 @@ function objectParts(
   const { defaultTolerationSeconds, callWebhook } = config;
   const { log } = config.telemetry;
   const options: AdmissionOptions = {
-    ...{ authorizer, defaultTolerationSeconds, callWebhook },
+    authorizer,
+    defaultTolerationSeconds,
+    callWebhook,
     ...config.admission,
     customKind: (...of) => custom.kindOf(...of),
     groupVersions: () => custom.groupVersions(),
@@ -150,6 +152,30 @@ function objectParts(
     make({ world, storage, log }, registry, options),
   );
   return { registry, custom, checks };
+}
+
+/** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
+function createBootstrap(
+  world: World,
+  config: ApiserverConfig,
+  parts: { registry: Registry; services: ServiceAllocator; apiServices: ApiServices },
+  boundAddress: () => Address,
+): Bootstrap {
+  const { registry, services, apiServices } = parts;
+  return new Bootstrap({
+    world,
+    registry,
+    log: config.telemetry.log,
+    name: config.name,
+    get advertise() {
+      return config.advertise.port === 0 ? boundAddress() : config.advertise;
+    },
+    extraObjects: config.extraObjects ?? 'all',
+    serviceAddress: services.firstAddress,
+    serviceCidrs: services.cidrs,
+    compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
+    created: () => apiServices.publish(),
+  });
 }
 
 /** Starts an apiserver with the given store. Stopping the apiserver closes the store. */
@@ -169,23 +195,22 @@ export async function serveApiserver(
   const { registry, custom, checks } = objectParts(world, config, { storage, authorizer, services, gates });
   const clientCaPem = secureTls.caPem;
   const apiServices = new ApiServices({ context, tls, clientCaPem, frontProxy, registry, custom });
-  const bootstrap = new Bootstrap({
-    ...{ world, registry, log, name },
-    get advertise() {
-      return config.advertise.port === 0 ? https.address : config.advertise;
-    },
-    extraObjects: config.extraObjects ?? 'all',
-    serviceAddress: services.firstAddress,
-    serviceCidrs: services.cidrs,
-    compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
-    created: () => apiServices.publish(),
-  });
+  const bootstrap = createBootstrap(world, config, { registry, services, apiServices }, () => https.address);
   let stopping = false;
   const storeAnswers = () => storage.ready && apiServices.synced && bootstrap.storeAnswers;
   const ready = () => storeAnswers() && bootstrap.done && !stopping;
   const faults = new ApiFaults(context, storage, custom);
   const handler = createHandler({
-    ...{ context, tls, registry, custom, apiServices, authorizer, flow, metrics, tokens, faults },
+    context,
+    tls,
+    registry,
+    custom,
+    apiServices,
+    authorizer,
+    flow,
+    metrics,
+    tokens,
+    faults,
     apiMetrics: new ApiMetrics(metrics),
     usage: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,

@@ -60,8 +60,12 @@ t.test('an extension apiserver', async (t) => {
   t.test('conditions explain why an API service is unavailable, until it is available', async (t) => {
     const reference = { name: 'wardle', namespace: 'default' };
     const spec = {
-      ...{ group: 'wardle.example.com', version: 'v1alpha1', service: reference },
-      ...{ groupPriorityMinimum: 2000, versionPriority: 200, caBundle: extension.caBundle },
+      group: 'wardle.example.com',
+      version: 'v1alpha1',
+      service: reference,
+      groupPriorityMinimum: 2000,
+      versionPriority: 200,
+      caBundle: extension.caBundle,
     };
     await post(server, services, { metadata: { name }, spec });
     await eventually('no Service', async () => (await available(server)) === 'False ServiceNotFound');
@@ -297,8 +301,12 @@ t.test('API groups of the server itself', async (t) => {
   await post(server, services, {
     metadata: metrics,
     spec: {
-      ...{ group: 'metrics.k8s.io', version: 'v1beta1', groupPriorityMinimum: 100, versionPriority: 100 },
-      ...{ insecureSkipTLSVerify: true, service: { name: 'metrics-server', namespace: 'kube-system' } },
+      group: 'metrics.k8s.io',
+      version: 'v1beta1',
+      groupPriorityMinimum: 100,
+      versionPriority: 100,
+      insecureSkipTLSVerify: true,
+      service: { name: 'metrics-server', namespace: 'kube-system' },
     },
   });
   await eventually('metrics-server is asked', async () => (await call('GET', nodes)).code === 503);

@@ -9,7 +9,10 @@ t.test('changes by clients are traced, routine requests and those of components 
   const changes = new ChangeTraces({ monotonicMs: () => 0 }, 1_000);
   const keeps = (more: Partial<BegunRequest>) =>
     changes.keeps({
-      ...{ method: 'PATCH', path: `${deployments}/web`, query: {}, headers: {} },
+      method: 'PATCH',
+      path: `${deployments}/web`,
+      query: {},
+      headers: {},
       user: admin,
       ...more,
     });

@@ -372,7 +372,9 @@ t.test('a definition with an invalid caBundle is not served until it is correcte
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
     {
-      ...{ type: 'Established', status: 'False', reason: 'InvalidCABundle' },
+      type: 'Established',
+      status: 'False',
+      reason: 'InvalidCABundle',
       message: 'The conversion webhook CABundle is invalid',
     },
   ]);

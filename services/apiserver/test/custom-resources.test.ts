@@ -146,7 +146,7 @@ t.test('every apiserver serves the objects of a new definition at once', async (
   });
   t.match(ignored, { code: 201, headers: { warning: undefined } });
 
-  for (const server of [first, other]) {
+  for (const server of [first, second]) {
     const plain = await server.call('GET', '/apis/stable.example.com/v1');
     t.match(plain.at('resources'), [
       {

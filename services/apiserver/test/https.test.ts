@@ -134,7 +134,13 @@ t.test('HTTPS', async (t) => {
         const tls = who === undefined ? {} : { cert: who.certPem, key: who.keyPem };
         const headers = { 'content-length': sizeOf };
         const sent = request({
-          ...{ host: '127.0.0.1', port, path: pods, method: 'POST', ca: server.caPem, headers, agent: false },
+          host: '127.0.0.1',
+          port,
+          path: pods,
+          method: 'POST',
+          ca: server.caPem,
+          headers,
+          agent: false,
           ...tls,
         });
         sent.on('error', () => {}); // It is ended below.
@@ -218,7 +224,9 @@ t.test('HTTPS', async (t) => {
       t.match(answer.headers.traceparent, /^00-0af7651916cd43dd8448eb211c80319c-/);
       t.match(answer.headers['audit-id'], /./);
       const made = await get(server, '/api/v1/namespaces/default/configmaps', {
-        ...{ pair, method: 'POST', body: '{"metadata":{"name":"told"}}' },
+        pair,
+        method: 'POST',
+        body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
       t.match(made.headers.traceparent, /-01$/, 'a change by a client is traced without its request');

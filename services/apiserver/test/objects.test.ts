@@ -356,7 +356,12 @@ t.test('two apiservers with the same store never assign an address twice', async
 t.test('a pod whose sidecar ended after its containers has succeeded', async (t) => {
   const sidecar = { name: 's', restartPolicy: 'Always' };
   const ended = (name: string, exitCode: number, reason: string) => ({
-    ...{ name, image: '', imageID: '', ready: false, restartCount: 0, started: false },
+    name,
+    image: '',
+    imageID: '',
+    ready: false,
+    restartCount: 0,
+    started: false,
     state: { terminated: { exitCode, reason } },
   });
   const status = {

@@ -121,7 +121,12 @@ t.test('defaults in the schema of a definition may have any type, also for kubec
 
 t.test('requests for other paths do not build the OpenAPI documents', async (t) => {
   const call: ApiCall = {
-    ...{ method: 'GET', path: '/metrics', query: {}, headers: {}, body: new Uint8Array(0), user: admin },
+    method: 'GET',
+    path: '/metrics',
+    query: {},
+    headers: {},
+    body: new Uint8Array(0),
+    user: admin,
     trace: newTraceparent(createRealWorld({ host: 'client' }).random),
     signal: new AbortController().signal,
   };

@@ -9,8 +9,12 @@ const key = '/registry/core/configmaps/default/a';
 const text = (data: string) =>
   JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } });
 const event = (value: string) => ({
-  ...{ key: Buffer.from(key), value: Buffer.from(value) },
-  ...{ createRevision: 7, modRevision: 7, version: 1, lease: 0n },
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  createRevision: 7,
+  modRevision: 7,
+  version: 1,
+  lease: 0n,
 });
 
 t.test('an object from an own write equals the decoded one, also after it left the window', async (t) => {

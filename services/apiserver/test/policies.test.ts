@@ -182,7 +182,10 @@ t.test('expressions that do not fit the schemas of the matched kinds', async (t)
   t.teardown(() => server.stop());
   const { call } = server;
   const rule = (apiGroups: string[], resources: string[]) => ({
-    ...{ apiGroups, apiVersions: ['v1'], operations: ['*'], resources },
+    apiGroups,
+    apiVersions: ['v1'],
+    operations: ['*'],
+    resources,
   });
   const expressions = [
     'object.replicas > 1',

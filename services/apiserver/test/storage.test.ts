@@ -201,7 +201,8 @@ t.test('a write without a response is found in the history, even if others wrote
   const { storage, store } = await started(t);
   const write = { scope };
   const named = (name: string) => ({
-    ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
     metadata: { name, namespace: 'default', uid: `of-${name}` },
   });
   const changedBy = async (name: string) => {

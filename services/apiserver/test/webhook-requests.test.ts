@@ -197,8 +197,11 @@ t.test('writes use the options of the client', async (t) => {
       { kind: 'CreateOptions', ...meta, fieldManager: 'me', fieldValidation: 'Strict' },
       { kind: 'UpdateOptions', ...meta },
       {
-        ...{ kind: 'DeleteOptions', ...meta },
-        ...{ gracePeriodSeconds: 3, propagationPolicy: 'Foreground', preconditions: { uid } },
+        kind: 'DeleteOptions',
+        ...meta,
+        gracePeriodSeconds: 3,
+        propagationPolicy: 'Foreground',
+        preconditions: { uid },
       },
     ],
   );

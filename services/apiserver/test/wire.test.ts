@@ -85,6 +85,7 @@ t.test('a watch event gets its object as label, even if other fields precede the
   };
   const payload = Buffer.from(`${JSON.stringify({ type: 'MODIFIED', object })}\n`);
   t.same(service.describe?.('api.stream', { head: null, payload }), {
-    ...{ kind: 'watch pods MODIFIED', key: 'Pod/web' },
+    kind: 'watch pods MODIFIED',
+    key: 'Pod/web',
   });
 });

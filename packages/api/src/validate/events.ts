@@ -6,8 +6,15 @@ import { allErrors, errorsOfEach } from './error-lists.js';
 
 const textLengthMax = 128;
 const fixedFields = [
-  ...['action', 'eventTime', 'note', 'reason', 'regarding', 'related'],
-  ...['reportingController', 'reportingInstance', 'type'],
+  'action',
+  'eventTime',
+  'note',
+  'reason',
+  'regarding',
+  'related',
+  'reportingController',
+  'reportingInstance',
+  'type',
 ];
 /** Errors name the fields as core/v1 does. */
 const coreNames: Readonly<Record<string, string>> = { note: 'message', regarding: 'involvedObject' };

@@ -9,19 +9,30 @@ const identity = ['metadata.name', 'metadata.namespace', 'metadata.uid'];
 const pathsOf = {
   variable: [
     ...identity,
-    ...['spec.nodeName', 'spec.serviceAccountName'],
-    ...['status.hostIP', 'status.hostIPs', 'status.podIP', 'status.podIPs'],
+    'spec.nodeName',
+    'spec.serviceAccountName',
+    'status.hostIP',
+    'status.hostIPs',
+    'status.podIP',
+    'status.podIPs',
   ],
   file: ['metadata.annotations', 'metadata.labels', ...identity],
 };
 /** Kubernetes knows these paths, but not every one is allowed everywhere. */
 const knownPaths = new Set([
-  ...[...pathsOf.variable, ...pathsOf.file],
-  ...['spec.restartPolicy', 'spec.schedulerName', 'status.phase'],
+  ...pathsOf.variable,
+  ...pathsOf.file,
+  'spec.restartPolicy',
+  'spec.schedulerName',
+  'status.phase',
 ]);
 const resources = [
-  ...['limits.cpu', 'limits.ephemeral-storage', 'limits.memory'],
-  ...['requests.cpu', 'requests.ephemeral-storage', 'requests.memory'],
+  'limits.cpu',
+  'limits.ephemeral-storage',
+  'limits.memory',
+  'requests.cpu',
+  'requests.ephemeral-storage',
+  'requests.memory',
 ];
 
 export function fieldRefErrors(

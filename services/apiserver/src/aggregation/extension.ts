@@ -15,7 +15,7 @@ const documentsKeptMs = 300_000;
 /** This server's identity for requests of its own. As `system:masters` it may always read discovery. */
 const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
-/** An APIService with a Service: the server behind it, and what that server last said about itself. */
+/** An APIService with a Service: the server behind it, and the resources and documents that it last served. */
 export class Extension {
   /** The latest state of the object. */
   apiService: APIService;

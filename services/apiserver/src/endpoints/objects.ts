@@ -137,8 +137,18 @@ function deletionScope({ scope, call }: ObjectCall): RequestScope {
 
 /** Kinds whose deletion returns the deleted object, like in Kubernetes. */
 const kindsAnsweredWhole = new Set([
-  ...['Namespace', 'PersistentVolume', 'PersistentVolumeClaim', 'Pod', 'PodTemplate', 'ResourceQuota'],
-  ...['Service', 'ServiceAccount', 'CSIDriver', 'CSINode', 'StorageClass', 'VolumeAttachment'],
+  'Namespace',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+  'Pod',
+  'PodTemplate',
+  'ResourceQuota',
+  'Service',
+  'ServiceAccount',
+  'CSIDriver',
+  'CSINode',
+  'StorageClass',
+  'VolumeAttachment',
 ]);
 
 export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {

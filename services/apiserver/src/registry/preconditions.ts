@@ -47,9 +47,16 @@ function isVersion(text = ''): boolean {
 
 /** Groups and kinds that Kubernetes updates only with a resourceVersion, like custom resources. */
 const conditional: ReadonlySet<string> = new Set([
-  ...['admissionregistration.k8s.io', 'apiextensions.k8s.io', 'apiregistration.k8s.io'],
-  ...['coordination.k8s.io', 'node.k8s.io', 'policy'],
-  ...['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment'],
+  'admissionregistration.k8s.io',
+  'apiextensions.k8s.io',
+  'apiregistration.k8s.io',
+  'coordination.k8s.io',
+  'node.k8s.io',
+  'policy',
+  'CSIDriver',
+  'CSINode',
+  'CSIStorageCapacity',
+  'VolumeAttachment',
 ]);
 
 /** For most kinds, a PUT without a resourceVersion overwrites the current object. */

@@ -145,7 +145,10 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
     headers[name.toLowerCase()] = Array.isArray(value) ? value.map(String) : String(value);
   const parsed: Query = query;
   const begun = {
-    ...{ method, path: head.path, query: parsed, user: userOf(context.peer) },
+    method,
+    path: head.path,
+    query: parsed,
+    user: userOf(context.peer),
     ...callHeaders(headers),
   };
   return {

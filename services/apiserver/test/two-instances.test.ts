@@ -17,14 +17,14 @@ t.test('two instances', async (t) => {
   t.teardown(() => second.stop());
   const both = [first, second];
   const other = (at: number) => both[(at + 1) % 2] ?? first;
-  const writer = (at: number) => both[at % 2] ?? first;
+  const instance = (at: number) => both[at % 2] ?? first;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and counted at the other',
     async (t) => {
       for (let at = 0; at < 20; at += 1) {
         const name = `w${at}`;
-        const made = await writer(at).call('POST', configMaps, {
+        const made = await instance(at).call('POST', configMaps, {
           body: { metadata: { name, labels: { at: `${at}` } } },
         });
         t.equal(made.code, 201);
@@ -38,7 +38,7 @@ t.test('two instances', async (t) => {
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(made.at('metadata.resourceVersion')));
-        await writer(at).call('DELETE', `${configMaps}/${name}`);
+        await instance(at).call('DELETE', `${configMaps}/${name}`);
         t.equal((await other(at).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
           items(await other(at).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
@@ -63,7 +63,7 @@ t.test('two instances', async (t) => {
   t.test('names are generated once', async (t) => {
     const made = await Promise.all(
       Array.from({ length: 100 }, (_, at) =>
-        writer(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
+        instance(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
     t.same(new Set(made.map(({ code }) => code)), new Set([201]));
@@ -74,7 +74,7 @@ t.test('two instances', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const made = await Promise.all(
       Array.from({ length: 40 }, (_, at) =>
-        writer(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
+        instance(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
       ),
     );
     t.same(new Set(made.map(({ code }) => code)), new Set([201]));
@@ -85,7 +85,7 @@ t.test('two instances', async (t) => {
     const wanted = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, at) =>
-        writer(at).call('POST', services, { body: { metadata: { name: `r${at}` }, spec: wanted } }),
+        instance(at).call('POST', services, { body: { metadata: { name: `r${at}` }, spec: wanted } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);
@@ -97,15 +97,17 @@ t.test('two instances', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, at) =>
-        writer(at).call('PATCH', `${configMaps}/counter`, {
+        instance(at).call('PATCH', `${configMaps}/counter`, {
           body: { data: { [`k${at}`]: 'v' } },
           headers: merge,
         }),
       ),
     );
-    const done = writes.filter(({ code }) => code === 200).length;
     t.ok(writes.every(({ code }) => code === 200 || code === 409));
+    const acknowledged = writes.flatMap(({ code }, at) => (code === 200 ? [`k${at}`] : []));
+    // A write gets 409 only after it has lost several attempts, each to another write that succeeded.
+    t.ok(acknowledged.length > 1, `${acknowledged.length} writes succeeded`);
     const { json } = await second.call('GET', `${configMaps}/counter`);
-    t.equal(Object.keys(Object(pick(json, 'data'))).length, done);
+    t.same(Object.keys(Object(pick(json, 'data'))).sort(), acknowledged.sort());
   });
 });

@@ -1,46 +1,27 @@
 import { ApiError, type KindInfo, statusErrors } from '@kubelab/api';
-import { type KeyValue, prefixEnd, type Store, StoreError } from '@kubelab/store';
+import { type KeyValue, type Store, StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type ConvertedValue, convertValues } from './converted.js';
-import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
+import { type CacheEvent, EventWindow } from './event-window.js';
+import { collectionPrefixText } from './keys.js';
 import { OwnWrites } from './own-writes.js';
-import { Pace, type Turns } from './pace.js';
 import { undone } from './past-objects.js';
-import { rangePage } from './range-page.js';
+import { type LoadedState, readState } from './read-state.js';
+import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';
 import { isStoredAsServed } from './stored-json.js';
 import { type StoredObject, tryDecode, UndecodableError } from './stored-object.js';
 
-/** Maximum of cached events. Watches that begin before them get 410. */
-const windowEventsMax = 4_096;
-/** Maximum size of the JSON of cached events. An object needs two to four times that size in memory. */
-const windowBytesMax = 16 * 2 ** 20;
-/**
- * Limit for events that are older than the last compaction. It is enough for kinds that
- * seldom change, like in Kubernetes.
- */
-const oldWindowBytesMax = 2 ** 20;
 const reloadDelayMs = 200;
 const freshWaitMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
 const convertedWaitMs = 32_000;
-const progressEveryMs = 100;
-/** Number of objects per read, so that loading a large kind does not block the event loop. */
-const loadPage = 500;
 /**
  * Maximum of events that arrive while a kind is loaded or converted. If there are more, it is loaded again.
  */
 const pendingMax = 20_000;
-
-/** A change of one object. `previous` is undefined for a creation, `current` for a deletion. */
-export interface CacheEvent {
-  readonly revision: number;
-  readonly current: StoredObject | undefined;
-  readonly previous: StoredObject | undefined;
-  readonly trace: string | undefined;
-}
 
 export interface Subscriber {
   event(event: CacheEvent): void;
@@ -54,12 +35,6 @@ interface PendingEvent {
   readonly type: 'put' | 'delete';
   readonly key: string;
   readonly kv: KeyValue;
-}
-
-interface Waiter {
-  readonly revision: number;
-  /** Called without an error once the cache has reached the revision. */
-  done(error?: ApiError): void;
 }
 
 /**
@@ -81,11 +56,8 @@ export class WatchCache implements FeedListener {
   readonly own = new OwnWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodable = new Map<string, StoredObject | undefined>();
-  #window: CacheEvent[] = [];
-  #windowBytes = 0;
-  /** The window contains all events after this revision. */
-  #windowFrom = 0;
-  /** Since this revision, all values could be decoded, unless `#undecodable` has some. */
+  readonly #window = new EventWindow();
+  /** All values from this revision on could be decoded, except those in `#undecodable`. */
   #soundFrom = 0;
   /** Events that arrived since begin(), while the state is being read. Undefined once the state is loaded. */
   #pending: PendingEvent[] | undefined = [];
@@ -102,7 +74,7 @@ export class WatchCache implements FeedListener {
   #started = false;
   #stopped = false;
   readonly #subscribers = new Set<Subscriber>();
-  #waiters: Waiter[] = [];
+  readonly #waiters: RevisionWaiters;
 
   constructor(parts: { world: World; store: Store; feed: StoreFeed; log: Logger }, kind: KindInfo) {
     this.#world = parts.world;
@@ -111,6 +83,7 @@ export class WatchCache implements FeedListener {
     this.#log = parts.log;
     this.kind = kind;
     this.#prefix = collectionPrefixText(kind);
+    this.#waiters = new RevisionWaiters(parts.world, parts.feed, this);
   }
 
   get loaded(): boolean {
@@ -125,7 +98,7 @@ export class WatchCache implements FeedListener {
 
   /** The cache can rebuild the states from this revision on. */
   get earliestRevision(): number {
-    return Math.max(this.#windowFrom, this.#soundFrom);
+    return Math.max(this.#window.from, this.#soundFrom);
   }
 
   get size(): number {
@@ -147,7 +120,7 @@ export class WatchCache implements FeedListener {
 
   end(): void {
     this.stop();
-    for (const waiter of this.#waiters) waiter.done(loading());
+    this.#waiters.rejectAll(loading());
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
   }
 
@@ -192,14 +165,7 @@ export class WatchCache implements FeedListener {
     if (!isKnown || this.#undecodable.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
-    return undone(this.#objects.slice(prefix, after), this.#eventsAfter(revision), { prefix, after });
-  }
-
-  #eventsAfter(revision: number): readonly CacheEvent[] {
-    // Most lists ask for a recent revision.
-    let from = this.#window.length;
-    while ((this.#window[from - 1]?.revision ?? 0) > revision) from -= 1;
-    return this.#window.slice(from);
+    return undone(this.#objects.slice(prefix, after), this.#window.after(revision), { prefix, after });
   }
 
   /**
@@ -211,30 +177,8 @@ export class WatchCache implements FeedListener {
     if (this.#stopped) throw loading();
     this.start();
     if (this.#failure !== undefined) this.begin();
-    const { timers } = this.#world;
     const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : convertedWaitMs;
-    let cancel = () => {};
-    const arrived = new Promise<boolean>((resolve, reject) => {
-      const waiter: Waiter = {
-        revision,
-        done: (error) => (error === undefined ? resolve(true) : reject(error)),
-      };
-      this.#waiters.push(waiter);
-      this.#feed.waiting.add(this);
-      // Without changes, the store reports its revision only on request.
-      const ask = timers.setInterval(() => this.#feed.requestProgress(), progressEveryMs);
-      const late = timers.setTimeout(() => resolve(false), waitMs);
-      const aborted = () => resolve(false);
-      signal?.addEventListener('abort', aborted, { once: true });
-      cancel = () => {
-        ask.cancel();
-        late.cancel();
-        signal?.removeEventListener('abort', aborted);
-        this.#waiters = this.#waiters.filter((other) => other !== waiter);
-        if (this.#waiters.length === 0) this.#feed.waiting.delete(this);
-      };
-    });
-    if (await arrived.finally(() => cancel())) return;
+    if (await this.#waiters.wait(revision, waitMs, signal)) return;
     if (!this.#loaded) throw loading();
     throw statusErrors.tooLargeResourceVersion(revision, this.revision);
   }
@@ -247,8 +191,8 @@ export class WatchCache implements FeedListener {
 
   /** Throws Expired (410) if the window no longer contains all events after `from`. */
   assertKept(from: number): void {
-    if (from < this.#windowFrom)
-      throw statusErrors.expired(`too old resource version: ${from} (${this.#windowFrom})`);
+    if (from < this.#window.from)
+      throw statusErrors.expired(`too old resource version: ${from} (${this.#window.from})`);
   }
 
   /**
@@ -257,7 +201,7 @@ export class WatchCache implements FeedListener {
    */
   subscribe(from: number, subscriber: Subscriber): () => void {
     this.assertKept(from);
-    for (const event of this.#window) if (event.revision > from) subscriber.event(event);
+    for (const event of this.#window.events) if (event.revision > from) subscriber.event(event);
     this.#subscribers.add(subscriber);
     return () => void this.#subscribers.delete(subscriber);
   }
@@ -325,21 +269,19 @@ export class WatchCache implements FeedListener {
     this.#loaded = false;
     this.#pending = [];
     this.#unconverted = [];
-    for (const waiter of this.#waiters) waiter.done(error);
+    this.#waiters.rejectAll(error);
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
   }
 
   advanced(): void {
-    if (!this.#loaded) return;
-    const { revision } = this;
-    for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.done();
+    if (this.#loaded) this.#waiters.reached(this.revision);
   }
 
   async #load(turn: number): Promise<void> {
     const over = () => this.#stopped || turn !== this.#loads;
     while (!over()) {
       try {
-        const found = await this.#read(over);
+        const found = await readState(this.#world, this.#store, this.kind, over);
         if (found !== undefined) this.#replace(found);
         return;
       } catch (error) {
@@ -358,48 +300,14 @@ export class WatchCache implements FeedListener {
     }
   }
 
-  get #turns(): Turns {
-    const { timers, clock } = this.#world;
-    return {
-      turn: () => new Promise((resolve) => timers.setImmediate(resolve)),
-      monotonicMs: () => clock.monotonicMs(),
-    };
-  }
-
-  /** Reads the state at one revision, page by page. Returns undefined if another load has started. */
-  async #read(over: () => boolean): Promise<LoadedState | undefined> {
-    const rangeEnd = prefixEnd(bytesOf(this.#prefix));
-    const found: (StoredObject | UndecodableError)[] = [];
-    let key = bytesOf(this.#prefix);
-    let [revision, limit] = [0, loadPage];
-    const pace = new Pace(this.#turns);
-    for (;;) {
-      const { kvs, more, header, ...page } = await rangePage(this.#store, { key, rangeEnd, limit, revision });
-      limit = page.limit;
-      if (over()) return undefined;
-      if (revision === 0) revision = header.revision;
-      for (const kv of await convertValues(this.kind, kvs)) {
-        found.push(tryDecode(this.kind, kv));
-        if (pace.due) await pace.rest();
-      }
-      if (over()) return undefined;
-      const last = kvs.at(-1);
-      if (!more || last === undefined) return { found, revision };
-      key = keyAfter(last.key);
-      await pace.rest();
-    }
-  }
-
   #replace({ found, revision }: LoadedState): void {
     this.#objects.clear();
     this.#undecodable.clear();
     for (const decoded of found) {
-      if (decoded instanceof UndecodableError) this.#spoiled(decoded, undefined);
+      if (decoded instanceof UndecodableError) this.#markUndecodable(decoded, undefined);
       else this.#objects.set(decoded);
     }
-    this.#window = [];
-    this.#windowBytes = 0;
-    this.#windowFrom = revision;
+    this.#window.reset(revision);
     this.#soundFrom = revision;
     this.#revision = revision;
     if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.gone();
@@ -419,7 +327,7 @@ export class WatchCache implements FeedListener {
     const before = this.#objects.get(key) ?? this.#undecodable.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);
-      this.#spoiled(current, before);
+      this.#markUndecodable(current, before);
       return;
     }
     // Watchers still have the object from before the damage. They receive the repair or
@@ -433,7 +341,7 @@ export class WatchCache implements FeedListener {
     else current.withValue(kv.value, apply);
   }
 
-  #spoiled(error: UndecodableError, before: StoredObject | undefined): void {
+  #markUndecodable(error: UndecodableError, before: StoredObject | undefined): void {
     this.#undecodable.set(error.key, before);
     this.#log.error(
       { resource: this.kind.resource, key: error.key, error },
@@ -448,53 +356,16 @@ export class WatchCache implements FeedListener {
     else this.#objects.set(current);
     if (current === undefined && previous === undefined) return;
     const event: CacheEvent = { revision, current, previous, trace };
-    this.#window.push(event);
-    this.#windowBytes += bytesHeldBy(event);
-    this.#trim();
+    this.#window.add(event);
     for (const subscriber of [...this.#subscribers]) subscriber.event(event);
-  }
-
-  /** Drops a quarter of the window at a time, so that not every event causes it. */
-  #trim(): void {
-    if (this.#window.length <= windowEventsMax && this.#windowBytes <= windowBytesMax) return;
-    this.#dropOldest(Math.ceil(this.#window.length / 4));
   }
 
   /**
    * Drops events up to `revision` until the rest is small. Watches that begin before a dropped event get 410.
    */
   forgetHistory(revision: number): void {
-    let left = this.#windowBytes;
-    let count = 0;
-    for (const event of this.#window) {
-      if (event.revision > revision || left <= oldWindowBytesMax) break;
-      left -= bytesHeldBy(event);
-      count += 1;
-    }
-    if (count > 0) this.#dropOldest(count);
-  }
-
-  #dropOldest(count: number): void {
-    const last = this.#window[count - 1]?.revision ?? 0;
-    let end = count;
-    // Events of one revision are dropped together, because a watch begins after a whole revision.
-    while (this.#window[end]?.revision === last) end += 1;
-    for (const event of this.#window.splice(0, end)) {
-      this.#windowBytes -= bytesHeldBy(event);
-      event.previous?.forgetEncoded();
-    }
-    this.#windowFrom = last;
+    this.#window.forgetHistory(revision);
   }
 }
 
 const loading = () => statusErrors.tooManyRequests('storage is (re)initializing', 1);
-
-/** A deletion keeps the deleted object in memory. */
-function bytesHeldBy({ current, previous }: CacheEvent): number {
-  return (current ?? previous)?.bytes ?? 0;
-}
-
-interface LoadedState {
-  readonly found: readonly (StoredObject | UndecodableError)[];
-  readonly revision: number;
-}

@@ -1,0 +1,86 @@
+import type { StoredObject } from './stored-object.js';
+
+/** Maximum of cached events. Watches that begin before them get 410. */
+const windowEventsMax = 4_096;
+/** Maximum size of the JSON of cached events. An object needs two to four times that size in memory. */
+const windowBytesMax = 16 * 2 ** 20;
+/**
+ * Limit for events that are older than the last compaction. It is enough for kinds that
+ * seldom change, like in Kubernetes.
+ */
+const oldWindowBytesMax = 2 ** 20;
+
+/** A change of one object. `previous` is undefined for a creation, `current` for a deletion. */
+export interface CacheEvent {
+  readonly revision: number;
+  readonly current: StoredObject | undefined;
+  readonly previous: StoredObject | undefined;
+  readonly trace: string | undefined;
+}
+
+/** The latest events of one kind, oldest first. They serve watches and lists of earlier revisions. */
+export class EventWindow {
+  #events: CacheEvent[] = [];
+  #bytes = 0;
+  #from = 0;
+
+  /** The window contains all events after this revision. */
+  get from(): number {
+    return this.#from;
+  }
+
+  get events(): readonly CacheEvent[] {
+    return this.#events;
+  }
+
+  after(revision: number): readonly CacheEvent[] {
+    // Most lists ask for a recent revision.
+    let from = this.#events.length;
+    while ((this.#events[from - 1]?.revision ?? 0) > revision) from -= 1;
+    return this.#events.slice(from);
+  }
+
+  /** Drops all events. The window begins again after `revision`. */
+  reset(revision: number): void {
+    this.#events = [];
+    this.#bytes = 0;
+    this.#from = revision;
+  }
+
+  /** A full window drops a quarter of its events at once, so that most calls drop nothing. */
+  add(event: CacheEvent): void {
+    this.#events.push(event);
+    this.#bytes += bytesHeldBy(event);
+    if (this.#events.length <= windowEventsMax && this.#bytes <= windowBytesMax) return;
+    this.#dropOldest(Math.ceil(this.#events.length / 4));
+  }
+
+  /** Drops events up to `revision` until the rest fits into `oldWindowBytesMax`. */
+  forgetHistory(revision: number): void {
+    let left = this.#bytes;
+    let count = 0;
+    for (const event of this.#events) {
+      if (event.revision > revision || left <= oldWindowBytesMax) break;
+      left -= bytesHeldBy(event);
+      count += 1;
+    }
+    if (count > 0) this.#dropOldest(count);
+  }
+
+  #dropOldest(count: number): void {
+    const last = this.#events[count - 1]?.revision ?? 0;
+    let end = count;
+    // Events of one revision are dropped together, because a watch begins after a whole revision.
+    while (this.#events[end]?.revision === last) end += 1;
+    for (const event of this.#events.splice(0, end)) {
+      this.#bytes -= bytesHeldBy(event);
+      event.previous?.forgetEncoded();
+    }
+    this.#from = last;
+  }
+}
+
+/** A deletion keeps the deleted object in memory. */
+function bytesHeldBy({ current, previous }: CacheEvent): number {
+  return (current ?? previous)?.bytes ?? 0;
+}

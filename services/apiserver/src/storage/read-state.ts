@@ -1,0 +1,54 @@
+import type { KindInfo } from '@kubelab/api';
+import { prefixEnd, type Store } from '@kubelab/store';
+import type { World } from '@kubelab/world';
+import { convertValues } from './converted.js';
+import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
+import { Pace, type Turns } from './pace.js';
+import { rangePage } from './range-page.js';
+import { type StoredObject, tryDecode, type UndecodableError } from './stored-object.js';
+
+/** Number of objects per read, so that loading a large kind does not block the event loop. */
+const loadPage = 500;
+
+/** All values of one kind at `revision`. */
+export interface LoadedState {
+  readonly found: readonly (StoredObject | UndecodableError)[];
+  readonly revision: number;
+}
+
+/** Reads a kind from the store at one revision, page by page. Returns undefined if it is cancelled. */
+export async function readState(
+  world: World,
+  store: Store,
+  kind: KindInfo,
+  isCancelled: () => boolean,
+): Promise<LoadedState | undefined> {
+  const prefix = collectionPrefixText(kind);
+  const rangeEnd = prefixEnd(bytesOf(prefix));
+  const found: (StoredObject | UndecodableError)[] = [];
+  let key = bytesOf(prefix);
+  let [revision, limit] = [0, loadPage];
+  const pace = new Pace(turnsOf(world));
+  for (;;) {
+    const { kvs, more, header, ...page } = await rangePage(store, { key, rangeEnd, limit, revision });
+    limit = page.limit;
+    if (isCancelled()) return undefined;
+    if (revision === 0) revision = header.revision;
+    for (const kv of await convertValues(kind, kvs)) {
+      found.push(tryDecode(kind, kv));
+      if (pace.due) await pace.rest();
+    }
+    if (isCancelled()) return undefined;
+    const last = kvs.at(-1);
+    if (!more || last === undefined) return { found, revision };
+    key = keyAfter(last.key);
+    await pace.rest();
+  }
+}
+
+function turnsOf({ timers, clock }: World): Turns {
+  return {
+    turn: () => new Promise((resolve) => timers.setImmediate(resolve)),
+    monotonicMs: () => clock.monotonicMs(),
+  };
+}

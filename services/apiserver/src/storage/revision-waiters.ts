@@ -1,0 +1,63 @@
+import type { ApiError } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import type { FeedListener, StoreFeed } from './store-feed.js';
+
+const progressEveryMs = 100;
+
+interface Waiter {
+  readonly revision: number;
+  /** Called without an error once the cache has reached the revision. */
+  done(error?: ApiError): void;
+}
+
+/**
+ * Requests that wait until a watch cache has reached a revision. While there are some, the feed reports its
+ * progress to that cache.
+ */
+export class RevisionWaiters {
+  readonly #world: World;
+  readonly #feed: StoreFeed;
+  readonly #cache: FeedListener;
+  #waiters: Waiter[] = [];
+
+  constructor(world: World, feed: StoreFeed, cache: FeedListener) {
+    this.#world = world;
+    this.#feed = feed;
+    this.#cache = cache;
+  }
+
+  /** Resolves with true once `revision` is reached, and with false after `waitMs` or an abort. */
+  wait(revision: number, waitMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const { timers } = this.#world;
+    let cancel = () => {};
+    const arrived = new Promise<boolean>((resolve, reject) => {
+      const waiter: Waiter = {
+        revision,
+        done: (error) => (error === undefined ? resolve(true) : reject(error)),
+      };
+      this.#waiters.push(waiter);
+      this.#feed.waiting.add(this.#cache);
+      // Without changes, the store reports its revision only on request.
+      const ask = timers.setInterval(() => this.#feed.requestProgress(), progressEveryMs);
+      const late = timers.setTimeout(() => resolve(false), waitMs);
+      const aborted = () => resolve(false);
+      signal?.addEventListener('abort', aborted, { once: true });
+      cancel = () => {
+        ask.cancel();
+        late.cancel();
+        signal?.removeEventListener('abort', aborted);
+        this.#waiters = this.#waiters.filter((other) => other !== waiter);
+        if (this.#waiters.length === 0) this.#feed.waiting.delete(this.#cache);
+      };
+    });
+    return arrived.finally(() => cancel());
+  }
+
+  reached(revision: number): void {
+    for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.done();
+  }
+
+  rejectAll(error: ApiError): void {
+    for (const waiter of this.#waiters) waiter.done(error);
+  }
+}

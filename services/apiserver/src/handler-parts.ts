@@ -1,0 +1,34 @@
+import type { Logger, Metrics } from '@kubelab/telemetry';
+import type { WireContext } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import type { ApiServices } from './aggregation/api-services.js';
+import type { Authorizer } from './auth/authorize.js';
+import type { Tokens } from './auth/tokens/index.js';
+import type { CustomResources } from './crd/custom-resources.js';
+import { type HealthChecks, health } from './endpoints/health.js';
+import type { ApiMetrics } from './endpoints/metrics.js';
+import type { MetricsApi } from './endpoints/metrics-api.js';
+import type { ApiFaults } from './faults/api-faults.js';
+import type { FlowControl } from './flow/flow-control.js';
+import type { Registry } from './registry/registry.js';
+
+/** The parts of the apiserver that requests use. start.ts creates them. */
+export interface HandlerParts {
+  readonly context: WireContext;
+  readonly tls: TlsMaterial;
+  readonly registry: Registry;
+  readonly custom: CustomResources;
+  readonly apiServices: ApiServices;
+  readonly authorizer: Authorizer;
+  readonly tokens: Tokens;
+  /** Address of this API for clients outside the cluster: `HOST:PORT`. */
+  readonly externalHost: string;
+  readonly health: HealthChecks;
+  readonly flow: FlowControl;
+  readonly faults: ApiFaults;
+  readonly metrics: Metrics;
+  readonly apiMetrics: ApiMetrics;
+  readonly usage: MetricsApi;
+  readonly log: Logger;
+  readonly version: object;
+}

@@ -1,0 +1,91 @@
+import { ApiError, groupVersions } from '@kubelab/api';
+import { discovery } from './endpoints/discovery.js';
+import { type HealthChecks, health, isHealth } from './endpoints/health.js';
+import { metricsGroupVersion } from './endpoints/metrics-api.js';
+import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
+import { notServed } from './endpoints/not-served.js';
+import { openApi } from './endpoints/openapi.js';
+import type { HandlerParts } from './handler-parts.js';
+import { documentsWith } from './openapi/documents.js';
+import type { ApiCall, ApiReply } from './request/contract.js';
+
+/** Throws Forbidden (403) if the user may not use a path that belongs to no resource. */
+export function authorizePath(parts: HandlerParts, { user, method }: ApiCall, path: string): void {
+  const verb = method.toLowerCase();
+  const { allowed, reason } = parts.authorizer.authorize(user, { verb, path });
+  // Health checks are answered even before the roles have been read.
+  if (allowed || isHealth({ resource: false, verb, path })) return;
+  const why = `User "${user.name}" cannot ${verb} path "${path}"`;
+  throw pathForbidden(`${why}${reason === '' ? '' : `: ${reason}`}`);
+}
+
+/** Authorizes and serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
+export async function nonResource(parts: HandlerParts, call: ApiCall, path: string): Promise<ApiReply> {
+  authorizePath(parts, call, path);
+  const { custom, apiServices } = parts;
+  const turn = parts.registry.storage.beginWork();
+  const answer =
+    health(parts.health, call, path) ??
+    discovery(call, path, apiServices.discovered([...custom.groupVersions(), metricsGroupVersion])) ??
+    (await openApi(call, path, turn, () => documentsWith(apiServices.documents(custom.documents()))));
+  if (answer !== undefined) return answer;
+  const keys = tokenKeys(parts, path);
+  if (keys !== undefined) return keys;
+  if (path === '/version' || path === '/version/') return reply(call, 200, parts.version, jsonForm);
+  if (path === '/metrics')
+    return textReply(200, parts.metrics.text(), {
+      'content-type': 'text/plain; version=0.0.4; charset=utf-8',
+    });
+  if (path === '/') return reply(call, 200, { paths: rootPaths(parts.health) }, jsonForm);
+  return notServed(call);
+}
+
+/** The paths that `kubectl get --raw /` shows. */
+function rootPaths({ live, ready }: HealthChecks): string[] {
+  const groups = groupVersions().flatMap(({ group, version }) =>
+    group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
+  );
+  const checks = [
+    ...live.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
+    ...ready.map(({ name }) => `/readyz/${name}`),
+  ];
+  const others = [
+    '/.well-known/openid-configuration',
+    '/healthz',
+    '/livez',
+    '/metrics',
+    '/openapi/v2',
+    '/openapi/v3',
+    '/openid/v1/jwks',
+    '/readyz',
+    '/version',
+  ];
+  return [...new Set([...groups, ...checks, ...others])].sort();
+}
+
+/** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */
+function tokenKeys({ tokens, externalHost }: HandlerParts, path: string): ApiReply | undefined {
+  const answer = (body: object, type: string): ApiReply => ({
+    code: 200,
+    headers: { 'content-type': type, 'cache-control': 'public, max-age=3600' },
+    body: new TextEncoder().encode(JSON.stringify(body)),
+  });
+  if (path === '/.well-known/openid-configuration')
+    return answer(tokens.openIdConfiguration(externalHost), 'application/json');
+  if (path === '/openid/v1/jwks') return answer(tokens.jsonWebKeySet(), 'application/jwk-set+json');
+  return undefined;
+}
+
+/** Returns the error for a path that does not belong to a resource, such as /metrics. */
+function pathForbidden(why: string): ApiError {
+  return new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    message: `forbidden: ${why}`,
+    reason: 'Forbidden',
+    details: {},
+    code: 403,
+  });
+}

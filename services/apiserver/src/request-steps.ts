@@ -1,0 +1,172 @@
+import { ApiError, bodyBytesMax, reviewKinds, statusErrors } from '@kubelab/api';
+import { newTraceparent, type Span, traceIdOf } from '@kubelab/telemetry';
+import { held, heldUpgrade, keptUntilRead } from './endpoints/held-streams.js';
+import { errorForm, reply } from './endpoints/negotiate.js';
+import { warningHeader } from './endpoints/warning-header.js';
+import type { FaultyRequest } from './faults/faulty-request.js';
+import type { Flow } from './flow/flow-control.js';
+import type { Release } from './flow/priority-level.js';
+import type { HandlerParts } from './handler-parts.js';
+import type { BodyShare } from './request/body-memory.js';
+import type { ApiCall, ApiReply } from './request/contract.js';
+import { discard } from './request/gather.js';
+import { type RequestInfo, requestInfo } from './request/request-info.js';
+import { beginRequest, endRequest } from './request/request-span.js';
+import { within } from './request/request-timeout.js';
+import { asStatus } from './storage/storage.js';
+
+export const streamedSubresources = ['log', 'exec', 'attach', 'portforward', 'proxy'];
+
+/** The state of one request, which the steps of `createHandler` share. */
+export interface RequestState {
+  /** The request as it was received: before impersonation, and possibly without its body. */
+  readonly call: ApiCall;
+  readonly info: RequestInfo;
+  readonly warnings: string[];
+  readonly startedMs: number;
+  /** True for watches and streamed subresources. They have no timeout and no span. */
+  readonly long: boolean;
+  readonly span: Span | undefined;
+  /** Undefined until the user is known. */
+  flow: Flow | undefined;
+  /** Undefined without faults and observers. */
+  faulty: FaultyRequest | undefined;
+  /** The handler calls this when it returns. */
+  releaseSeats: Release;
+}
+
+const noSeats: Release = () => {};
+
+/** Parses the request's path and starts its span. */
+export function begin({ context }: HandlerParts, call: ApiCall): RequestState {
+  const startedMs = context.world.clock.monotonicMs();
+  const info = requestInfo(call.method, call.path, call.query);
+  const long = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
+  const span = long ? undefined : beginRequest(context.telemetry.tracer, call, info);
+  return {
+    call,
+    info,
+    warnings: [],
+    startedMs,
+    long,
+    span,
+    flow: undefined,
+    faulty: undefined,
+    releaseSeats: noSeats,
+  };
+}
+
+/** Limit for reviews, which all authenticated users may send: parsing a megabyte of YAML takes a second. */
+const reviewBytesMax = 256 * 1024;
+
+/**
+ * Reads the body after authorization and before flow control: slow senders occupy no seat, and
+ * unauthorized bodies are not read.
+ */
+export async function withBody(call: ApiCall, info: RequestInfo, share: BodyShare): Promise<ApiCall> {
+  // Proxied programs get the body as a stream.
+  if (!info.resource || info.subresource === 'proxy') return call;
+  const isReview = info.kind !== undefined && reviewKinds.includes(info.kind);
+  const bytesMax = isReview ? reviewBytesMax : bodyBytesMax;
+  if (call.body.byteLength > bytesMax) throw statusErrors.tooLarge(bytesMax);
+  share.take(call.body.byteLength);
+  return call.readBody === undefined ? call : { ...call, body: await call.readBody(bytesMax, share) };
+}
+
+/** Returns a promise only if the request has to wait. Throws or rejects with TooManyRequests (429). */
+export function takeSeats(
+  parts: HandlerParts,
+  { info, long, flow }: RequestState,
+  { user, query, signal }: ApiCall,
+): Release | Promise<Release> {
+  if (long) parts.flow.assertStream();
+  // Streams other than watches need no seats, like in Kubernetes.
+  if (long && info.verb !== 'watch') return noSeats;
+  return parts.flow.admit(flow, { user, info, query, signal });
+}
+
+/** Rejects with Timeout (504) after `timeoutMs`. The body of a response that arrives later is discarded. */
+export function withTimeout(
+  parts: HandlerParts,
+  working: Promise<ApiReply>,
+  timeoutMs: number,
+): Promise<ApiReply> {
+  return within(parts.context.world, timeoutMs, working).catch((error: unknown) => {
+    void working.then(({ body }) => discard(body)).catch(() => undefined);
+    throw error;
+  });
+}
+
+/**
+ * Accounts for a response that outlasts the handler. A finite body, such as a long list, takes over the
+ * request's seats until it has been read. Other streams and upgraded connections count as open streams.
+ */
+export function trackStreams(
+  { context, flow }: HandlerParts,
+  state: RequestState,
+  answer: ApiReply,
+  timeoutMs: number,
+): ApiReply {
+  const { call } = state;
+  const { body, upgrade } = answer;
+  if (!(body instanceof Uint8Array) && answer.finite === true && call.method !== 'HEAD') {
+    const until = { release: state.releaseSeats, signal: call.signal, timeoutMs };
+    state.releaseSeats = noSeats;
+    return { ...answer, body: keptUntilRead(context.world, body, until) };
+  }
+  return {
+    ...answer,
+    ...(body instanceof Uint8Array ? {} : { body: held(body, () => flow.hold()) }),
+    ...(upgrade === undefined ? {} : { upgrade: heldUpgrade(upgrade, flow.hold()) }),
+  };
+}
+
+/** Turns an error into a Status. An unexpected error is logged and becomes InternalError (500). */
+export function failure(parts: HandlerParts, call: ApiCall, thrown: unknown): ApiReply {
+  const error = asStatus(thrown);
+  if (!(error instanceof ApiError)) {
+    parts.log.error({ error, method: call.method, path: call.path, trace: call.trace }, 'request failed');
+    return failure(
+      parts,
+      call,
+      statusErrors.internal(error instanceof Error ? error.message : String(error)),
+    );
+  }
+  const seconds = error.status.details?.retryAfterSeconds;
+  return reply(
+    call,
+    error.code,
+    error.status,
+    errorForm(call.headers.accept),
+    seconds === undefined || seconds === 0 ? {} : { 'retry-after': String(seconds) },
+  );
+}
+
+/** Ends the span, records metrics, adds the common headers, and applies injected faults to the response. */
+export function finish(
+  parts: HandlerParts,
+  state: RequestState,
+  answer: ApiReply,
+): ApiReply | Promise<ApiReply> {
+  const { call, info, warnings, startedMs, long } = state;
+  const { world } = parts.context;
+  endRequest(state.span, answer);
+  parts.apiMetrics.request(info, {
+    code: answer.code,
+    seconds: (world.clock.monotonicMs() - startedMs) / 1000,
+    long,
+    apply: call.headers['content-type']?.startsWith('application/apply-patch') === true,
+    dryRun: call.query.dryRun !== undefined,
+  });
+  const headers: Record<string, string> = {
+    'audit-id': traceIdOf(call.trace) ?? newTraceparent(world.random).slice(3, 35),
+    'cache-control': 'no-cache, private',
+    traceparent: call.trace,
+    ...state.flow?.headers,
+    ...answer.headers,
+  };
+  const warning = warningHeader(warnings);
+  if (warning !== undefined) headers.warning = warning;
+  const complete = { ...answer, headers };
+  return state.faulty?.after(complete) ?? complete;
+}

@@ -121,6 +121,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());
   return {
+    program,
     run: async (args: readonly string[]): Promise<number> => {
       try {
         await program.parseAsync(clusterOptionsFirst(args), { from: 'user' });

@@ -4,11 +4,11 @@ import { commandReference } from '../src/reference/command-reference.js';
 
 t.test('docs/commands.md is up to date', async (t) => {
   const page = readFileSync(new URL('../../../docs/commands.md', import.meta.url), 'utf8');
-  t.equal(page, await commandReference(), "docs/commands.md: run 'npm run generate'");
+  t.equal(page, commandReference(), "docs/commands.md: run 'npm run generate'");
 });
 
 t.test('the reference has subcommands, flags and examples, but nothing that the help hides', async (t) => {
-  const page = await commandReference();
+  const page = commandReference();
   t.match(page, '\n### kubelab chaos inject\n');
   t.match(page, '\n| `--wipe` | delete its state, too |\n');
   t.match(page, '\n  kubelab chaos heal f3\n');

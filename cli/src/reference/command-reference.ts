@@ -1,29 +1,11 @@
 import { createSimulation } from '@kubelab/world';
-import { Command } from 'commander';
 import type { CommandHost } from '../command-host.js';
 import { createProgram } from '../program.js';
 import { commandsPage } from './commands-page.js';
 
 /** Returns the text of docs/commands.md, which is the same on every machine. */
-export async function commandReference(): Promise<string> {
-  return commandsPage(await commanderProgram());
-}
-
-/** createProgram() returns only run(), so this intercepts the call with which run() starts commander. */
-async function commanderProgram(): Promise<Command> {
-  const { parseAsync } = Command.prototype;
-  let program: Command | undefined;
-  Command.prototype.parseAsync = async function (this: Command) {
-    program = this;
-    return this;
-  };
-  try {
-    await createProgram(fixedHost(), unused).run([]);
-  } finally {
-    Command.prototype.parseAsync = parseAsync;
-  }
-  if (program === undefined) throw new Error('expected run() to call parseAsync()');
-  return program;
+export function commandReference(): string {
+  return commandsPage(createProgram(fixedHost(), unused).program);
 }
 
 /** Returns a host that takes nothing from this machine. Help texts show some of its values. */

@@ -183,7 +183,7 @@ async function reconcileOne(
       // Objects in this namespace are being deleted anyway.
       log.debug(
         { controller: name, key, trace, error: error.message },
-        'reconcile failed too often and is given up',
+        'reconcile is not retried: the namespace is terminating',
       );
       queue.forget(key);
       return;

@@ -6,7 +6,7 @@ export interface Backend {
   readonly port: number;
   /** A name for people: the pod's name, or the address. */
   readonly name: string;
-  /** The node of the pod. Undefined if the address is not that of a pod, or if nobody asks. */
+  /** The node of the pod. Undefined if the EndpointSlice names none. */
   readonly nodeName?: string | undefined;
 }
 

@@ -5,7 +5,7 @@ import type { ApiServices } from './aggregation/api-services.js';
 import type { Authorizer } from './auth/authorize.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
-import { type HealthChecks, health } from './endpoints/health.js';
+import type { HealthChecks } from './endpoints/health.js';
 import type { ApiMetrics } from './endpoints/metrics.js';
 import type { MetricsApi } from './endpoints/metrics-api.js';
 import type { ApiFaults } from './faults/api-faults.js';

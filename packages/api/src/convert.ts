@@ -1,5 +1,5 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
-import { isObject, type JsonObject } from './json.js';
+import { isObject, type JsonObject } from './json/json.js';
 import { groupVersionOf } from './kinds.js';
 import { cpuMetric } from './rules/conditions.js';
 

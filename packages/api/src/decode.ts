@@ -1,10 +1,10 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
-import { deepClone, isObject, type JsonObject, setField } from './json.js';
+import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { groupVersionOf } from './kinds.js';
-import { canonicalTime } from './names.js';
-import { parseQuantity } from './quantity.js';
 import { type FieldType, hasType, objectType, type ScalarType } from './schema.js';
 import { statusErrors } from './status-errors.js';
+import { canonicalTime } from './values/names.js';
+import { parseQuantity } from './values/quantity.js';
 
 export interface Decoded<T> {
   readonly object: T;

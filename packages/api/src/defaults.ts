@@ -12,13 +12,13 @@ import type {
   Service,
   Volume,
 } from './generated/types.js';
-import { deepClone, isObject, type JsonObject } from './json.js';
-import { hasPodLevelResources } from './quota.js';
+import { deepClone, isObject, type JsonObject } from './json/json.js';
+import { withoutZeros } from './normalize/zero-values.js';
 import { conditionalDefaults, templateLabels } from './rules/conditions.js';
 import { rulesOf, shortType } from './rules/index.js';
 import { kindRules } from './rules/kinds.js';
 import { type FieldType, objectType } from './schema.js';
-import { withoutZeros } from './zero-values.js';
+import { hasPodLevelResources } from './shared/quota.js';
 
 /**
  * Applies the same defaults as Kubernetes (k8s.io/kubernetes pkg/apis/STAR/v1/defaults.go), in place. The

@@ -1,42 +1,16 @@
-export { aggregatedRules } from './aggregation.js';
-export { type ConditionLike, withCondition } from './conditions.js';
 export * from './contract.js';
 export { fromStored, toStored } from './convert.js';
 export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
-export { fieldDescription, typeDescription } from './descriptions.js';
-export { jsonText, parseExact } from './exact-json.js';
-export { hasForeignKubelet, joinConfig } from './foreign-kubelet.js';
+export { fieldDescription, typeDescription } from './descriptions/index.js';
 export type * from './generated/types.js';
-export * from './host-ports.js';
-export {
-  addressInCidr,
-  type Cidr,
-  containsCidr,
-  containsIp,
-  formatIp,
-  type IpAddress,
-  indexInCidr,
-  isIP,
-  networkOf,
-  parseCidr,
-  parseIp,
-  sizeOfCidr,
-} from './ip.js';
-export * from './json.js';
-export { type JsonPath, parseJsonPath } from './json-path.js';
+export { jsonText, parseExact } from './json/exact-json.js';
+export * from './json/json.js';
+export { type JsonPath, parseJsonPath } from './json/json-path.js';
 export * from './kinds.js';
-export { parseLabelSelector } from './label-selector.js';
-export {
-  inOwnFolderAnnotation,
-  isLocallyProvisioned,
-  localProvisioner,
-  localVolumeFolder,
-  provisionedByAnnotation,
-} from './local-volumes.js';
-export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './names.js';
-export * from './node-selection.js';
-export { omitEmpty } from './omit-empty.js';
+export { omitEmpty } from './normalize/omit-empty.js';
+export { roundResources } from './normalize/round-resources.js';
+export { withoutZeros } from './normalize/zero-values.js';
 export { atomicFields } from './patch/atomic.js';
 export { undeclaredFields, undeclaredText } from './patch/declared.js';
 export type { ConvertVersion } from './patch/field-versions.js';
@@ -50,14 +24,15 @@ export {
 } from './patch/managed-fields.js';
 export { mergePatch } from './patch/merge-patch.js';
 export { strategicMergePatch } from './patch/strategic.js';
-export {
-  addQuantities,
-  compareQuantities,
-  parseQuantity,
-  type Quantity,
-  quantityValue,
-  subtractQuantities,
-} from './quantity.js';
+export { rulesOf } from './rules/index.js';
+export { type Field, type FieldType, hasType, objectType } from './schema.js';
+export * from './schema-structural/index.js';
+export { parseLabelSelector } from './selectors/label-selector.js';
+export * from './selectors/node-selection.js';
+export * from './selectors/selectors.js';
+export { aggregatedRules } from './shared/aggregation.js';
+export { hasForeignKubelet, joinConfig } from './shared/foreign-kubelet.js';
+export * from './shared/host-ports.js';
 export {
   addResources,
   containerResources,
@@ -69,15 +44,9 @@ export {
   quotaUsage,
   type Resources,
   subtractResources,
-} from './quota.js';
-export { compilePattern, programSize } from './regex.js';
-export { roundResources } from './round-resources.js';
-export { rulesOf } from './rules/index.js';
-export { type Field, type FieldType, hasType, objectType } from './schema.js';
-export * from './schema-structural/index.js';
-export * from './selectors.js';
+} from './shared/quota.js';
+export * from './shared/streams.js';
 export { apiError, fieldErrors, isStatusReason, statusErrors } from './status-errors.js';
-export * from './streams.js';
 export { isCaBundle } from './validate/client-config.js';
 export {
   annotationErrors,
@@ -93,10 +62,41 @@ export {
   ipFamilyOf,
   serviceFamilyErrors,
 } from './validate/service-addresses.js';
+export { type ConditionLike, withCondition } from './values/conditions.js';
+export {
+  addressInCidr,
+  type Cidr,
+  containsCidr,
+  containsIp,
+  formatIp,
+  type IpAddress,
+  indexInCidr,
+  isIP,
+  networkOf,
+  parseCidr,
+  parseIp,
+  sizeOfCidr,
+} from './values/ip.js';
+export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
+export {
+  addQuantities,
+  compareQuantities,
+  parseQuantity,
+  type Quantity,
+  quantityValue,
+  subtractQuantities,
+} from './values/quantity.js';
+export { compilePattern, programSize } from './values/regex.js';
+export {
+  inOwnFolderAnnotation,
+  isLocallyProvisioned,
+  localProvisioner,
+  localVolumeFolder,
+  provisionedByAnnotation,
+} from './volumes/local-volumes.js';
 export { warningsFor } from './warnings.js';
-export { parseYaml, yamlTextOf } from './yaml.js';
-export { parseFirstDocument, parseManifests } from './yaml-files.js';
-export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml-nodes.js';
-export { parseDocuments } from './yaml-parser.js';
-export { yamlText } from './yaml-text.js';
-export { withoutZeros } from './zero-values.js';
+export { parseYaml, yamlTextOf } from './yaml/yaml.js';
+export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
+export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml/yaml-nodes.js';
+export { parseDocuments } from './yaml/yaml-parser.js';
+export { yamlText } from './yaml/yaml-text.js';

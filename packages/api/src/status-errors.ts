@@ -6,7 +6,7 @@ import {
   type StatusCause,
   type StatusReason,
 } from './contract.js';
-import { jsonText } from './exact-json.js';
+import { jsonText } from './json/exact-json.js';
 import { qualifiedResource } from './kinds.js';
 
 type Details = NonNullable<Status['details']>;

@@ -1,9 +1,9 @@
 import type { KindInfo, KubeObject } from './contract.js';
 import type { Container, PodSpec, PodTemplateSpec, Service } from './generated/types.js';
-import { getField, isObject } from './json.js';
-import { parseQuantity } from './quantity.js';
+import { getField, isObject } from './json/json.js';
 import { isQualifiedFinalizer, nameDetails } from './validate/common.js';
 import { valueAt } from './validate/structure.js';
+import { parseQuantity } from './values/quantity.js';
 
 /**
  * Returns Kubernetes' warnings about valid but questionable objects (pkg/api/pod/warnings.go and the

@@ -1,6 +1,6 @@
 import t from 'tap';
+import { fieldDescription, typeDescription } from '../src/descriptions/index.js';
 import { parseTexts, readTexts } from '../src/descriptions/texts.js';
-import { fieldDescription, typeDescription } from '../src/descriptions.js';
 import { resources } from '../src/generated/resources.js';
 import { schema } from '../src/generated/schema.js';
 import { parseResource } from '../src/kind-rows.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import t from 'tap';
-import { deepClone, duplicateFields, parseTextStrictly } from '../src/json.js';
+import { deepClone, duplicateFields, parseTextStrictly } from '../src/json/json.js';
 
 const settings = { seed: 1, numRuns: 300 };
 /** Few keys, so that they repeat, with the characters that end strings and keys. */

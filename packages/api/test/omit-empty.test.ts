@@ -1,5 +1,5 @@
 import t from 'tap';
-import { omitEmpty } from '../src/omit-empty.js';
+import { omitEmpty } from '../src/normalize/omit-empty.js';
 
 t.test('empty optional lists and maps are not stored, at any depth', async (t) => {
   const pod = {

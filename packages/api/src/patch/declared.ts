@@ -1,6 +1,6 @@
 import type { KindInfo } from '../contract.js';
 import { decodeObject } from '../decode.js';
-import { isObject, type JsonObject } from '../json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { itemKey, pathText } from './field-set.js';
 

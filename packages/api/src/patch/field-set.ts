@@ -1,5 +1,5 @@
-import { jsonText, parseExact } from '../exact-json.js';
-import { deepEqual, getField, isObject, type JsonObject, setField } from '../json.js';
+import { jsonText, parseExact } from '../json/exact-json.js';
+import { deepEqual, getField, isObject, type JsonObject, setField } from '../json/json.js';
 import { type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 
 /**

@@ -1,5 +1,5 @@
-import { jsonText } from '../exact-json.js';
-import { bodyBytesMax, deepClone, deepEqual, depthMax, isDeeperThan, isObject } from '../json.js';
+import { jsonText } from '../json/exact-json.js';
+import { bodyBytesMax, deepClone, deepEqual, depthMax, isDeeperThan, isObject } from '../json/json.js';
 import { apiError, statusErrors } from '../status-errors.js';
 
 const operationsMax = 10_000;

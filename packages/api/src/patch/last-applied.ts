@@ -1,6 +1,6 @@
 import type { KubeObject } from '../contract.js';
-import { jsonText, parseExact } from '../exact-json.js';
-import { deepEqual, isObject } from '../json.js';
+import { jsonText, parseExact } from '../json/exact-json.js';
+import { deepEqual, isObject } from '../json/json.js';
 import { type FieldSet, fieldsOf, paths, setOf, valuesOf } from './field-set.js';
 
 /**

@@ -1,10 +1,10 @@
 import type { KindInfo, KubeObject, ManagedFieldsEntry, StatusCause } from '../contract.js';
-import { jsonText } from '../exact-json.js';
-import { deepClone, deepEqual, isObject, type JsonObject } from '../json.js';
+import { jsonText } from '../json/exact-json.js';
+import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { groupVersionOf } from '../kinds.js';
-import { timestamp } from '../names.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { apiError, statusErrors } from '../status-errors.js';
+import { timestamp } from '../values/names.js';
 import { ownerReferenceType } from './atomic.js';
 import {
   compareObjects,

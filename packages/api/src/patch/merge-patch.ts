@@ -1,4 +1,4 @@
-import { isObject, type JsonObject } from '../json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 
 /**
  * Applies a merge patch (RFC 7396): null deletes, objects are merged, other values are

@@ -1,5 +1,5 @@
-import { parseExact } from '../exact-json.js';
-import { isObject, type JsonObject } from '../json.js';
+import { parseExact } from '../json/exact-json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
 

@@ -1,5 +1,5 @@
-import { jsonText } from '../exact-json.js';
-import { equalityText, isObject, type JsonObject } from '../json.js';
+import { jsonText } from '../json/exact-json.js';
+import { equalityText, isObject, type JsonObject } from '../json/json.js';
 import { type Field, objectType } from '../schema.js';
 import { statusErrors } from '../status-errors.js';
 

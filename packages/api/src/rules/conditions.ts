@@ -1,4 +1,4 @@
-import { isObject, type JsonObject } from '../json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 
 /**
  * Defaults that depend on other fields of the same object, by type. They are applied after

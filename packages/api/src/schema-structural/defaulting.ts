@@ -1,4 +1,4 @@
-import { deepClone, isObject } from '../json.js';
+import { deepClone, isObject } from '../json/json.js';
 import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
 
 /**

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
-import { deepClone, deepEqual, isObject } from '../json.js';
-import { compilePattern } from '../regex.js';
+import { deepClone, deepEqual, isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { compilePattern } from '../values/regex.js';
 import { applySchemaDefaults } from './defaulting.js';
 import { listTypeErrors } from './list-types.js';
 import {

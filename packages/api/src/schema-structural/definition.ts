@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../generated/types.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors, nameErrors, optionalNameErrors } from '../validate/common.js';
 import { conversionErrors } from './definition-conversion.js';

@@ -1,5 +1,5 @@
 import type { FieldError } from '../contract.js';
-import { isObject } from '../json.js';
+import { isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { additionalOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
 

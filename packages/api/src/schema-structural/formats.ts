@@ -1,4 +1,4 @@
-import { isIP, parseCidr } from '../ip.js';
+import { isIP, parseCidr } from '../values/ip.js';
 
 /**
  * Formats that Kubernetes checks (go-openapi's strfmt). Other formats are only documentation.

@@ -1,5 +1,5 @@
 import type { FieldError } from '../contract.js';
-import { equalityText, isObject } from '../json.js';
+import { equalityText, isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { additionalOf, itemsOf, listKeyOf, propertyOf, type Schema } from './model.js';
 

@@ -1,6 +1,6 @@
-import { jsonText } from '../exact-json.js';
 import type { JSONSchemaProps } from '../generated/types.js';
-import { isObject, type JsonObject } from '../json.js';
+import { jsonText } from '../json/exact-json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 
 /**
  * The schema of a CustomResourceDefinition. The decoder has checked it, except for the type of fields that

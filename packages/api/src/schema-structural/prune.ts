@@ -1,4 +1,4 @@
-import { isObject, type JsonObject } from '../json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 import { type FieldType, objectType } from '../schema.js';
 import { additionalOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
 

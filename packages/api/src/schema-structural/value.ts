@@ -1,8 +1,8 @@
 import type { FieldError } from '../contract.js';
-import { jsonText } from '../exact-json.js';
-import { deepEqual, isObject, type JsonObject } from '../json.js';
-import { compilePattern } from '../regex.js';
+import { jsonText } from '../json/exact-json.js';
+import { deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { compilePattern } from '../values/regex.js';
 import { isOfFormat } from './formats.js';
 import {
   additionalOf,

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import type { HorizontalPodAutoscaler } from '../generated/types.js';
-import { compareQuantities } from '../quantity.js';
 import { fieldErrors } from '../status-errors.js';
+import { compareQuantities } from '../values/quantity.js';
 
 type Spec = NonNullable<HorizontalPodAutoscaler['spec']>;
 type Metric = NonNullable<Spec['metrics']>[number];

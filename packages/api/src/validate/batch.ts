@@ -9,8 +9,8 @@ import type {
   ReplicationController,
   StatefulSet,
 } from '../generated/types.js';
-import { deepEqual, isObject } from '../json.js';
-import { matchesSelector } from '../selectors.js';
+import { deepEqual, isObject } from '../json/json.js';
+import { matchesSelector } from '../selectors/selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { behaviorErrors, metricErrors } from './autoscaler.js';
 import { immutableErrors, labelErrors } from './common.js';

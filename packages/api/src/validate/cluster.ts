@@ -1,9 +1,9 @@
 import type { FieldError } from '../contract.js';
 import type { Lease, Node, RuntimeClass } from '../generated/types.js';
-import { parseCidr } from '../ip.js';
-import { deepEqual, equalityText } from '../json.js';
-import { compareQuantities } from '../quantity.js';
+import { deepEqual, equalityText } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { parseCidr } from '../values/ip.js';
+import { compareQuantities } from '../values/quantity.js';
 import { labelErrors, nonNegative } from './common.js';
 import { resourceErrors } from './resources.js';
 import { taintErrors, tolerationErrors } from './taints.js';

@@ -1,6 +1,6 @@
 import type { FieldError, ObjectMeta, OwnerReference } from '../contract.js';
-import { deepEqual } from '../json.js';
-import type { SelectorLike } from '../selectors.js';
+import { deepEqual } from '../json/json.js';
+import type { SelectorLike } from '../selectors/selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { ConfigMap, Secret } from '../generated/types.js';
-import { deepEqual, getField } from '../json.js';
+import { deepEqual, getField } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors } from './common.js';
 

@@ -8,9 +8,9 @@ import type {
   EndpointSubset,
   Endpoints,
 } from '../generated/types.js';
-import { isIP } from '../ip.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { isIP } from '../values/ip.js';
 import { endpointAddressErrors } from './addresses.js';
 import {
   immutableErrors,

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import type { LimitRange, LimitRangeItem, ResourceQuota } from '../generated/types.js';
-import { compareQuantities } from '../quantity.js';
 import { fieldErrors } from '../status-errors.js';
+import { compareQuantities } from '../values/quantity.js';
 import { qualifiedNameErrors } from './common.js';
 import { containerResourceErrors, standard, standardText } from './resources.js';
 

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import type { Ingress, IPAddress, NetworkPolicy, ServiceCIDR } from '../generated/types.js';
-import { containsCidr, isIP, parseCidr } from '../ip.js';
 import { fieldErrors } from '../status-errors.js';
+import { containsCidr, isIP, parseCidr } from '../values/ip.js';
 import { nameErrors, optionalNameErrors, portOrNameErrors } from './common.js';
 
 type Backend = NonNullable<NonNullable<Ingress['spec']>['defaultBackend']>;

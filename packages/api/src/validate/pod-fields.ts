@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import type { Container, EphemeralContainer, PodSpec } from '../generated/types.js';
-import { isIP } from '../ip.js';
 import { fieldErrors } from '../status-errors.js';
+import { isIP } from '../values/ip.js';
 import { nameErrors, oneOf, optionalNameErrors, qualifiedNameErrors } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { Affinity, Container, PodSpec } from '../generated/types.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 import { addedTolerationErrors } from './taints.js';

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { Container, Pod, PodSpec, PodTemplateSpec } from '../generated/types.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { affinityErrors, spreadErrors } from './affinity.js';
 import { annotationErrors, duplicateErrors, labelErrors, oneOf, optionalNameErrors } from './common.js';

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { ClusterRole, PolicyRule, RoleBinding, Subject } from '../generated/types.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { nameErrors, oneOf, selectorErrors } from './common.js';
 

@@ -1,5 +1,5 @@
 import type { FieldError, KubeObject } from '../contract.js';
-import { isObject } from '../json.js';
+import { isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { nonNegative } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';

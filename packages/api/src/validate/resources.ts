@@ -1,8 +1,8 @@
 import type { FieldError } from '../contract.js';
 import type { PodSpec, ResourceRequirements } from '../generated/types.js';
-import { compareQuantities, parseQuantity } from '../quantity.js';
-import { containerResources, isPodLevelResource } from '../quota.js';
+import { containerResources, isPodLevelResource } from '../shared/quota.js';
 import { fieldErrors } from '../status-errors.js';
+import { compareQuantities, parseQuantity } from '../values/quantity.js';
 import { qualifiedNameErrors } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 

@@ -1,8 +1,8 @@
 import type { FieldError } from '../contract.js';
 import type { Service } from '../generated/types.js';
-import { isIP } from '../ip.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { isIP } from '../values/ip.js';
 import { oneOf } from './common.js';
 import { ipText } from './pod-fields.js';
 

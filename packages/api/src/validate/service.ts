@@ -1,8 +1,8 @@
 import type { FieldError } from '../contract.js';
 import type { Service, ServicePort } from '../generated/types.js';
-import { isIP, parseCidr } from '../ip.js';
-import { deepEqual } from '../json.js';
+import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
+import { isIP, parseCidr } from '../values/ip.js';
 import {
   duplicateErrors,
   labelErrors,

@@ -1,9 +1,9 @@
 import type { FieldError } from '../contract.js';
 import type { PersistentVolume, PersistentVolumeClaim, VolumeAttachment } from '../generated/types.js';
-import { deepEqual, isObject } from '../json.js';
-import { compareQuantities, parseQuantity } from '../quantity.js';
+import { deepEqual, isObject } from '../json/json.js';
 import { objectType } from '../schema.js';
 import { fieldErrors } from '../status-errors.js';
+import { compareQuantities, parseQuantity } from '../values/quantity.js';
 import { nodeSelectorErrors } from './affinity.js';
 import { optionalNameErrors } from './common.js';
 import { upwardsErrors } from './volumes.js';

@@ -1,8 +1,8 @@
 import type { FieldError, KindInfo, KubeObject } from '../contract.js';
 import type { PodTemplateSpec } from '../generated/types.js';
-import { isObject } from '../json.js';
+import { isObject } from '../json/json.js';
 import { kindRules } from '../rules/kinds.js';
-import type { SelectorLike } from '../selectors.js';
+import type { SelectorLike } from '../selectors/selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors, selectorErrors } from './common.js';
 import { podTemplateErrors, templateMetadataErrors } from './pod.js';

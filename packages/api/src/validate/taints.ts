@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { Taint, Toleration } from '../generated/types.js';
-import { equalityText } from '../json.js';
+import { equalityText } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { labelValueDetails, oneOf, qualifiedNameErrors } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';

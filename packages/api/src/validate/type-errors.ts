@@ -1,9 +1,9 @@
 import type { FieldError } from '../contract.js';
-import { isObject, type JsonObject } from '../json.js';
+import { isObject, type JsonObject } from '../json/json.js';
 import type { TextFormat } from '../rules/contract.js';
 import { rulesOf, shortType } from '../rules/index.js';
 import { type FieldType, objectType } from '../schema.js';
-import type { SelectorLike } from '../selectors.js';
+import type { SelectorLike } from '../selectors/selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { selectorErrors } from './common.js';
 import { errorsOfEach } from './error-lists.js';

@@ -7,10 +7,10 @@ import type {
   Volume,
   VolumeProjection,
 } from '../generated/types.js';
-import { isObject } from '../json.js';
-import { compareQuantities } from '../quantity.js';
+import { isObject } from '../json/json.js';
 import { objectType } from '../schema.js';
 import { fieldErrors } from '../status-errors.js';
+import { compareQuantities } from '../values/quantity.js';
 import { nameErrors, oneOf } from './common.js';
 import { allErrors, errorsOfEach } from './error-lists.js';
 import { fieldRefErrors, resourceRefErrors } from './field-references.js';

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import type { Deployment, DeploymentSpec, PodTemplateSpec, ReplicaSet } from '../generated/types.js';
-import { matchesSelector, type SelectorLike } from '../selectors.js';
+import { matchesSelector, type SelectorLike } from '../selectors/selectors.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors, nonNegative, oneOf, selectorErrors } from './common.js';
 import { podTemplateErrors } from './pod.js';

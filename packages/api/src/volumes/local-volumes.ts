@@ -1,4 +1,4 @@
-import type { PersistentVolume } from './generated/types.js';
+import type { PersistentVolume } from '../generated/types.js';
 
 /** For StorageClasses with this provisioner, each claim gets a folder on a node. */
 export const localProvisioner = 'kubelab.dev/local';

@@ -1,7 +1,7 @@
-import type { KindInfo, KubeObject } from './contract.js';
-import { isObject, type JsonObject, setField } from './json.js';
-import { roundUpToMilli } from './quantity.js';
-import { type FieldType, objectType } from './schema.js';
+import type { KindInfo, KubeObject } from '../contract.js';
+import { isObject, type JsonObject, setField } from '../json/json.js';
+import { type FieldType, objectType } from '../schema.js';
+import { roundUpToMilli } from '../values/quantity.js';
 
 const roundingGroups = ['', 'apps', 'batch'];
 

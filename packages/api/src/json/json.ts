@@ -1,7 +1,7 @@
 import { decodeText } from '@kubelab/world/user-file';
-import type { KubeObject } from './contract.js';
+import type { KubeObject } from '../contract.js';
+import { statusErrors } from '../status-errors.js';
 import { parseExact } from './exact-json.js';
-import { statusErrors } from './status-errors.js';
 
 export type JsonObject = Record<string, unknown>;
 

@@ -1,6 +1,6 @@
-import type { ClusterRole, PolicyRule } from './generated/types.js';
-import { deepEqual } from './json.js';
-import { matchesSelector } from './selectors.js';
+import type { ClusterRole, PolicyRule } from '../generated/types.js';
+import { deepEqual } from '../json/json.js';
+import { matchesSelector } from '../selectors/selectors.js';
 
 /**
  * Returns the rules of an aggregated ClusterRole: those of all ClusterRoles that its aggregationRule selects,

@@ -1,4 +1,4 @@
-import { equalityText } from './json.js';
+import { equalityText } from '../json/json.js';
 
 /** Characters of generated names. There are no vowels, so that no words appear (apimachinery util/rand). */
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789';

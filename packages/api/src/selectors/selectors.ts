@@ -1,6 +1,6 @@
-import type { KindInfo } from './contract.js';
-import { getField } from './json.js';
-import { statusErrors } from './status-errors.js';
+import type { KindInfo } from '../contract.js';
+import { getField } from '../json/json.js';
+import { statusErrors } from '../status-errors.js';
 
 export interface SelectorLike {
   readonly matchLabels?: Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
-import { isObject, type JsonObject } from './json.js';
-import { type FieldType, objectType } from './schema.js';
+import { isObject, type JsonObject } from '../json/json.js';
+import { type FieldType, objectType } from '../schema.js';
 
 /**
  * Removes empty optional lists and maps, in place, because Go's `omitempty` omits them when

@@ -1,6 +1,6 @@
-import { valueFields } from './generated/value-fields.js';
-import { isObject, type JsonObject, setField } from './json.js';
-import { type FieldType, objectType } from './schema.js';
+import { valueFields } from '../generated/value-fields.js';
+import { isObject, type JsonObject, setField } from '../json/json.js';
+import { type FieldType, objectType } from '../schema.js';
 
 const parsed = new Map<string, ReadonlySet<string>>();
 const none: ReadonlySet<string> = new Set();

@@ -1,6 +1,6 @@
+import { statusErrors } from '../status-errors.js';
+import { labelValueDetails } from '../validate/common.js';
 import type { Requirement } from './selectors.js';
-import { statusErrors } from './status-errors.js';
-import { labelValueDetails } from './validate/common.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
 type TokenType =

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { knownKind } from './kinds.js';
+import { knownKind } from '../kinds.js';
 
 /* The names on which kubelets, the attach/detach controller and drivers agree. They are Kubernetes' own. */
 

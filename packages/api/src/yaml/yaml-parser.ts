@@ -20,8 +20,8 @@ import {
   strTag,
   YAMLException,
 } from 'js-yaml';
-import { exactInteger } from './exact-json.js';
-import { deepClone, depthMax, isDeeperThan } from './json.js';
+import { exactInteger } from '../json/exact-json.js';
+import { deepClone, depthMax, isDeeperThan } from '../json/json.js';
 
 /**
  * Kubernetes reads YAML 1.1 like go-yaml 2: `defaultMode: 0644` is 420, `1_000`

@@ -1,7 +1,7 @@
 import { decodeText, UserFileError } from '@kubelab/world/user-file';
-import { ApiError } from './contract.js';
-import { parseTextStrictly } from './json.js';
-import { statusErrors } from './status-errors.js';
+import { ApiError } from '../contract.js';
+import { parseTextStrictly } from '../json/json.js';
+import { statusErrors } from '../status-errors.js';
 import { firstDocument, parseDocuments, tooDeepReason } from './yaml-parser.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { Pod } from './generated/types.js';
+import type { Pod } from '../generated/types.js';
 
 /** A port of the node that a container occupies. */
 export interface HostPort {

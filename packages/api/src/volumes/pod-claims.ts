@@ -1,4 +1,4 @@
-import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttachment } from './generated/types.js';
+import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttachment } from '../generated/types.js';
 
 /** Returns the names of a pod's claims, with those of generic ephemeral volumes (KEP-1698). */
 export function claimNamesOf({ metadata, spec }: Pod): string[] {

@@ -1,4 +1,4 @@
-import type { Node, NodeSelectorTerm, Pod, Taint, Toleration } from './generated/types.js';
+import type { Node, NodeSelectorTerm, Pod, Taint, Toleration } from '../generated/types.js';
 import { matchesAll, requirementsOf } from './selectors.js';
 
 export type NodeMatcher = (node: Node) => boolean;

@@ -1,5 +1,5 @@
-import { textOf } from './descriptions/texts.js';
-import { shortType } from './rules/index.js';
+import { shortType } from '../rules/index.js';
+import { textOf } from './texts.js';
 
 /**
  * The texts of `kubectl explain`: for all kinds and fields, and for types where they add information.

@@ -1,4 +1,4 @@
-import type { KindInfo, KubeObject } from './contract.js';
+import type { KindInfo, KubeObject } from '../contract.js';
 import type {
   Container,
   PersistentVolumeClaim,
@@ -8,10 +8,10 @@ import type {
   ResourceQuota,
   ScopedResourceSelectorRequirement,
   Service,
-} from './generated/types.js';
-import { getField } from './json.js';
-import { qualifiedResource } from './kinds.js';
-import { addQuantities, compareQuantities, subtractQuantities } from './quantity.js';
+} from '../generated/types.js';
+import { getField } from '../json/json.js';
+import { qualifiedResource } from '../kinds.js';
+import { addQuantities, compareQuantities, subtractQuantities } from '../values/quantity.js';
 
 /**
  * Amounts of resources that a ResourceQuota counts

@@ -1,7 +1,7 @@
 /** Parsers for `parseUserFile`. They throw UserFileError with the line. */
 import { UserFileError } from '@kubelab/world/user-file';
-import type { KubeObject } from './contract.js';
-import { isKubeObject, isObject } from './json.js';
+import type { KubeObject } from '../contract.js';
+import { isKubeObject, isObject } from '../json/json.js';
 import { lineOfField, yamlNodes } from './yaml-nodes.js';
 import { firstDocument, parseDocuments } from './yaml-parser.js';
 

@@ -1,5 +1,5 @@
-import { jsonText } from './exact-json.js';
-import { isObject } from './json.js';
+import { jsonText } from '../json/exact-json.js';
+import { isObject } from '../json/json.js';
 
 /** Unquoted texts that YAML 1.1, which Kubernetes' clients use, reads as boolean, null or number. */
 const words = /^(y|yes|n|no|on|off|true|false|null|~|e[-+]?\d+)$/i;

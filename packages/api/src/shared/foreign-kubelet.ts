@@ -1,4 +1,4 @@
-import type { Node } from './generated/types.js';
+import type { Node } from '../generated/types.js';
 
 /** Whether another kubelet than kubelab's has reported the node's status. It has no wire port. */
 export function hasForeignKubelet({ status }: Node): boolean {

@@ -190,7 +190,7 @@ export const leafRows: readonly Row[] = [
     becomes: { spec: { replicas: 0, paused: false } },
   },
   {
-    name: 'conflicts of several fields are told together',
+    name: 'conflicts of several fields are reported together',
     kind: deploymentKind,
     steps: [
       apply('a', deployment({ replicas: 1, minReadySeconds: 1 })),

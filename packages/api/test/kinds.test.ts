@@ -86,7 +86,7 @@ t.test('rules exist only for existing types and fields', async (t) => {
       const fallback = defaults[field];
       if (typeof fallback === 'string')
         t.ok(values.includes(fallback), `${type}.${field} is one of its values`);
-      t.same([...values].sort(), values, `${type}.${field}: in the order in which they are told`);
+      t.same([...values].sort(), values, `${type}.${field}: in the order in which errors list them`);
     }
   }
   const known = new Set(kinds.map(({ group, kind }) => `${group}/${kind}`));

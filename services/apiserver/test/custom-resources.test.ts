@@ -1,97 +1,12 @@
 import t from 'tap';
 import { createInProcessTransport } from '../src/index.js';
+import { collection, cronTab, cronTabs, definition, schema, text, version } from './cron-tabs.js';
 import { type Answer, admin, eventually, pick, readyServer, type TestServer } from './harness.js';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-const text = { type: 'string' };
-const whole = { type: 'integer' };
-
-interface Names {
-  readonly plural: string;
-  readonly kind: string;
-  readonly shortNames?: readonly string[];
-  readonly categories?: readonly string[];
-}
-
-const cronSpec = { type: 'string', pattern: '^(\\d+|\\*)(/\\d+)?(\\s+(\\d+|\\*)(/\\d+)?){4}$' };
-const schema = {
-  type: 'object',
-  properties: {
-    spec: {
-      type: 'object',
-      required: ['cronSpec'],
-      properties: {
-        cronSpec,
-        image: text,
-        color: { type: 'string', enum: ['red', 'blue'] },
-        replicas: { type: 'integer', minimum: 1, maximum: 10, default: 1 },
-        ports: {
-          type: 'array',
-          'x-kubernetes-list-type': 'map',
-          'x-kubernetes-list-map-keys': ['name'],
-          items: { type: 'object', required: ['name'], properties: { name: text, port: whole } },
-        },
-        routes: {
-          type: 'array',
-          'x-kubernetes-list-type': 'map',
-          'x-kubernetes-list-map-keys': ['port', 'proto'],
-          items: {
-            type: 'object',
-            required: ['port'],
-            properties: { port: whole, proto: { ...text, default: 'http' } },
-          },
-        },
-        tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: text },
-        extra: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-      },
-      'x-kubernetes-validations': [
-        { rule: 'self.replicas < 9 || has(self.image)', message: 'many replicas need an image' },
-        { rule: '!has(oldSelf.image) || self.image == oldSelf.image', message: 'image is immutable' },
-      ],
-    },
-    status: { type: 'object', properties: { replicas: whole, labelSelector: text } },
-  },
-};
-const version = {
-  name: 'v1',
-  served: true,
-  storage: true,
-  schema: { openAPIV3Schema: schema },
-  subresources: {
-    status: {},
-    scale: {
-      specReplicasPath: '.spec.replicas',
-      statusReplicasPath: '.status.replicas',
-      labelSelectorPath: '.status.labelSelector',
-    },
-  },
-  selectableFields: [{ jsonPath: '.spec.color' }],
-  additionalPrinterColumns: [
-    { name: 'Spec', type: 'string', jsonPath: '.spec.cronSpec', description: 'when' },
-    { name: 'Replicas', type: 'integer', jsonPath: '.spec.replicas', priority: 1 },
-    { name: 'First', type: 'string', jsonPath: '.spec.ports[?(@.name=="a")].port' },
-    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
-  ],
-};
-const cronTabs: Names = { plural: 'crontabs', kind: 'CronTab', shortNames: ['ct'], categories: ['all'] };
-
-function definition(names: Names, versions: readonly object[] = [version], group = 'stable.example.com') {
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${names.plural}.${group}` },
-    spec: { group, scope: 'Namespaced', names, versions },
-  };
-}
-
-const collection = '/apis/stable.example.com/v1/namespaces/default/crontabs';
-
-function cronTab(name: string, spec: object, apiVersion = 'stable.example.com/v1') {
-  return { apiVersion, kind: 'CronTab', metadata: { name }, spec };
-}
 
 async function establish(server: TestServer, made: ReturnType<typeof definition>): Promise<void> {
   const answer = await server.call('POST', definitions, { body: made });
@@ -107,12 +22,12 @@ async function twoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
   const first = await readyServer();
-  const other = await readyServer(first.store, 'apiserver-1');
+  const second = await readyServer(first.store, 'apiserver-1');
   test.teardown(async () => {
-    await other.stop();
+    await second.stop();
     await first.stop();
   });
-  return [first, other];
+  return [first, second];
 }
 
 const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;

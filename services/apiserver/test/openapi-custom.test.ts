@@ -80,7 +80,7 @@ t.test('a definition appears in the v2 document, as JSON and protobuf, and disap
   const inside = pick(await definitionOf(own), 'properties.spec.properties');
   t.same(pick(inside, 'cronSpec'), { type: 'string', description: 'when' }, 'no alternatives');
   t.same(pick(inside, 'port'), { 'x-kubernetes-int-or-string': true });
-  t.same(pick(inside, 'maybe'), {}, 'null cannot be told');
+  t.same(pick(inside, 'maybe'), {}, 'null cannot be expressed');
   t.same(pick(inside, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
   t.match(await definitionOf(`${own}List`), {
     properties: { items: { items: { $ref: `#/definitions/${own}` } } },

@@ -371,13 +371,13 @@ t.test('apiservers accept tokens of each other, and those of a previous key', as
   const keyPem = generateSigningKeyPem();
   const former = String(first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
   const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, former) };
-  const two = await readyServer(store, 'apiserver-1', rotated);
-  t.teardown(() => two.stop());
+  const second = await readyServer(store, 'apiserver-1', rotated);
+  t.teardown(() => second.stop());
   await account(first, 'robot');
-  const [ofOne, ofTwo] = [await tokenOf(first, 'robot'), await tokenOf(two, 'robot')];
-  t.equal((await whoami(two, ofOne)).code, 201, 'its key is accepted still');
-  t.equal((await whoami(two, ofTwo)).code, 201);
-  t.equal((await whoami(first, ofTwo)).code, 401, 'one that was not told the new key does not take it');
+  const [ofFirst, ofSecond] = [await tokenOf(first, 'robot'), await tokenOf(second, 'robot')];
+  t.equal((await whoami(second, ofFirst)).code, 201, 'its key is accepted still');
+  t.equal((await whoami(second, ofSecond)).code, 201);
+  t.equal((await whoami(first, ofSecond)).code, 401, 'an apiserver without the new key rejects it');
 });
 
 t.test('a cluster may use RSA keys', async (t) => {

@@ -131,7 +131,7 @@ t.test('writing', async (t) => {
     t.same(orphaned.at('metadata.finalizers'), ['orphan']);
     await make(maps, { metadata: { name: 'older' } });
     const older = await call('DELETE', `${maps}/older`, { body: { orphanDependents: true } });
-    t.same(older.at('metadata.finalizers'), ['orphan'], 'as clients said it before');
+    t.same(older.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
     t.match(
       failed(await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Maybe' } })),
       /propagationPolicy: Unsupported value: "Maybe"/,

@@ -57,9 +57,9 @@ export function changesIn(other: KindInfo, versions: Versions, before: KubeObjec
 }
 
 /**
- * Returns the fields of `merged` that nobody wants after an apply. `last` are the fields that the applier
- * wanted before, and `owners` those that anybody wants, in their versions. The last fields are removed from
- * the object in their own version. In each other version, fields that have an owner are kept.
+ * Returns the fields of `merged` that an apply leaves without an owner. `last` are the applier's previous
+ * fields, and `owners` the fields of all managers, each in its version. `last` is removed from the object in
+ * its own version. In each other version, fields that have an owner are kept.
  * (structured-merge-diff, Updater.prune)
  */
 export function abandonedFields(

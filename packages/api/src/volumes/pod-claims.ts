@@ -37,7 +37,7 @@ export function chainsOf(
   });
 }
 
-/** Tells people where a claim's data is, and what a pod on `node` still waits for. Pure. */
+/** Describes for users where a claim's data is, and what a pod on `node` still waits for. */
 export function claimState(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
   const { claim, volume, attachments } = chain;
   const waits = (text: string) => ({ text, isAwaited: true });

@@ -15,7 +15,7 @@ const documentsKeptMs = 300_000;
 /** This server's identity for requests of its own. As `system:masters` it may always read discovery. */
 const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
-/** An APIService with a Service: the server behind it, and the resources and documents that it last served. */
+/** An APIService with a Service: the server behind it, and its latest resources and documents. */
 export class Extension {
   /** The latest state of the object. */
   apiService: APIService;
@@ -39,8 +39,8 @@ export class Extension {
   }
 
   /**
-   * Reads the list of resources, which every extension server must serve. Throws an
-   * Error that says why that fails.
+   * Reads the list of resources, which every extension server must serve. On failure, throws an Error
+   * with the reason.
    */
   async readResources(): Promise<void> {
     const { name = '', namespace = '', port = defaultPort } = this.apiService.spec?.service ?? {};

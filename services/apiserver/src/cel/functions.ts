@@ -16,8 +16,7 @@ export interface Overload {
 export type Library = readonly Overload[];
 
 /**
- * A function with any parameters. Its declaration says their types, and only
- * values of these types are passed.
+ * A function with any parameters. It is only called with values of the types in its declaration.
  */
 type Implementation = (a: never, b: never, c: never, d: never) => Value;
 

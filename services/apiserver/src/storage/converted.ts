@@ -41,7 +41,7 @@ function objectIn({ value }: KeyValue): KubeObject | undefined {
     const parsed: unknown = parseExact(textOf(value));
     return isKubeObject(parsed) ? parsed : undefined;
   } catch {
-    // Whoever decodes the value reports the error.
+    // The error is reported later, when the value is decoded.
     return undefined;
   }
 }

@@ -21,9 +21,9 @@ const streamsMax = 1_000;
 const headersMax = 2_000;
 /** Connections without a request are closed after this time, like idle ones of HTTP/1.1. */
 const idleMs = 60_000;
-/** Responses that wait for their client count, so it is far more than Node.js' 10 MB. */
+/** Includes responses that the client has not read yet, so it is far above Node.js' default of 10 MB. */
 const sessionMegabytesMax = 1_000;
-/** After its response, a request may go on sending a body that nobody reads for this time. */
+/** Time for which a client may go on sending an unread body after it has received the response. */
 const unreadBodyMs = 30_000;
 
 export interface Http2Server {

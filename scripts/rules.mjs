@@ -9,9 +9,6 @@ import { importCircles } from './import-circles.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const fileLinesMax = 500;
-/** These files are still longer. They may have 550 lines; a file that becomes shorter leaves the list. */
-const longFiles = ['packages/api/test/apply-rows.ts'];
-const longFileLinesMax = 550;
 const lineLengthMax = 140;
 /**
  * Biome breaks code at this length. Texts for people may be longer, so that they can be found by searching.
@@ -269,10 +266,8 @@ function checkWords(name, lines) {
 
 function checkSizes(name, lines) {
   const count = lines.length - 1;
-  const isLong = longFiles.includes(name);
-  const linesMax = isLong ? longFileLinesMax : fileLinesMax;
-  if (count > linesMax) report(name, 1, `has ${count} lines; at most ${linesMax}: one thing per file`);
-  if (isLong && count <= fileLinesMax) report(name, 1, 'is short enough: remove it from longFiles');
+  if (count > fileLinesMax)
+    report(name, 1, `has ${count} lines; at most ${fileLinesMax}: one thing per file`);
   lines.forEach((line, index) => {
     const most = comment.test(line) ? commentLengthMax : lineLengthMax;
     if (line.length > most && !longText.test(line))

@@ -1,9 +1,12 @@
 // Takes the docs' pictures of the web page: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
-// docs/images/page-VIEW-light.webp and -dark.webp.
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+// docs/images/page-VIEW-light.webp and -dark.webp. The view `failover` is README's moving picture,
+// docs/images/failover.webp, which needs img2webp (Debian: webp).
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 import { entry, root } from './prepare.mjs';
 
@@ -11,6 +14,7 @@ const [data = '.kubelab', ...wanted] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
 const folder = join(root, 'docs/images');
 const quality = 0.8;
+const frameMs = 400;
 const kubelab = (args, input = '') =>
   execFileSync(process.execPath, [entry('cli'), '--data', data, ...args], { input })
     .toString()
@@ -56,20 +60,28 @@ const trace = async (page) => {
   await page.waitForTimeout(4_000);
 };
 
+async function showHealthyTopology(page) {
+  kubelab(['chaos', 'heal']);
+  await open('#/', '.node-leads')(page);
+  await page.locator('.health-good').waitFor();
+  await page.locator('.machine-lost').waitFor({ state: 'detached' });
+  // An earlier picture has moved all pods to the other node.
+  kubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
+  await page.reload();
+  await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();
+}
+
+async function untilPodsHaveMoved(page) {
+  await page.locator('.pod[data-replaces]').first().waitFor();
+  await page.locator('.pod-flight').last().waitFor({ state: 'detached' });
+}
+
 /** Functions that prepare a view for its picture. `incident` shows the failure of `topology`. */
 const views = {
   topology: async (page) => {
-    kubelab(['chaos', 'heal']);
-    await open('#/', '.node-leads')(page);
-    await page.locator('.health-good').waitFor();
-    await page.locator('.machine-lost').waitFor({ state: 'detached' });
-    // An earlier picture has moved all pods to the other node.
-    kubelab(['kubectl', 'delete', 'pods', '-l', 'app in (web, db)', '--grace-period=1']);
-    await page.reload();
-    await page.locator('[data-machine=node-1] .pod-ready[aria-label^=web-]').first().waitFor();
+    await showHealthyTopology(page);
     kubelab(['chaos', 'inject', 'kill', 'node-1', '--whole-node']);
-    await page.locator('.pod[data-replaces]').first().waitFor();
-    await page.locator('.pod-flight').last().waitFor({ state: 'detached' });
+    await untilPodsHaveMoved(page);
   },
   pod: async (page) => {
     kubelab(['chaos', 'heal']);
@@ -156,6 +168,36 @@ async function asWebp(png) {
   return Buffer.from(await painter.evaluate(encode, [png.toString('base64'), quality]), 'base64');
 }
 
+/** Kills the Raft leader and then a node, and records the topology in real time. */
+async function filmFailover() {
+  const inject = (...args) =>
+    promisify(execFile)(process.execPath, [entry('cli'), '--data', data, 'chaos', 'inject', ...args]);
+  kubelab(['kubectl', 'delete', 'deployment/crashing', 'pod/too-big']);
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await showHealthyTopology(page);
+  const frames = [];
+  let isOver = false;
+  const story = (async () => {
+    await page.waitForTimeout(2_000);
+    await inject('kill', 'leader', '--duration', '4s');
+    await page.waitForTimeout(6_000);
+    await inject('kill', 'node-1', '--whole-node');
+    await untilPodsHaveMoved(page);
+    await page.waitForTimeout(3_000);
+  })().finally(() => {
+    isOver = true;
+  });
+  const scratch = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
+  while (!isOver) {
+    const [path, fromMs] = [join(scratch, `${frames.length}.png`), performance.now()];
+    await Promise.all([page.screenshot({ path }), page.waitForTimeout(frameMs)]);
+    frames.push(['-d', String(Math.round(performance.now() - fromMs)), path]);
+  }
+  await story;
+  execFileSync('img2webp', ['-lossy', '-q', '60', ...frames.flat(), '-o', join(folder, 'failover.webp')]);
+  rmSync(scratch, { recursive: true });
+}
+
 for (const [name, show] of Object.entries(views)) {
   if (wanted.length > 0 && !wanted.includes(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
@@ -168,5 +210,6 @@ for (const [name, show] of Object.entries(views)) {
     console.log(`${name} ${colorScheme}`);
   }
 }
+if (wanted.length === 0 || wanted.includes('failover')) await filmFailover();
 await browser.close();
 kubelab(['chaos', 'heal']);

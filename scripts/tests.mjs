@@ -22,7 +22,7 @@ export function testEnvironment() {
  * `waitsMuch`: files that mostly wait. `waitingJobs` of them run at a time, beside `jobs` others.
  * `groupOf`: files with the same group run in one process; those without one have their own.
  * `again`: how many may fail and be run once more, alone: tests kill processes of a busy machine and wait for
- * others; what fails on its own too is broken. What the first run said of them is told as comments.
+ * others; what fails on its own too is broken. The output of their first run is printed as comments.
  */
 export async function runTests(files, options) {
   const { jobs, limitSeconds, env = process.env, again = 0 } = options;
@@ -66,8 +66,7 @@ export async function runTests(files, options) {
   };
   let broken = await runAll(grouped(files, groupOf), jobs, again === 0);
   if (broken.length > again && again > 0)
-    for (const file of broken)
-      console.log(`not ok - ${file}, as told above: too many failed to run them again`);
+    for (const file of broken) console.log(`not ok - ${file}, see above: too many failed to run them again`);
   else if (again > 0 && broken.length > 0) {
     console.log(`# once more, alone: ${broken.join(' ')}`);
     const first = broken;

@@ -18,11 +18,12 @@ export interface Etcdctl {
   at(endpoint: string): Etcdctl;
 }
 
-/** Replaces etcdctl's timeout of 5 s, which can be too short for a login on a busy machine. */
+/** A busy machine can miss etcdctl's timeouts: 5 s for a command, and 2 s for dialling and the login. */
 const patience = '30s';
 
 export function createEtcdctl(given: Readonly<Record<string, string>>): Etcdctl {
-  const environment = { ETCDCTL_API: '3', ETCDCTL_COMMAND_TIMEOUT: patience, ...given };
+  const timeouts = { ETCDCTL_COMMAND_TIMEOUT: patience, ETCDCTL_DIAL_TIMEOUT: patience };
+  const environment = { ETCDCTL_API: '3', ...timeouts, ...given };
   const call = (...args: readonly string[]) => mustRun('etcdctl', args, { env: environment });
   return Object.assign(call, {
     environment,
@@ -211,7 +212,7 @@ async function started(
   const errors: Buffer[] = [];
   child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
   const etcdctl = createEtcdctl(environment);
-  const impatient = createEtcdctl({ ...environment, ETCDCTL_COMMAND_TIMEOUT: '1s' });
+  const impatient = createEtcdctl({ ...environment, ETCDCTL_COMMAND_TIMEOUT: '1s', ETCDCTL_DIAL_TIMEOUT: '1s' });
   const store = { etcdctl, stop: () => ended(child) };
   try {
     await until(

@@ -212,7 +212,11 @@ async function started(
   const errors: Buffer[] = [];
   child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
   const etcdctl = createEtcdctl(environment);
-  const impatient = createEtcdctl({ ...environment, ETCDCTL_COMMAND_TIMEOUT: '1s', ETCDCTL_DIAL_TIMEOUT: '1s' });
+  const impatient = createEtcdctl({
+    ...environment,
+    ETCDCTL_COMMAND_TIMEOUT: '1s',
+    ETCDCTL_DIAL_TIMEOUT: '1s',
+  });
   const store = { etcdctl, stop: () => ended(child) };
   try {
     await until(

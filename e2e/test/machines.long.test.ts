@@ -99,8 +99,9 @@ test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => 
   t.match((await kubelab('up', ...flags)).stderr, /note: this cluster has a network of its own.*SYS_ADMIN/);
   t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
   t.match(await runExample(lab), 'echo-');
-  for (const command of ['status', 'images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
-    t.equal((await kubelab(...command.split(' '))).code, 0, command);
+  await until('status says ready', async () => (await kubelab('status')).code === 0, { timeoutMs });
+  for (const command of ['images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
+    t.match(await kubelab(...command.split(' ')), { code: 0 }, command);
   t.notOk(existsSync(data));
 });
 

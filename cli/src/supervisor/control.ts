@@ -10,7 +10,9 @@ import { supervisorIsDown } from './docker-advice.js';
 const deadlineMs = 15_000;
 /** Before it accepts a change, the supervisor may wait 30 s for a list of pods. */
 const reshapeMs = 45_000;
-/** A supervisor on this machine either answers immediately or does not run. */
+/** The supervisor waits 1.5 s for silent components. The rest is for a busy machine. */
+const statusMs = 6_000;
+/** After this time without a connection, the supervisor counts as absent. */
 const connectDeadlineMs = 2_000;
 /** The supervisor of containers takes longer to examine silent components, and it waits for restarts. */
 const containersFactor = 4;
@@ -49,8 +51,8 @@ export function connectSupervisor(
   const client = dialWire(context, { addresses: [address], tls, to: 'supervisor' });
   const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
     const absent = new AbortController();
-    // A supervisor in a container is given time as long as no attempt to connect has failed.
-    const isAbsent = () => !client.connected && (cluster.containers !== true || client.dialFailures > 0);
+    // On a busy machine a handshake takes seconds, so the first attempt is always awaited.
+    const isAbsent = () => !client.connected && client.dialFailures > 0;
     const patience = context.world.timers.setInterval(() => isAbsent() && absent.abort(), connectDeadlineMs);
     const options = {
       deadlineMs: withinMs * (cluster.containers === true ? containersFactor : 1),
@@ -67,7 +69,7 @@ export function connectSupervisor(
     }
   };
   const statusFrom = async (method: string, request: object) => {
-    const head = await call(method, request, connectDeadlineMs);
+    const head = await call(method, request, statusMs);
     if (!isClusterStatus(head)) throw new Error('the supervisor answered with something else than a status');
     return head;
   };

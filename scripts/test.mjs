@@ -22,8 +22,11 @@ const { long } = values;
 
 prepare();
 const isLong = (file) => file.endsWith('.long.test.js');
+/** These repeat other tests with further versions of kubectl, other OCI runtimes, or etcd as the store. */
+const repeats = /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd)\.long\.test\.js$/;
+const isLeftOut = (file) => process.env.KUBELAB_BRIEF === '1' && repeats.test(file);
 const files = testFiles().filter((file) =>
-  words.length === 0 ? isLong(file) === long : words.some((word) => file.includes(word)),
+  words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),
 );
 if (files.length === 0) {
   console.error(`no test matches ${words.join(' ')}`);

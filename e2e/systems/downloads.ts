@@ -4,7 +4,7 @@ import { cached, fetchFromCondaForge } from '../src/foreign-clients.js';
 import { mustRun } from '../src/run.js';
 import type { System } from './table.js';
 
-const debootstrapMs = 900_000;
+const debootstrapMs = 1_800_000;
 const common = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
 const releases = {
   12: { suite: 'bookworm', packages: common },

@@ -1,6 +1,7 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { isBrief } from '../src/brief.js';
 import { root as checkout } from '../src/cluster.js';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { findKubectls } from '../src/kubectl.js';
@@ -9,10 +10,11 @@ import { packKubelab } from '../src/package.js';
 import { applicationImages, greeterImage } from './images.js';
 import { accountOf, install } from './install.js';
 import { checkoutFolder } from './paths.js';
-import { describe, type System, systems } from './table.js';
+import { briefNames, describe, type System, systems } from './table.js';
 
 const sessionSeconds = 600;
-const names = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
+const given = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
+const names = given.length === 0 && isBrief ? briefNames : given;
 const chosen = systems.filter(({ name }) => names.length === 0 || names.includes(name));
 const unknown = names.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);

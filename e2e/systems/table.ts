@@ -127,6 +127,9 @@ export const systems: readonly System[] = [
   },
 ];
 
+/** Together these have each Debian, each Node.js, each kind of user and each runtime. */
+export const briefNames: readonly string[] = ['applications', 'like-wsl', 'like-ubuntu', 'without-cgroups'];
+
 export function describe({ name, debian, node, user, traits, without, runtime }: System): string {
   const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];
   return `${name}: ${[...facts, ...traits, ...without.map((program) => `no ${program}`)].join(', ')}`;

@@ -10,6 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
+import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { npm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
@@ -78,9 +79,11 @@ t.test('the file of npm pack contains the command, the library and its types', a
   t.match(await kubelab('resume', 'scheduler-0'), /scheduler-0 resumed/);
 });
 
-t.test('the git URL provides the same', async (t) => {
-  const clone = join(folder, 'repository');
-  await mustRun('git', ['clone', '--quiet', root, clone], patience);
-  const project = await installed(t, 'from-git', `git+file://${clone}`);
-  await works(t, project);
-});
+// It compiles the project once more, which takes minutes.
+if (!isBrief)
+  t.test('the git URL provides the same', async (t) => {
+    const clone = join(folder, 'repository');
+    await mustRun('git', ['clone', '--quiet', root, clone], patience);
+    const project = await installed(t, 'from-git', `git+file://${clone}`);
+    await works(t, project);
+  });

@@ -1,8 +1,9 @@
+import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { createInProcessTransport } from '../src/index.js';
 import { Compactor, readCompactionInterval } from '../src/registry/compactor.js';
 import { admin, eventually, readyServer } from './harness.js';
-import { MemoryStore } from './memory-store.js';
+import { openMemoryStore } from './test-store.js';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const secrets = '/api/v1/namespaces/default/secrets';
@@ -42,7 +43,8 @@ t.test(
 );
 
 t.test('history is compacted each interval, and earlier after many writes', async (t) => {
-  const store = new MemoryStore();
+  const store = openMemoryStore(createRealWorld({ host: 'test' }));
+  t.teardown(() => store.close());
   const write = () =>
     store.txn({
       compare: [],

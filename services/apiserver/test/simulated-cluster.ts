@@ -15,7 +15,7 @@ import {
   type World,
 } from '@kubelab/world';
 import { createInProcessTransport, type RunningApiserver, serveApiserver } from '../src/index.js';
-import { MemoryStore } from './memory-store.js';
+import { openMemoryStore } from './test-store.js';
 
 const admin = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] };
 const limitMs = 3_600_000;
@@ -70,7 +70,7 @@ export async function simulateApiserver(seed = 1, serviceCidr = '10.96.0.0/16'):
       serviceCidr,
       defaultTolerationSeconds: 300,
     },
-    new MemoryStore(),
+    openMemoryStore(world),
   );
   return { simulation, world, apiserver, caPem: tls.caPem };
 }

@@ -16,13 +16,14 @@ import { ChangeJournal } from '../src/storage/change-journal.js';
 import { SortedObjects } from '../src/storage/sorted-objects.js';
 import { RacedError, Storage } from '../src/storage/storage.js';
 import { StoredObject } from '../src/storage/stored-object.js';
+import { FaultyStore } from './faulty-store.js';
 import { eventually } from './harness.js';
-import { MemoryStore } from './memory-store.js';
+import { openMemoryStore } from './test-store.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
 /** Counts requests. Tests can delay its answers to range requests. */
-class CountingStore extends MemoryStore {
+class CountingStore extends FaultyStore {
   ranges: string[] = [];
   watches = 0;
   held: Promise<void> = Promise.resolve();
@@ -68,7 +69,7 @@ async function started(test: {
   teardown(callback: () => Promise<void>): void;
 }): Promise<{ storage: Storage; store: CountingStore }> {
   const world = createRealWorld({ host: 'test' });
-  const store = new CountingStore();
+  const store = new CountingStore(openMemoryStore(world), { keepsTraces: true, closed: async () => {} });
   const telemetry = silentTelemetry(world, 'apiserver', 'a');
   const storage = new Storage(world, store, telemetry.log, new ChangeJournal(telemetry));
   storage.start();

@@ -14,11 +14,11 @@ import { connectEtcd } from '@kubelab/store/etcd';
 import { startEtcd } from '@kubelab/store/etcd-process';
 import { createRealWorld, createSimulation, type Random } from '@kubelab/world';
 import t from 'tap';
-import { MemoryStore } from './memory-store.js';
+import { openMemoryStore } from './test-store.js';
 
 /**
- * Compares the in-memory store with a real etcd: both get the same random requests, and all answers, errors
- * and events must be equal. The name of a failed test contains its seed.
+ * Compares the solo store of etcd-raft with a real etcd: both get the same random requests, and all answers,
+ * errors and events must be equal. The name of a failed test contains its seed.
  */
 const world = createRealWorld({ host: 'test' });
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -164,10 +164,10 @@ async function eventsOf(store: Store, request: WatchRequest, through: number): P
   return plain(received);
 }
 
-t.test('the memory store gives the same responses as etcd', async (t) => {
+t.test('the solo store gives the same responses as etcd', async (t) => {
   const etcd = await startEtcd();
   const real = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
-  const memory = new MemoryStore();
+  const memory = openMemoryStore(world);
   t.teardown(async () => {
     await Promise.all([real.close(), memory.close()]);
     await etcd.stop();

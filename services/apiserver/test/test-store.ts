@@ -1,15 +1,22 @@
+import { openSoloStore } from '@kubelab/etcd-raft/solo';
+import type { Store } from '@kubelab/store';
 import { connectEtcd } from '@kubelab/store/etcd';
 import { startEtcd } from '@kubelab/store/etcd-process';
+import { silentTelemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { FaultyStore } from './faulty-store.js';
-import { MemoryStore } from './memory-store.js';
 
 /** Tests use an in-memory store. With `etcd`, they use a real etcd, as in etcd.long.test.ts. */
 const chosen = process.env.KUBELAB_TEST_STORE ?? 'memory';
 
+/** Opens the solo store of etcd-raft: the real server with one member and no files. */
+export function openMemoryStore(world: World): Store {
+  return openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
+}
+
 export async function openTestStore(world: World): Promise<FaultyStore> {
   if (chosen === 'memory')
-    return new FaultyStore(new MemoryStore(), { keepsTraces: true, closed: () => Promise.resolve() });
+    return new FaultyStore(openMemoryStore(world), { keepsTraces: true, closed: () => Promise.resolve() });
   if (chosen !== 'etcd') throw new Error(`KUBELAB_TEST_STORE is memory or etcd, not ${chosen}`);
   const etcd = await startEtcd();
   const store = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });

@@ -1,6 +1,5 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
-import { healthRequest, healthStatus } from '../src/probes/grpc-message.js';
 import { virtualKubelet } from './virtual-kubelet.js';
 
 /** Tests the kubelet's rules for a single pod in virtual time: what it starts, ends and reports, and when. */
@@ -233,15 +232,6 @@ t.test('events of a container start, in order', async (t) => {
     'Started: Started container main',
   ]);
   kubelet.stop();
-});
-
-t.test('health messages of gRPC', async (t) => {
-  t.same([...healthRequest('')], [0, 0, 0, 0, 0]);
-  t.same([...healthRequest('db')], [0, 0, 0, 0, 4, 0x0a, 2, 100, 98]);
-  t.equal(healthStatus(new Uint8Array([0, 0, 0, 0, 2, 8, 1])), 'SERVING');
-  t.equal(healthStatus(new Uint8Array([0, 0, 0, 0, 2, 8, 2])), 'NOT_SERVING');
-  t.equal(healthStatus(new Uint8Array([0, 0, 0, 0, 0])), 'UNKNOWN');
-  t.equal(healthStatus(new Uint8Array([0, 0, 0, 0, 9, 8])), undefined);
 });
 
 t.test('an evicted pod ends at once with the reason, and is not started again', async (t) => {

@@ -10,7 +10,6 @@ import {
   symlink,
   writeFile,
 } from 'node:fs/promises';
-import { createServer } from 'node:http2';
 import { tmpdir } from 'node:os';
 import type { Container, Pod, Volume } from '@kubelab/api';
 import { createRealWorld } from '@kubelab/world';
@@ -19,7 +18,6 @@ import type { EnvSources } from '../src/pod/sources/env.js';
 import { mountsOf } from '../src/pod/spec.js';
 import { NodeLogs } from '../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolumes } from '../src/pod/volumes/volumes.js';
-import { grpcProbe } from '../src/probes/grpc.adapter.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from './cluster.js';
 
 const world = createRealWorld({ host: 'volumes-test' });
@@ -408,30 +406,4 @@ t.test('termination messages of containers', async (t) => {
   t.match(await ended('logs'), { exitCode: 4, message: 'one\ntwo\n' });
   t.equal((await ended('fine')).message, undefined);
   t.match(await ended('own'), { exitCode: 0, message: 'mine\n' });
-});
-
-t.test('a gRPC probe calls the health service', async (t) => {
-  const answers: Readonly<Record<string, number>> = { '': 1, db: 2 };
-  const server = createServer();
-  server.on('stream', (stream) => {
-    const parts: Buffer[] = [];
-    stream.on('data', (part: Buffer) => parts.push(part));
-    stream.on('end', () => {
-      const service = Buffer.concat(parts).subarray(7).toString();
-      const status = answers[service];
-      const grpcStatus = status === undefined ? '5' : '0';
-      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
-      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': grpcStatus }));
-      stream.end(status === undefined ? undefined : Buffer.from([0, 0, 0, 0, 2, 8, status]));
-    });
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  t.teardown(() => server.close());
-  const address = server.address();
-  const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const probe = (service: string, at = port) => grpcProbe({ host: '127.0.0.1', port: at, service }, 5_000);
-  t.same(await probe(''), { ok: true, output: '' });
-  t.same(await probe('db'), { ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
-  t.match(await probe('none'), { ok: false, output: /grpc status 5/ });
-  t.match(await probe('', 1), { ok: false, output: /ECONNREFUSED/ });
 });

@@ -1,5 +1,6 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
+import type { Address } from '@kubelab/world';
 import { type Call, framed, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
@@ -7,13 +8,16 @@ import { shortSocketPath } from './socket-path.adapter.js';
 /** The limit of Node.js. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** Calls gRPC methods with one request and one response over a Unix socket. */
+/** Calls gRPC methods with one request and one response over a Unix socket or plain TCP. */
 export class GrpcChannel {
-  readonly #path: string;
+  readonly #target: string | Address;
+  readonly #answerBytesMax: number;
   #session: ClientHttp2Session | undefined;
 
-  constructor(path: string) {
-    this.#path = path;
+  /** A text as `target` is the path of a Unix socket. */
+  constructor(target: string | Address, answerBytesMax = messageBytesMax) {
+    this.#target = target;
+    this.#answerBytesMax = answerBytesMax;
   }
 
   /** Rejects with GrpcError. */
@@ -55,9 +59,9 @@ export class GrpcChannel {
       call.on('trailers', note);
       call.on('data', (part: Buffer) => {
         size += part.length;
-        if (size <= messageBytesMax) parts.push(part);
+        if (size <= this.#answerBytesMax) parts.push(part);
         else {
-          fail(grpcCode.unavailable, `the answer has more than ${messageBytesMax} bytes`);
+          fail(grpcCode.unavailable, `the answer has more than ${this.#answerBytesMax} bytes`);
           call.close();
         }
       });
@@ -75,12 +79,22 @@ export class GrpcChannel {
     this.#session?.close();
   }
 
+  /** Unlike close(), does not wait for calls in flight. */
+  destroy(): void {
+    this.#session?.destroy();
+  }
+
   /** Connects on first use, and again after the connection has ended. */
   #open(fail: (code: number, message: string) => void): ClientHttp2Session {
     if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
       return this.#session;
-    const session = connect('http://localhost', { createConnection: () => socketTo(this.#path) });
-    session.on('error', (error) => fail(grpcCode.unavailable, `${this.#path}: ${error.message}`));
+    const target = this.#target;
+    const name = typeof target === 'string' ? target : `${target.host}:${target.port}`;
+    const session =
+      typeof target === 'string'
+        ? connect('http://localhost', { createConnection: () => socketTo(target) })
+        : connect(`http://${name}`);
+    session.on('error', (error) => fail(grpcCode.unavailable, `${name}: ${error.message}`));
     session.on('close', () => {
       if (this.#session === session) this.#session = undefined;
     });

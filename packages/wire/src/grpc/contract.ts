@@ -1,8 +1,8 @@
 import type { MessageType } from '../protobuf/index.js';
 
 /*
- * gRPC with one request and one response, without TLS, at Unix sockets. Container runtimes and storage
- * drivers speak it. Nothing is retried, and a call that timed out may still take effect.
+ * gRPC with one request and one response, without TLS. Container runtimes, storage drivers and the health
+ * services of pods speak it. Nothing is retried, and a call that timed out may still take effect.
  */
 
 /** The status codes that kubelab sends or distinguishes. */

@@ -1,0 +1,46 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http2';
+import t from 'tap';
+import { grpcProbe } from '../src/probes/grpc.adapter.js';
+
+/** The gRPC status and the body for each service. Other services get no answer. */
+const answers: Readonly<Record<string, readonly [status: number, hex: string]>> = {
+  '': [0, '00000000020801'],
+  db: [0, '00000000020802'],
+  unknown: [0, '0000000000'],
+  cut: [0, '000000000908'],
+  long: [0, `0000002000${'0801'.repeat(4_096)}`],
+  none: [5, ''],
+  old: [12, ''],
+};
+
+t.test('a gRPC probe calls the health service, and closes its connection', async (t) => {
+  const server = createServer();
+  server.on('stream', (stream) => {
+    const parts: Buffer[] = [];
+    stream.on('error', () => stream.destroy());
+    stream.on('data', (part: Buffer) => parts.push(part));
+    stream.on('end', () => {
+      const answer = answers[Buffer.concat(parts).subarray(7).toString()];
+      if (answer === undefined || stream.destroyed || stream.closed) return;
+      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': answer[0] }));
+      stream.end(Buffer.from(answer[1], 'hex'));
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = server.address();
+  const port = typeof address === 'object' && address !== null ? address.port : 0;
+  const probe = (service: string, ms = 10_000) => grpcProbe({ host: '127.0.0.1', port, service }, ms);
+  t.same(await probe(''), { ok: true, output: '' });
+  t.same(await probe('db'), { ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
+  t.match(await probe('unknown'), { ok: false, output: /"UNKNOWN"/ });
+  t.match(await probe('cut'), { ok: false, output: /health rpc probe failed/ });
+  t.match(await probe('long'), { ok: false, output: /more than 4096 bytes/ });
+  t.match(await probe('none'), { ok: false, output: /grpc status 5/ });
+  t.match(await probe('old'), { ok: false, output: /does not implement/ });
+  t.match(await probe('silent', 100), { ok: false, output: /^timeout: .* within 0.1s/ });
+  // The server closes only after all its connections have ended.
+  await once(server.close(), 'close');
+  t.match(await probe(''), { ok: false, output: /ECONNREFUSED/ });
+});

@@ -1,0 +1,50 @@
+import fc from 'fast-check';
+import protobufjs from 'protobufjs';
+import t from 'tap';
+import * as own from '../src/protobuf/index.js';
+
+/** protobufjs is the independent implementation (docs/decisions/0008-protobuf.md). */
+const { root } = protobufjs.parse(`syntax = "proto3";
+  message Item { string name = 1; bytes data = 2; bool flag = 3; int64 count = 16; int64 id = 3000; }
+  message List { repeated Item items = 1; repeated int64 numbers = 2; }`);
+// Without this call, protobufjs 7 does not pack lists of numbers.
+root.resolveAll();
+const peer = root.lookupType('List');
+
+const item = own.message({
+  name: own.text(1),
+  data: own.bytes(2),
+  flag: own.bool(3),
+  count: own.int(16),
+  id: own.int64(3000),
+});
+const list = own.message({ items: own.many(1, () => item), numbers: own.manyInts(2) });
+
+const lists = fc.record({
+  items: fc.array(
+    fc.record({
+      name: fc.string({ unit: 'binary', maxLength: 60, size: 'max' }),
+      data: fc.uint8Array({ maxLength: 200, size: 'max' }),
+      flag: fc.boolean(),
+      count: fc.maxSafeInteger(),
+      id: fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n),
+    }),
+  ),
+  numbers: fc.array(fc.oneof(fc.nat(300), fc.maxSafeInteger())),
+});
+
+t.test('messages have the same bytes as in protobufjs, and its bytes are decoded', async (t) => {
+  const same = fc.property(lists, (value) => {
+    // protobufjs writes each field that is present, also one with the zero value.
+    const items = value.items.map(({ name, data, flag, count, id }) => ({
+      name: name || undefined,
+      data: data.length > 0 ? data : undefined,
+      flag: flag || undefined,
+      count: count || undefined,
+      id: id === 0n ? undefined : String(id),
+    }));
+    const expected = peer.encode(peer.fromObject({ items, numbers: value.numbers })).finish();
+    return list.encode(value).equals(expected) && list.encode(list.decode(expected)).equals(expected);
+  });
+  t.doesNotThrow(() => fc.assert(same, { seed: 1, numRuns: 300 }));
+});

@@ -1,6 +1,5 @@
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { shapeOf } from 'kubelab/topology';
-import { isBrief } from '../src/brief.js';
 import { ask, credentialsOf } from '../src/direct.js';
 import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -31,10 +30,8 @@ async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Pro
   const services = victims.map(({ service }) => service);
   const compose = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
-  const kill = { title: 'kill', harm: compose('kill'), mend: compose('start') };
-  if (isBrief && !services.some((service) => /^(etcd-raft|apiserver|machine)-/.test(service))) return [kill];
   const harms: Harm[] = [
-    kill,
+    { title: 'kill', harm: compose('kill'), mend: compose('start') },
     { title: 'stop', harm: compose('stop'), mend: compose('start') },
     { title: 'pause', harm: pauseAll, mend: compose('unpause') },
   ];

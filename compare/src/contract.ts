@@ -1,0 +1,103 @@
+import type { KubeObject } from '@kubelab/api';
+
+/**
+ * A script that runs once on each control plane. It asserts nothing: the session records the answers, and
+ * the two transcripts are compared. So it must do the same in every run.
+ */
+export interface Scenario {
+  /** A unique DNS label, which is also the name of the scenario's namespace. */
+  readonly name: string;
+  /** The controllers and scheduler plugins that it exercises, by kubelab's names. */
+  readonly covers?: readonly string[];
+  /**
+   * Scenarios usually run side by side, with one large node `node-0`, and see only their namespace and the
+   * cluster-wide objects whose names contain the namespace's. A scenario that runs alone starts without
+   * nodes, and also sees all new cluster-wide objects and their Events.
+   */
+  readonly alone?: boolean;
+  /** It waits for timers of 20 s or more, or sends thousands of requests. `--brief` leaves it out. */
+  readonly slow?: boolean;
+  /** The scenario differs on purpose. The text is the first cell of its row in docs/divergence.md. */
+  readonly divergence?: string;
+  run(session: Session): Promise<void>;
+}
+
+/**
+ * A scenario's access to one control plane. A resource is a plural (`pods`, `events.events.k8s.io`), and a
+ * target is `RESOURCE/NAME`. A refused request is recorded and does not throw.
+ */
+export interface Session {
+  readonly namespace: string;
+  readonly kubelet: Kubelet;
+  /** Runs kubectl in the namespace, and records its output and exit code. A text is split at spaces. */
+  kubectl(args: string | readonly string[], stdin?: string): Promise<void>;
+  /** Sends any request, and records the code, the warnings and the body. */
+  request(request: Request): Promise<Answer>;
+  /** Creates objects, given as values or YAML. Like `patch` and `delete`, it records refusals and warnings. */
+  create(...objects: readonly (object | string)[]): Promise<void>;
+  /** The target may have a subresource: `deployments/web/scale`. The default type is `merge`. */
+  patch(target: string, patch: unknown, type?: PatchType): Promise<void>;
+  /** `options` are DeleteOptions. */
+  delete(target: string, options?: object): Promise<void>;
+  /** Not recorded. */
+  get<T extends KubeObject = KubeObject>(target: string): Promise<T | undefined>;
+  /** Returns objects in the order of their creation. Not recorded. */
+  list<T extends KubeObject = KubeObject>(resource: string, labelSelector?: string): Promise<T[]>;
+  /** Waits for the condition, by default for at most 30 s, and records whether it came true. */
+  until(label: string, condition: () => Promise<unknown>, limitMs?: number): Promise<void>;
+  /** Waits until no object of the scenario changes. Timers of a second or more need `until`. */
+  settle(): Promise<void>;
+  /** Settles, and records the scenario's objects with their managedFields, and its Events. */
+  snapshot(label: string, options?: SnapshotOptions): Promise<void>;
+  /** Records a value that the scenario has worked out, such as the number of pods in each zone. */
+  record(label: string, value: unknown): void;
+}
+
+export interface SnapshotOptions {
+  /**
+   * Parts that also differ between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path passes
+   * through lists), the Events of a reason (`Event:Scheduled`) or a kind (`EndpointSlice`).
+   */
+  readonly random?: readonly string[];
+}
+
+export type PatchType = 'merge' | 'strategic' | 'json' | 'apply';
+
+export interface Request {
+  /** Default: the method and the path. */
+  readonly label?: string;
+  /** Default: GET. */
+  readonly method?: string;
+  readonly path: string;
+  /** A string is sent as it is, and any other value as JSON. */
+  readonly body?: unknown;
+  /** Names in lower case, such as `content-type`, `accept` and `impersonate-user`. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Selects the part of the answer that is recorded. */
+  readonly select?: (answer: Answer) => unknown;
+}
+
+export interface Answer {
+  readonly code: number;
+  readonly warnings: readonly string[];
+  /** Parsed if it is JSON, and else a text. */
+  readonly body: unknown;
+}
+
+/**
+ * One script stands in for the kubelets of both control planes. It renews the nodes' Leases, starts bound
+ * pods and removes deleted ones. A pod's state is `ready`, unless an image is named after another state
+ * (`image: unready`, `image: failed:2`).
+ */
+export interface Kubelet {
+  /** Registers a ready node, and waits until it takes pods. `patch` is a merge patch of the default Node. */
+  addNode(name: string, patch?: object): Promise<void>;
+  /** A silent node renews no Lease and leaves its pods alone. */
+  setNode(name: string, state: 'ready' | 'unready' | 'silent'): Promise<void>;
+  setPod(name: string, state: PodState, details?: { exitCode?: number; restarts?: number }): Promise<void>;
+  /** While it is on, deleted pods of the scenario stay terminating. */
+  holdTermination(hold: boolean): Promise<void>;
+}
+
+export const podStates = ['pending', 'unready', 'ready', 'succeeded', 'failed'] as const;
+export type PodState = (typeof podStates)[number];

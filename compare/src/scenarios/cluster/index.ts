@@ -1,0 +1,3 @@
+import type { Scenario } from '../../contract.js';
+
+export const clusterScenarios: readonly Scenario[] = [];

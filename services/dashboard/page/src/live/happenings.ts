@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
+import { clusterNowMs } from '../cluster-clock.js';
 import { type Happening, Happenings } from '../model/happenings.js';
-import { clusterNowMs, components, onRaft } from './live.js';
+import { components, onRaft } from './live.js';
 
 /** Events since the page was opened, recorded in every view. Latest first. */
 export const happenings = signal<readonly Happening[]>([]);

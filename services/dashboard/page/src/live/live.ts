@@ -1,6 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
+import { clockSpeed, setClusterClock } from '../cluster-clock.js';
 import { openSocket } from '../credentials.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
 
@@ -52,13 +53,6 @@ let reader = new FlowReader();
 let socket: WebSocket | undefined;
 let watched: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
 
-let clockOffsetMs = 0;
-
-/** Returns the time of the cluster, from which the browser's clock may differ. */
-export function clusterNowMs(): number {
-  return Date.now() + clockOffsetMs;
-}
-
 /** Whether the cluster is known to have no component of this kind. */
 export function lacks(kind: string): boolean {
   return components.value.length > 0 && !components.value.some(({ component }) => component === kind);
@@ -108,7 +102,7 @@ export function startLive(): void {
 }
 
 function take(frame: Frame): void {
-  if (frame.hello !== undefined) clockOffsetMs = frame.hello.nowMs - Date.now();
+  if (frame.hello !== undefined) setClusterClock({ nowMs: frame.hello.nowMs, speed: clockSpeed.peek() });
   if (frame.states !== undefined) components.value = frame.states;
   if (frame.traffic !== undefined) {
     const flows = reader.read(frame.traffic);

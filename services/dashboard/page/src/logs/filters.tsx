@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { clusterNowMs } from '../cluster-clock.js';
 import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
@@ -62,7 +63,7 @@ export function Periods({ onChange }: Pick<Props, 'onChange'>) {
         <button
           type="button"
           key={label}
-          onClick={() => onChange({ sinceMs: Date.now() - minutes * minuteMs, untilMs: undefined })}
+          onClick={() => onChange({ sinceMs: clusterNowMs() - minutes * minuteMs, untilMs: undefined })}
         >
           {label}
         </button>

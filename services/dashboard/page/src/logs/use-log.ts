@@ -1,6 +1,7 @@
 import type { LogAnswer, LogFilter } from '@kubelab/history/logs';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api.js';
+import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
 import { askHistory } from '../past.js';
 import { LogReader } from './model/log-reader.js';
@@ -32,7 +33,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
   };
   const catchUp = async () => {
     if (reader.log === undefined) await reader.readFirst().then(draw);
-    if (reader.histogram === undefined) await reader.count(Date.now()).then(draw);
+    if (reader.histogram === undefined) await reader.count(clusterNowMs()).then(draw);
     else if (await reader.readNewer()) draw();
   };
   useEffect(() => {

@@ -1,14 +1,15 @@
 import { signal } from '@preact/signals';
+import { clusterNowMs } from '../cluster-clock.js';
 
-/** The browser's clock and timers for the views of objects: ages and polls. */
+/** Timers for the views of objects. Ages follow the cluster's clock, and polls the browser's. */
 const tickMs = 1_000;
 const drawMs = 100;
 
-export const nowMs = signal(Date.now());
+export const nowMs = signal(clusterNowMs());
 
 setInterval(() => {
   // Ages need no update while the page is hidden.
-  if (!document.hidden) nowMs.value = Date.now();
+  if (!document.hidden) nowMs.value = clusterNowMs();
 }, tickMs);
 
 export function later(work: () => void, delayMs: number): () => void {

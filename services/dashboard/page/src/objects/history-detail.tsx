@@ -8,6 +8,7 @@ import type {
 } from '@kubelab/history/changes';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../api.js';
+import { clusterNowMs } from '../cluster-clock.js';
 import { askHistory } from '../past.js';
 import { Notice } from '../ui/notice.js';
 import { TraceLink } from './history-parts.js';
@@ -97,7 +98,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
             </span>
           </span>
           <span class="muted number">
-            {momentText(timeMs, Date.now())}, <Age since={timeMs} /> ago
+            {momentText(timeMs, clusterNowMs())}, <Age since={timeMs} /> ago
           </span>
           <TraceLink change={change} />
           <span class="spacer" />

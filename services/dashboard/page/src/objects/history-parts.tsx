@@ -1,5 +1,6 @@
 import type { Change } from '@kubelab/history/changes';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { barsOf, changeKey, momentText } from './model/history.js';
 
@@ -162,7 +163,7 @@ export function ChangeTable(props: {
                 {change.manager || change.user}
                 {change.subresource === '' ? '' : ` (${change.subresource})`}
               </td>
-              <td class="number muted">{momentText(change.timeMs, Date.now())}</td>
+              <td class="number muted">{momentText(change.timeMs, clusterNowMs())}</td>
             </tr>
           ))}
         </tbody>

@@ -1,6 +1,7 @@
 import './objects.css';
 import type { ChangeList, ChangeQuery } from '@kubelab/history/changes';
 import { useEffect } from 'preact/hooks';
+import { clusterNowMs } from '../cluster-clock.js';
 import { countText } from '../model/format.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
@@ -143,7 +144,7 @@ function Reach({ page: { changes, more, oldestMs, gaps } }: { readonly page: Cha
     <p class="o-count">
       {oldestMs === undefined
         ? ''
-        : `The history begins at ${momentText(oldestMs, Date.now()).slice(0, -4)}. `}
+        : `The history begins at ${momentText(oldestMs, clusterNowMs()).slice(0, -4)}. `}
       {dropped === 0
         ? ''
         : `The apiservers have dropped ${countText(dropped)} changes before they were stored. `}

@@ -1,6 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import { json, list, sampledTraceparent } from '../api.js';
+import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
 import { imagesOf, type ReplicaSetCard, type Workload } from './model/workloads.js';
@@ -79,7 +80,7 @@ export function WorkloadActions(props: {
           title={`Restart ${workload.name}?`}
           action="Restart"
           onClose={close}
-          onAction={() => send(restartPatch(Date.now()))}
+          onAction={() => send(restartPatch(clusterNowMs()))}
         >
           <p>All pods are replaced by new ones, a few at a time, as in a rollout.</p>
         </Dialog>

@@ -1,4 +1,5 @@
 import { figures, podGroupings, usageScopes } from '@kubelab/history/usage';
+import { clusterNowMs } from '../cluster-clock.js';
 import { go, route, setQuery } from '../router.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
@@ -73,7 +74,7 @@ export function Periods({ address }: Props) {
             key={label}
             aria-label={label}
             title={label}
-            onClick={() => visit(showing(moved(periodOf(address, Date.now()), parts), Date.now()))}
+            onClick={() => visit(showing(moved(periodOf(address, clusterNowMs()), parts), clusterNowMs()))}
           >
             {sign}
           </button>

@@ -1,6 +1,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import './usage.css';
 import { ApiError } from '../api.js';
+import { clusterNowMs } from '../cluster-clock.js';
 import { momentText } from '../logs/times.js';
 import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
@@ -61,7 +62,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
             marks={marks}
             cursor={cursor}
             highlighted={highlighted}
-            onSelect={(selected) => visit(showing(selected, Date.now()))}
+            onSelect={(selected) => visit(showing(selected, clusterNowMs()))}
           />
         ))}
       </div>

@@ -4,6 +4,7 @@ import { sampleStepMs, type UsageAnswer } from '@kubelab/history/usage';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
+import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
 import { askHistory } from '../past.js';
 import { session } from '../session.js';
@@ -27,7 +28,7 @@ function expected(error: unknown): ApiError | TypeError {
 }
 
 async function load(address: Address, signal: AbortSignal): Promise<Usage> {
-  const period = periodOf(address, Date.now());
+  const period = periodOf(address, clusterNowMs());
   const namespace = (address.scope === 'pods' && address.namespace) || undefined;
   let marksProblem = '';
   const without = (error: unknown) => {
@@ -64,8 +65,8 @@ export function useUsage(address: Address): {
       }
     };
     // A period of the past changes too, when a source catches up.
-    const { sinceMs } = periodOf(address, Date.now());
-    const stop = poll(turn, Date.now() - sinceMs < 2 * lengths['1h'] ? sampleStepMs : slowRefreshMs);
+    const { sinceMs } = periodOf(address, clusterNowMs());
+    const stop = poll(turn, clusterNowMs() - sinceMs < 2 * lengths['1h'] ? sampleStepMs : slowRefreshMs);
     return () => {
       gone.abort();
       stop();

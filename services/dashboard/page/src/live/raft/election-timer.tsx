@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { clusterNowMs } from '../../cluster-clock.js';
 import type { RaftHistory } from '../../model/raft-history.js';
 
 const frameMs = 50;
@@ -18,8 +19,8 @@ export function ElectionTimer({ history, name, momentMs, isLive }: ElectionTimer
   const [frame, setFrame] = useState({ momentMs, passedMs: 0 });
   useEffect(() => {
     if (!isLive || matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
-    const startMs = performance.now();
-    const frames = setInterval(() => setFrame({ momentMs, passedMs: performance.now() - startMs }), frameMs);
+    const startMs = clusterNowMs();
+    const frames = setInterval(() => setFrame({ momentMs, passedMs: clusterNowMs() - startMs }), frameMs);
     return () => clearInterval(frames);
   }, [momentMs, isLive]);
   const timer = history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './raft.css';
-import { clusterNowMs } from '../live.js';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { raftChanges, raftHistory } from './history.js';
 import { RaftPanel } from './raft-panel.js';
 

@@ -2,11 +2,11 @@ import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/i
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { incidentOf } from '../../model/happenings.js';
 import { poll } from '../../objects/clock.js';
 import { askHistory } from '../../past.js';
 import { happenings, updateHappenings } from '../happenings.js';
-import { clusterNowMs } from '../live.js';
 
 const pollMs = 1_500;
 const recentMs = 3_600_000;

@@ -1,11 +1,11 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
 import { useNodes, usePods } from '../../objects/cluster-feeds.js';
 import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { updateHappenings } from '../happenings.js';
-import { clusterNowMs } from '../live.js';
 
 /** The nodes and pods in one box of the drawing. */
 export interface Load {
@@ -37,7 +37,7 @@ export function usePlacement(names: readonly string[]): Placement {
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
   const tracker = useMemo(() => new PodMoves(), []);
-  const moves = useMemo(() => (podsVersion === 0 ? [] : tracker.look(pods, Date.now())), [pods]);
+  const moves = useMemo(() => (podsVersion === 0 ? [] : tracker.look(pods, clusterNowMs())), [pods]);
   useEffect(() => reportMoves(moves), [moves]);
   useReadinessReports(nodes);
   const [error = ''] = [podFeed?.state.value, nodeFeed?.state.value].flatMap((state) =>

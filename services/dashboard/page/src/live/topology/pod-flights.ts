@@ -1,3 +1,4 @@
+import { animationNowMs } from '../../cluster-clock.js';
 import { otherNodes } from '../../model/layout.js';
 import type { PodMove } from '../../model/pod-places.js';
 
@@ -39,10 +40,10 @@ function fly(
   root.append(copy);
   const start = centreOf(origin, root);
   target.style.visibility = 'hidden';
-  const startMs = performance.now() + delayMs;
+  const startMs = animationNowMs() + delayMs;
   // The target is measured in each frame, because further replacements push it aside.
-  const step = (nowMs: number) => {
-    const done = Math.max(0, (nowMs - startMs) / flightMs);
+  const step = () => {
+    const done = Math.max(0, (animationNowMs() - startMs) / flightMs);
     if (done >= 1 || !target.isConnected) {
       target.style.visibility = '';
       copy.remove();
@@ -56,7 +57,7 @@ function fly(
     copy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
     requestAnimationFrame(step);
   };
-  step(performance.now());
+  step();
 }
 
 function centreOf(element: Element, root: Element): { x: number; y: number } {

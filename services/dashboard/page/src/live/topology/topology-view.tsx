@@ -1,6 +1,7 @@
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import './topology.css';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { countText } from '../../model/format.js';
 import { groupTitles, type MessageGroup, messageGroups } from '../../model/kinds.js';
 import { clientName } from '../../model/layout.js';
@@ -26,7 +27,7 @@ const allLinks = 'links';
 /** Kept while the page is open, so that the links are still known after a visit to another view. */
 const rates = new Rates();
 onFlow((flows) => {
-  for (const { from, to, messages, bytes } of flows) rates.add(from, to, messages, bytes, Date.now());
+  for (const { from, to, messages, bytes } of flows) rates.add(from, to, messages, bytes, clusterNowMs());
 });
 
 /**
@@ -111,10 +112,10 @@ export default function TopologyView() {
 
 /** Returns the links between the drawn components, busiest first, also those without messages so far. */
 function useLinks(names: readonly string[]): readonly LinkRate[] {
-  const measured = useSignal<readonly LinkRate[]>(rates.list(Date.now()));
+  const measured = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
   useEffect(() => {
     const timer = setInterval(() => {
-      measured.value = rates.list(Date.now());
+      measured.value = rates.list(clusterNowMs());
     }, ratesMs);
     return () => clearInterval(timer);
   }, []);

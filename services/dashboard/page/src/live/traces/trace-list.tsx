@@ -2,6 +2,7 @@ import type { TraceList as KeptTraces, TraceSummary } from '@kubelab/history/cha
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError, patch, sampledTraceparent } from '../../api.js';
+import { clusterNowMs } from '../../cluster-clock.js';
 import { durationText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
 import { objectOfPath } from '../../model/trace-layout.js';
@@ -146,7 +147,7 @@ function TraceRow({ trace }: { readonly trace: TraceSummary }) {
   const { name, about, user, instance } = first;
   return (
     <tr>
-      <td class="trace-time">{momentText(trace.startMs, Date.now())}</td>
+      <td class="trace-time">{momentText(trace.startMs, clusterNowMs())}</td>
       <td class="trace-what">
         <a href={link('/traces', traceId)} title={`${name} ${about}`}>
           <span class={`swatch swatch-${groupOf(name)}`} aria-hidden="true" />
@@ -171,7 +172,7 @@ function TraceApply() {
     busy.value = true;
     const { traceparent, traceId } = sampledTraceparent();
     try {
-      const now = new Date().toISOString();
+      const now = new Date(clusterNowMs()).toISOString();
       const annotations = { 'kubectl.kubernetes.io/restartedAt': now };
       const { template } = example.spec;
       const traced = {

@@ -1,4 +1,4 @@
-import { joinConfig, type KubeObject, type PolicyRule, timestamp } from '@kubelab/api';
+import { joinConfig, type KubeObject, kubernetesVersion, type PolicyRule, timestamp } from '@kubelab/api';
 import { groups } from '@kubelab/topology';
 import { stringify } from 'yaml';
 import type { JoinSite } from './site.js';
@@ -49,7 +49,7 @@ export function derivedObjects(site: JoinSite, caPem: string): KubeObject[] {
     apiVersion: 'kubeadm.k8s.io/v1beta4',
     kind: 'ClusterConfiguration',
     clusterName: 'kubelab',
-    kubernetesVersion: 'v1.33.0',
+    kubernetesVersion: kubernetesVersion.release,
     controlPlaneEndpoint: site.endpoint,
     networking: { dnsDomain: 'cluster.local', podSubnet: site.podRange, serviceSubnet: site.serviceCidr },
   };

@@ -87,6 +87,7 @@ export {
   subtractQuantities,
 } from './values/quantity.js';
 export { compilePattern, programSize } from './values/regex.js';
+export { kubernetesVersion } from './version.js';
 export {
   inOwnFolderAnnotation,
   isLocallyProvisioned,

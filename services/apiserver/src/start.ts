@@ -1,3 +1,4 @@
+import { kubernetesVersion } from '@kubelab/api';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { serveWire, type WireContext } from '@kubelab/wire';
@@ -82,8 +83,12 @@ export interface ApiserverConfig extends ComponentConfig {
 
 const version = {
   major: '1',
-  minor: '33',
-  gitVersion: 'v1.33.0+kubelab',
+  minor: String(kubernetesVersion.minor),
+  emulationMajor: '1',
+  emulationMinor: String(kubernetesVersion.minor),
+  minCompatibilityMajor: '1',
+  minCompatibilityMinor: String(kubernetesVersion.minor - 1),
+  gitVersion: kubernetesVersion.gitVersion,
   gitCommit: '',
   gitTreeState: 'clean',
   buildDate: '1970-01-01T00:00:00Z',

@@ -111,7 +111,7 @@ const script: readonly (readonly [command: string, expected: RegExp])[] = [
   ['explain pod.spec.containers', /FIELD: +containers/],
   ['api-resources', /deployments +deploy +apps\/v1 +true +Deployment/],
   ['get --raw /readyz?verbose', /\[\+\]etcd ok[\s\S]*readyz check passed/],
-  ['version', /v1\.33/],
+  ['version', /v1\.34/],
   ['delete -n NS pod alone', /pod "alone" deleted/],
   ['delete -n NS deploy web made', /deployment.apps "web" deleted/],
 ];

@@ -18,7 +18,7 @@ const file = (name: string) => readFileSync(join(directory, name), 'utf8');
 
 t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t) => {
   const answer = ({ url, headers }: IncomingMessage, response: ServerResponse) => {
-    response.writeHead(url === '/healthz' && headers['user-agent'] === 'kube-probe/1.33' ? 200 : 500).end();
+    response.writeHead(url === '/healthz' && headers['user-agent'] === 'kube-probe/1.34' ? 200 : 500).end();
   };
   for (const scheme of ['HTTP', 'HTTPS'] as const) {
     const server =

@@ -142,7 +142,7 @@ Info: What the server is.
   emulationMinor: Minor version that it behaves as.
   gitCommit: Commit it was built from.
   gitTreeState: Whether the tree was clean or dirty.
-  gitVersion: Full version, such as v1.33.0.
+  gitVersion: Full version, such as v1.34.0.
   goVersion: Version of Go, where that applies.
   major: The first part of the version.
   minCompatibilityMajor: Major version of the oldest release that it works beside.

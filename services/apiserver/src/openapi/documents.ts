@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto';
-import { groupVersionOf, groupVersions, hasType, jsonText, type KindInfo } from '@kubelab/api';
+import {
+  groupVersionOf,
+  groupVersions,
+  hasType,
+  jsonText,
+  type KindInfo,
+  kubernetesVersion,
+} from '@kubelab/api';
 import type { Document, Swagger, SwaggerPart, Turn } from './contract.js';
 import { encodeMore, encodeSwagger } from './gnostic.js';
 import { commonTypes, listSchema, patchSchema, pathsFor, subresourceBody } from './paths.js';
@@ -12,7 +19,7 @@ export interface Documents {
   v2(form: 'json' | 'protobuf', turn: Turn): Promise<Document>;
 }
 
-const info = { title: 'Kubernetes', version: 'v1.33.0' };
+const info = { title: 'Kubernetes', version: kubernetesVersion.release };
 
 let own: Tables | undefined;
 

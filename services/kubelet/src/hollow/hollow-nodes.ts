@@ -1,4 +1,4 @@
-import { ApiError, type Node, nodeKind, timestamp } from '@kubelab/api';
+import { ApiError, kubernetesVersion, type Node, nodeKind, timestamp } from '@kubelab/api';
 import { type Client, Informer, renewNodeLease } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -232,7 +232,7 @@ function hollowNodeStatus(
     allocatable: { ...capacity },
     daemonEndpoints: { kubeletEndpoint: { Port: port } },
     nodeInfo: {
-      kubeletVersion: 'v1.33.0+kubelab',
+      kubeletVersion: kubernetesVersion.gitVersion,
       kubeProxyVersion: '',
       osImage: 'hollow',
       kernelVersion: '',

@@ -1,4 +1,4 @@
-import { ApiError, type Node, nodeKind, timestamp } from '@kubelab/api';
+import { ApiError, kubernetesVersion, type Node, nodeKind, timestamp } from '@kubelab/api';
 import { controllerAttachesAnnotation } from '@kubelab/api/csi-volumes';
 import { type CallContext, type Client, Informer, isNotFound, renewNodeLease } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -171,7 +171,7 @@ export class Heartbeat {
       runtimeHandlers: runtimeInfo.handlers,
       daemonEndpoints: { kubeletEndpoint: { Port: kubeletPort } },
       nodeInfo: {
-        kubeletVersion: 'v1.33.0+kubelab',
+        kubeletVersion: kubernetesVersion.gitVersion,
         kubeProxyVersion: '',
         osImage: `${machine.os} (Node.js ${machine.nodeVersion})`,
         kernelVersion: machine.kernelVersion,

@@ -1,4 +1,4 @@
-import type { Container, HTTPGetAction } from '@kubelab/api';
+import { type Container, type HTTPGetAction, kubernetesVersion } from '@kubelab/api';
 import { portOf } from './container.js';
 import { httpProbe, type ProbeResult } from './probe.adapter.js';
 
@@ -14,7 +14,7 @@ export function httpGetOnce(
     host: host || from.podIp,
     port: portOf(from.container, port),
     path: escaped(path.startsWith('/') ? path : `/${path}`),
-    headers: { 'User-Agent': `${from.agent}/1.33`, Accept: '*/*', ...own },
+    headers: { 'User-Agent': `${from.agent}/1.${kubernetesVersion.minor}`, Accept: '*/*', ...own },
   };
   return httpProbe(target, timeoutMs);
 }

@@ -18,7 +18,7 @@ export interface NodeCard {
   readonly conditions: readonly NodeCondition[];
   readonly createdMs: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** `v1.33.0, linux/amd64, 127.32.0.1` */
+  /** `v1.34.0, linux/amd64, 127.32.0.1` */
   readonly about: string;
 }
 

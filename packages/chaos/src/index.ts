@@ -1,7 +1,9 @@
 export * from './api-fault.js';
 export * from './components.js';
 export * from './contract.js';
+export * from './course-link.js';
 export { describeFault, describeHits } from './describe-fault.js';
+export * from './exercise.js';
 export { faultDefinition } from './fault-definition.js';
 export * from './fault-object.js';
 export { FaultError, faultLimits } from './fields.js';

@@ -25,9 +25,17 @@ const unaryAllowed = [
   'chaos.*',
   'verdict.*',
   'lab.*',
+  'exercise.*',
   'scenario.proceed',
 ];
-const streamsAllowed = ['chaos.follow', 'verdict.follow', 'scenario.run'];
+const streamsAllowed = [
+  'chaos.follow',
+  'verdict.follow',
+  'scenario.run',
+  'exercise.follow',
+  'exercise.start',
+  'exercise.end',
+];
 
 /**
  * `refused`: an attempt to connect has shown that the process has ended. `added` and `removed`: the

@@ -1,0 +1,142 @@
+/*
+ * Exercises: chaos-0 breaks something, and the learner repairs it. docs/course/teachers.md has their format.
+ * Texts are plain, with empty lines between paragraphs and `code` in backticks. They come from users' files.
+ */
+
+/** The objects of an exercise are in this namespace, or in one that begins with `exercise-`. */
+export const exerciseNamespace = 'exercise';
+
+/** The file that the step `backup` writes, in the learner's directory. */
+export const exerciseBackupFile = 'exercise-backup.tar';
+
+/** Wire methods of chaos-0. One exercise is open at a time, and it survives a restart of chaos-0. */
+export const exerciseMethods = {
+  /** {} -> ExerciseList */
+  list: 'exercise.list',
+  /** stream {} -> ExerciseProgress, at once and after each change, whoever caused it. */
+  follow: 'exercise.follow',
+  /** stream ExerciseSource -> SetUpEvent. It ends the open exercise first. Use startExercise(). */
+  start: 'exercise.start',
+  /** { id, error? } -> {}: the result of a CallerTask. */
+  proceed: 'exercise.proceed',
+  /** {} -> OpenExercise with a new `check`. It takes at most 25 s. */
+  check: 'exercise.check',
+  /** {} -> OpenExercise with one more hint, if there is one. */
+  hint: 'exercise.hint',
+  /** {} -> OpenExercise with `solution` and `explanation`. It changes nothing in the cluster. */
+  solve: 'exercise.solve',
+  /** stream {} -> nothing. It ends when the cluster is repaired and the exercise's objects are deleted. */
+  end: 'exercise.end',
+} as const;
+
+/** The name of an exercise that chaos-0 has, or the text of a file with the files that it applies. */
+export interface ExerciseSource {
+  readonly name: string;
+  readonly text?: string;
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+export interface ExerciseSummary {
+  readonly name: string;
+  readonly title: string;
+  /** A few words by which a list can be grouped, such as `Services`. */
+  readonly topic: string;
+  /** From 1 (easy) to 3. */
+  readonly level: number;
+  /** The problem, as a user would report it. */
+  readonly symptom: string;
+  /** False if it needs a cluster of processes or containers. */
+  readonly runsInTab: boolean;
+  /** True if only `kubelab exercise start` can start it, because it writes a backup. */
+  readonly needsCommandLine: boolean;
+}
+
+export interface ExerciseProgress {
+  /** The names of the exercises whose check has passed in this cluster. */
+  readonly solved: readonly string[];
+  readonly open?: OpenExercise;
+}
+
+export interface ExerciseList extends ExerciseProgress {
+  /** By level, then by topic and name. */
+  readonly exercises: readonly ExerciseSummary[];
+  /** One message for each file that is no valid exercise. */
+  readonly invalid: readonly string[];
+}
+
+export interface OpenExercise extends ExerciseSummary {
+  /** The hints that the learner has asked for. */
+  readonly hints: readonly string[];
+  readonly hintsLeft: number;
+  /** The latest check. */
+  readonly check?: ExerciseCheck;
+  /** Command lines. They and the explanation are present after `solve` or a check that passed. */
+  readonly solution?: readonly string[];
+  readonly explanation?: string;
+}
+
+export interface ExerciseCheck {
+  readonly passed: boolean;
+  /** `text` states the goal. `saw` is the observation that contradicts it, without the cause. */
+  readonly goals: readonly { readonly text: string; readonly met: boolean; readonly saw?: string }[];
+}
+
+/** A part of the set-up that the caller does with its own permissions, so that chaos-0 needs none for it. */
+export type CallerTask =
+  | { readonly do: 'apply'; readonly path: string; readonly body: string }
+  | { readonly do: 'backup' };
+
+/** Steps have no text, because it would give the cause away. Step 0 is the end of the previous exercise. */
+export type SetUpEvent =
+  | { readonly is: 'step'; readonly step: number; readonly steps: number }
+  | { readonly is: 'task'; readonly id: string; readonly task: CallerTask }
+  | { readonly is: 'open'; readonly exercise: OpenExercise };
+
+/** The parts of the page or the command line that start an exercise. */
+export interface ExerciseCaller {
+  /** Calls a unary method of chaos-0. */
+  call(method: string, head: object): Promise<unknown>;
+  /** The heads of a stream of chaos-0. The iteration throws if the stream fails. */
+  stream(method: string, head: object): AsyncIterable<SetUpEvent>;
+  /** Sends a PATCH to the API as the user. Rejects with the server's message unless the status is 2xx. */
+  patch(request: {
+    readonly path: string;
+    readonly query: Readonly<Record<string, string>>;
+    readonly contentType: string;
+    readonly body: string;
+  }): Promise<unknown>;
+  /** Saves the cluster to a file. Absent on the page. */
+  backup?(file: string): Promise<unknown>;
+  onStep(step: number, steps: number): void;
+}
+
+/** Resolves when the symptom shows. If the set-up fails, chaos-0 undoes it, and this rejects. */
+export async function startExercise(caller: ExerciseCaller, source: ExerciseSource): Promise<OpenExercise> {
+  for await (const event of caller.stream(exerciseMethods.start, source)) {
+    if (event.is === 'open') return event.exercise;
+    if (event.is === 'step') {
+      caller.onStep(event.step, event.steps);
+      continue;
+    }
+    const result = await perform(caller, event.task).then(
+      () => ({}),
+      (error: unknown) => ({ error: error instanceof Error ? error.message : String(error) }),
+    );
+    await caller.call(exerciseMethods.proceed, { id: event.id, ...result });
+  }
+  throw new Error('chaos-0 ended before the exercise was set up');
+}
+
+const exercisePath = /^\/(api|apis\/\w[\w.]*)\/\w+\/namespaces\/exercise(-[a-z0-9-]+)?\/[a-z]+\/\w[\w.-]*$/;
+
+async function perform(caller: ExerciseCaller, task: CallerTask): Promise<unknown> {
+  if (task.do === 'backup') {
+    if (caller.backup !== undefined) return caller.backup(exerciseBackupFile);
+    throw new Error("only 'kubelab exercise start' on your own machine can write the backup");
+  }
+  const { path, body } = task;
+  // The user lends permissions for the exercise's namespaces only.
+  if (!exercisePath.test(path)) throw new Error(`${path} is no object in a namespace of the exercise`);
+  const query = { fieldManager: 'kubelab-exercise', force: 'true' };
+  return caller.patch({ path, query, contentType: 'application/apply-patch+yaml', body });
+}

@@ -27,7 +27,8 @@ const ranks = [
   [/^services\//, 5],
   [/^sim$/, 6],
   [/^cli$/, 7],
-  [/^(bench|conformance|e2e)$/, 8],
+  [/^tab$/, 8],
+  [/^(bench|conformance|e2e)$/, 9],
 ];
 
 /**
@@ -92,7 +93,7 @@ const sources = new Map();
 const places = ['packages', 'services'].flatMap((top) =>
   readdirSync(join(root, top)).map((name) => `${top}/${name}`),
 );
-for (const place of [...places, 'cli', 'sim', 'bench', 'conformance', 'e2e']) {
+for (const place of [...places, 'cli', 'sim', 'tab', 'bench', 'conformance', 'e2e']) {
   if (!existsSync(join(root, place, 'package.json'))) continue;
   checkPlace(place);
 }
@@ -140,7 +141,7 @@ function filesBelow(folder) {
 /** The docs name files and functions, so that readers find their way. The changelog may name earlier ones. */
 function checkDocs() {
   const folders = ['docs', 'examples', 'deploy', 'images', 'packages', 'services', 'cli', 'sim', 'bench'];
-  const files = [...folders, 'conformance', 'e2e'].flatMap((folder) => filesBelow(join(root, folder)));
+  const files = [...folders, 'tab', 'conformance', 'e2e'].flatMap((folder) => filesBelow(join(root, folder)));
   const pages = files.filter((path) => path.endsWith('.md'));
   for (const name of ['README.md', 'CONTRIBUTING.md', 'SECURITY.md']) pages.push(join(root, name));
   for (const page of pages) {
@@ -252,7 +253,7 @@ function packageName(place) {
 }
 
 function rank(place) {
-  return ranks.find(([pattern]) => pattern.test(place))?.[1] ?? 8;
+  return ranks.find(([pattern]) => pattern.test(place))?.[1] ?? 9;
 }
 
 function checkWords(name, lines) {

@@ -1,0 +1,107 @@
+/**
+ * A cluster that runs in this browser tab, as the page sees it (docs/browser-tab.md). All times are virtual
+ * milliseconds since the cluster's start.
+ */
+
+export interface TimeState {
+  /** The cluster's wall clock at its start. Its clock shows `startMs + elapsedMs`. */
+  readonly startMs: number;
+  readonly elapsedMs: number;
+  /** When the cluster was ready. A rewind goes no further back. */
+  readonly readyAtMs: number;
+  readonly paused: boolean;
+  /** Virtual time per real time, from 0.001 to 100. A pause does not change it. */
+  readonly speed: number;
+  /** A hash of all messages so far. It is equal in all browsers that show the same moment. */
+  readonly hash: string;
+}
+
+export type Phase =
+  | { readonly type: 'starting' }
+  /** The inputs of a link, a reload or a rewind are run again. */
+  | { readonly type: 'replaying'; readonly doneMs: number; readonly totalMs: number }
+  /** `notice` is for the user, for example that a link is of another version. */
+  | { readonly type: 'ready'; readonly notice?: string }
+  /** The link is invalid, or the worker has failed. The user can start over. */
+  | { readonly type: 'failed'; readonly message: string };
+
+/**
+ * `election`: Raft's votes, and the first entry of the new leader. `raft`: all of Raft except heartbeats.
+ * `all`: everything except keep-alives and the messages by which history-0 and chaos-0 observe.
+ */
+export type MessageFilter = 'election' | 'raft' | 'all';
+
+/** A message that has been sent and has not arrived. */
+export interface PendingMessage {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  /** Kind and key are those of traces. */
+  readonly kind: string;
+  readonly key: string;
+  readonly bytes: number;
+  readonly sentAtMs: number;
+  readonly arrivesAtMs: number;
+  /** A dropped datagram is lost. Dropping another message breaks its connection, because TCP loses none. */
+  readonly isDatagram: boolean;
+  readonly raft?: { readonly term: number; readonly rejected?: boolean; readonly entries?: number };
+}
+
+export interface Step {
+  readonly delivered: readonly PendingMessage[];
+  /** In the order of their arrival. Empty if the cluster has sent no such message within 15 s. */
+  readonly pending: readonly PendingMessage[];
+}
+
+/** An action of the user that is part of the run. */
+export interface InputMark {
+  readonly atMs: number;
+  readonly label: string;
+}
+
+/** The transcript of the terminal. Events of one command have the same `id`. */
+export type ShellEvent = { readonly id: number } & (
+  | { readonly type: 'command'; readonly line: string }
+  | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly text: string }
+  /** The command waits for finishEdit(), which causes `edited`. */
+  | { readonly type: 'edit'; readonly name: string; readonly text: string }
+  | { readonly type: 'edited' }
+  | { readonly type: 'exit'; readonly code: number }
+);
+
+/** A stream that changes the cluster while it is open, such as `scenario.run`. */
+export interface OpenStream {
+  readonly component: string;
+  readonly method: string;
+  readonly head: object;
+}
+
+/**
+ * The calls that the worker serves. They reject with a message for the user. Reads work during a pause.
+ * Commands and writes are accepted, but proceed only as the cluster's time passes.
+ */
+export interface TabCalls {
+  pause(): Promise<void>;
+  resume(): Promise<void>;
+  setSpeed(speed: number): Promise<void>;
+  /** Pauses, delivers the first pending message if there is one, and runs until another one is pending. */
+  step(filter: MessageFilter): Promise<Step>;
+  pending(filter: MessageFilter): Promise<readonly PendingMessage[]>;
+  drop(messageId: number): Promise<void>;
+  /** Ends a replay at the time that it has reached. */
+  stopReplay(): Promise<void>;
+
+  /** Starts a command and returns its id. Everything else arrives as ShellEvent. */
+  run(line: string): Promise<number>;
+  interrupt(id: number): Promise<void>;
+  /** `null` cancels. */
+  finishEdit(id: number, text: string | null): Promise<void>;
+  /** Returns the words that can replace the last word of the line. */
+  complete(line: string): Promise<readonly string[]>;
+  files(): Promise<readonly { readonly name: string; readonly text: string }[]>;
+  /** `null` removes the file. */
+  saveFile(name: string, text: string | null): Promise<void>;
+
+  /** After a replay, follow() of api.ts with the same arguments gets such a stream from its first message. */
+  openStreams(): Promise<readonly OpenStream[]>;
+}

@@ -87,6 +87,11 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
   await kubectl('uncordon', 'node-1');
   await until('the other node', async () => (await nodeOf('waiting')) === 'node-1', patience);
+  t.match(
+    await cluster.kubelab('why', 'selective'),
+    /was scheduled to node-2/,
+    'history-0 kept the decision',
+  );
 });
 
 t.test('a pod with a higher priority replaces one with a lower priority', { timeout: 120_000 }, async (t) => {

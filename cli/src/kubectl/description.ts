@@ -76,7 +76,8 @@ function title(name: string): string {
 function eventLines(events: unknown, nowMs: number): string[] {
   const items = isObject(events) && Array.isArray(events.items) ? events.items.filter(isObject) : [];
   if (items.length === 0) return ['Events: <none>'];
-  const seenAt = (event: Record<string, unknown>) => String(event.lastTimestamp ?? event.eventTime ?? '');
+  const seenAt = ({ series, lastTimestamp, eventTime }: Record<string, unknown>) =>
+    String(isObject(series) ? series.lastObservedTime : (lastTimestamp ?? eventTime ?? ''));
   const rows = items
     .toSorted((a, b) => Date.parse(seenAt(a)) - Date.parse(seenAt(b)))
     .map((event) => {

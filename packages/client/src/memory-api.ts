@@ -83,11 +83,13 @@ export class MemoryApi implements ApiTransport {
 
   /** The Events that were written. */
   get events(): { readonly reason: string; readonly name: string; readonly message: string }[] {
-    return this.list('events').map((event) => ({
-      reason: String(event.reason),
-      name: String(isObject(event.involvedObject) ? event.involvedObject.name : undefined),
-      message: String(event.message),
-    }));
+    return this.list('events').map(
+      ({ reason, regarding, involvedObject = regarding, note, message = note }) => ({
+        reason: String(reason),
+        name: String(isObject(involvedObject) ? involvedObject.name : undefined),
+        message: String(message),
+      }),
+    );
   }
 
   async request(request: ApiRequest): Promise<ApiResponse> {
@@ -205,9 +207,7 @@ export class MemoryApi implements ApiTransport {
       return failed(409, `pod ${pod.metadata.name} is already assigned to node "${spec.nodeName}"`);
     const condition = { type: 'PodScheduled', status: 'True' };
     const status = { ...(isObject(pod.status) ? pod.status : {}), conditions: [condition] };
-    const { annotations } = isKubeObject(body) ? body.metadata : {};
-    const metadata = { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...annotations } };
-    this.put('pods', { ...pod, metadata, spec: { ...spec, nodeName: target.name }, status });
+    this.put('pods', { ...pod, spec: { ...spec, nodeName: target.name }, status });
     return answer(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 });
   }
 }

@@ -8,7 +8,7 @@
 export interface Gap {
   /** A component, or a container as `NAMESPACE/POD/CONTAINER`. */
   readonly source: string;
-  /** `steps`, `logs`, `changes`, `spans` or `usage` */
+  /** `steps`, `logs`, `changes`, `spans`, `usage` or `decisions` */
   readonly lane: string;
   readonly count: number;
   /** The time of the first record after them. */

@@ -1,7 +1,7 @@
 import type { Clock } from '@kubelab/world';
 
 /** The most urgent lane is the first. */
-export const lanes = ['steps', 'logs', 'changes', 'spans', 'usage'] as const;
+export const lanes = ['steps', 'logs', 'changes', 'spans', 'usage', 'decisions'] as const;
 export type Lane = (typeof lanes)[number];
 
 /** Beyond these sizes the oldest lines of a lane are dropped. So a flood in one lane spares the others. */
@@ -11,6 +11,7 @@ const laneBytesMax: Readonly<Record<Lane, number>> = {
   changes: 4 * 2 ** 20,
   spans: 2 * 2 ** 20,
   usage: 2 ** 20,
+  decisions: 4 * 2 ** 20,
 };
 /** The memory of an entry without its line. */
 const entryBytes = 64;

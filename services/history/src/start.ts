@@ -9,6 +9,7 @@ import {
 import type { HistoryStatus } from '@kubelab/history/status';
 import { derived, type MayChange, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { keepDecisions } from './changes/decisions.js';
 import { keepChanges } from './changes/keeper.js';
 import { collect } from './collect/collector.js';
 import { dialSources } from './collect/source.js';
@@ -23,8 +24,8 @@ import { keepUsage } from './usage/keeper.js';
 
 const tidyEveryMs = 60_000;
 
-/** Their shares of the size add up to less than 1: 0.06, 0.5, 0.28 and 0.15. */
-const keepers = [keepIncidents, keepLogs, keepChanges, keepUsage];
+/** Their shares of the size add up to less than 1: 0.06, 0.5, 0.28, 0.005 and 0.15. */
+const keepers = [keepIncidents, keepLogs, keepChanges, keepDecisions, keepUsage];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */

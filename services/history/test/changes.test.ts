@@ -58,6 +58,15 @@ async function started(history: ReturnType<typeof simulatedHistory>) {
   return { a, b, report, restart, clock, ask: history.ask, settle: () => timers.sleep(1_000) };
 }
 
+scenario("a scheduler's decision is found by its pod's uid, also after a restart", async (parts) => {
+  const { t, a, settle, ask } = parts;
+  for (const uid of ['1', '2']) a.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
+  await settle();
+  await parts.restart();
+  t.same(await ask('decision', { uid: '2' }), { decision: { node: '2' } });
+  t.same(await ask('decision', { uid: '3' }), {});
+});
+
 scenario('an object has its history after deletion, creation anew, and a restart', async (parts) => {
   const { t, a, b, report, settle, ask } = parts;
   report(b, 2, { object: { phase: 'Running' } });

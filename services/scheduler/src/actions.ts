@@ -6,34 +6,29 @@ import {
   podKind,
   timestamp,
 } from '@kubelab/api';
-import { type Client, type EventRecorder, isNotFound } from '@kubelab/client';
+import { type Client, isNotFound } from '@kubelab/client';
 import type { Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import type { EventWriter } from './event-writer.js';
 import type { SchedulerActions } from './framework/contract.js';
 import type { PodInfo } from './framework/pod-info.js';
 import { claimKind, volumeKind } from './informers.js';
 import { selectedNodeAnnotation } from './plugins/volume-claims.js';
-import type { DecisionRecord } from './record/decision-record.js';
-import { decisionAnnotation, keepDecision } from './record/kept-decision.js';
 
 /** Carries out the plugins' actions through an apiserver. */
 export class ApiActions implements SchedulerActions {
   readonly #client: Client;
-  readonly #events: EventRecorder;
+  readonly #events: EventWriter;
   readonly #world: World;
   readonly #traceOf: (pod: string) => Traceparent | undefined;
-  readonly #decisionOf: (pod: string) => DecisionRecord | undefined;
 
   constructor(parts: {
     readonly client: Client;
-    readonly events: EventRecorder;
+    readonly events: EventWriter;
     readonly world: World;
     /** Returns the trace of a pod by its key. The binding continues it. */
     readonly traceOf: (pod: string) => Traceparent | undefined;
-    /** Returns the decision about a pod by its key. It is stored in the pod's annotations. */
-    readonly decisionOf: (pod: string) => DecisionRecord | undefined;
   }) {
-    this.#decisionOf = parts.decisionOf;
     this.#traceOf = parts.traceOf;
     this.#client = parts.client;
     this.#events = parts.events;
@@ -42,12 +37,10 @@ export class ApiActions implements SchedulerActions {
 
   async bind({ pod, key }: PodInfo, nodeName: string): Promise<void> {
     const { namespace, name, uid } = pod.metadata;
-    const decision = this.#decisionOf(key);
-    const annotations = decision && { [decisionAnnotation]: keepDecision(decision) };
     const binding = {
       apiVersion: 'v1',
       kind: 'Binding',
-      metadata: { name, namespace, uid, annotations },
+      metadata: { name, namespace, uid },
       target: { apiVersion: 'v1', kind: 'Node', name: nodeName },
     };
     const trace = this.#traceOf(key);
@@ -73,8 +66,8 @@ export class ApiActions implements SchedulerActions {
       if (error instanceof ApiError && isNotFound(error)) return; // The pod has already been deleted.
       throw error;
     }
-    const message = `Preempted by pod ${preemptor.uid} on node ${nodeName}`;
-    this.#events.record(pod, { type: 'Normal', reason: 'Preempted', message });
+    const note = `Preempted by pod ${preemptor.uid} on node ${nodeName}`;
+    this.#events.record(pod, { reason: 'Preempted', note, related: preemptor.pod });
   }
 
   async clearNomination({ pod }: PodInfo): Promise<void> {

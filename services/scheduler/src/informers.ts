@@ -20,18 +20,20 @@ import {
   type StatefulSet,
   type StorageClass,
   serviceKind,
+  viewKinds,
 } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Listers } from './framework/contract.js';
 
-function kindOf(name: string): KindInfo {
-  const found = kinds.find(({ kind }) => kind === name);
+function kindOf(name: string, among = kinds): KindInfo {
+  const found = among.find(({ kind }) => kind === name);
   if (found === undefined) throw new Error(`kind ${name} is not served`);
   return found;
 }
 
+export const seriesEventKind = kindOf('Event', viewKinds);
 export const claimKind = kindOf('PersistentVolumeClaim');
 export const volumeKind = kindOf('PersistentVolume');
 

@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
-import { type Client, EventRecorder, podSubject } from '@kubelab/client';
-import type { Logger, Metrics, Step, StepCause, Tracer } from '@kubelab/telemetry';
+import { type Client, podSubject } from '@kubelab/client';
+import type { Journal, Logger, Metrics, Step, StepCause, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
 import { awaitPermits, bindPod, permit, reserve, unreserve } from './binding-cycle.js';
@@ -9,6 +9,7 @@ import { SchedulerCache } from './cache/cache.js';
 import { Snapshot } from './cache/snapshot.js';
 import { type Configuration, createProfile } from './config/configuration.js';
 import { connectEvents } from './event-handlers.js';
+import { EventWriter } from './event-writer.js';
 import type { Handle, PermitWait, QueuedPod } from './framework/contract.js';
 import { truncated } from './framework/fit-error.js';
 import type { NodeInfo } from './framework/node-info.js';
@@ -27,7 +28,7 @@ import {
   describeDecision,
   describeGate,
 } from './record/decision-record.js';
-import { decisionAnnotation, keptDecision } from './record/kept-decision.js';
+import { annotatedDecision, decisionAnnotation, keepDecision } from './record/kept-decision.js';
 import { SchedulerMetrics } from './scheduler-metrics.js';
 import { type PodMark, StatusWriter } from './status-writer.js';
 
@@ -41,6 +42,10 @@ export interface SchedulerParts {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer | undefined;
+  /** Passes the decisions that placed pods to history-0. */
+  readonly journal?: Journal;
+  /** The name of this instance. */
+  readonly name?: string;
   readonly client: Client;
   readonly configuration: Configuration;
   readonly metrics?: Metrics | undefined;
@@ -53,7 +58,7 @@ export interface SchedulerParts {
 export class Scheduler {
   readonly #parts: SchedulerParts;
   readonly #informers: Informers;
-  readonly #events: EventRecorder;
+  readonly #events: EventWriter;
   readonly #statuses: StatusWriter;
   readonly #profiles: ReadonlyMap<string, Profile>;
   readonly #cache = new SchedulerCache();
@@ -74,7 +79,7 @@ export class Scheduler {
     this.#parts = parts;
     this.#traces = new PodTraces(parts.tracer);
     this.#informers = new Informers(client, { world, log });
-    this.#events = new EventRecorder({ world, log, client, component: 'default-scheduler' });
+    this.#events = new EventWriter({ world, log, client, instance: parts.name ?? 'scheduler-0' });
     this.#statuses = new StatusWriter({ world, log, client });
     const sizes = () => ({
       queue: this.#queue?.sizes,
@@ -90,7 +95,6 @@ export class Scheduler {
         events: this.#events,
         world,
         traceOf: (pod) => this.#traces.of(pod),
-        decisionOf: (pod) => this.#log.latest(pod),
       }),
       random: world.random,
       sleep: (delayMs) => this.#slots.without(() => world.timers.sleep(delayMs)),
@@ -121,6 +125,7 @@ export class Scheduler {
 
   start(): void {
     this.#informers.start();
+    this.#events.start();
   }
 
   stop(): void {
@@ -128,16 +133,13 @@ export class Scheduler {
     this.#events.stop();
   }
 
-  /**
-   * Returns the decisions about a pod, latest first. A decision of another scheduler is read from the pod's
-   * annotations.
-   */
+  /** Returns the decisions about a pod, latest first. Those of other schedulers are with history-0. */
   decisions(pod: string): DecisionRecord[] {
     const remembered = this.#log.of(pod);
     if (remembered.length > 0) return remembered;
     const { metadata, spec } = this.#informers.pods.get(pod) ?? {};
     const isBound = (spec?.nodeName ?? '') !== '';
-    const kept = isBound ? keptDecision(pod, metadata?.annotations?.[decisionAnnotation]) : undefined;
+    const kept = isBound ? annotatedDecision(pod, metadata?.annotations?.[decisionAnnotation]) : undefined;
     return kept === undefined ? [] : [kept];
   }
 
@@ -301,7 +303,10 @@ export class Scheduler {
       this.#notScheduled(queue, queued, decision);
       return undefined;
     }
-    return this.#commit({ queue, queued, profile, startedMs, nodeName: decision.node.name }, decision.node);
+    return this.#commit(
+      { queue, queued, profile, startedMs, record, nodeName: decision.node.name },
+      decision.node,
+    );
   }
 
   /** Runs assume, reserve and permit. The rest of the binding runs concurrently. */
@@ -323,7 +328,7 @@ export class Scheduler {
   async #bind(job: BindingJob): Promise<void> {
     const { queue, queued, profile, nodeName, waits, startedMs } = job;
     const { info } = queued;
-    const { world, log, tracer } = this.#parts;
+    const { world, log, tracer, journal } = this.#parts;
     const span = this.#traces.begin('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const refused =
@@ -343,9 +348,10 @@ export class Scheduler {
     this.#nominator.remove(info.key);
     this.#statuses.drop(info.key);
     log.info({ pod: info.key, node: nodeName }, 'bound');
-    const message = `Successfully assigned ${info.key} to ${nodeName}`;
+    if (journal?.isKept) keepDecision(journal, info.uid, job.record);
+    const note = `Successfully assigned ${info.key} to ${nodeName}`;
     const trace = span?.traceparent;
-    this.#events.record(info.pod, { type: 'Normal', reason: 'Scheduled', message, trace });
+    this.#events.record(info.pod, { reason: 'Scheduled', note, trace });
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
     tracer?.step({ kind: 'pod.bound', ...aboutPod(info.pod, queued.attempts > 1), text, timeMs, trace });
     this.#traces.forget(info.key);
@@ -401,11 +407,7 @@ export class Scheduler {
     const info = pod === queued.info.pod ? queued.info : createPodInfo(pod);
     if (mark.nominatedNode !== undefined) this.#nominator.set(info, mark.nominatedNode);
     queue.unschedulable(queued, info, plugins);
-    this.#events.record(pod, {
-      type: 'Warning',
-      reason: 'FailedScheduling',
-      message: truncated(mark.message),
-    });
+    this.#events.record(pod, { reason: 'FailedScheduling', note: truncated(mark.message) });
     this.#statuses.mark(pod, mark);
     if (queued.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${mark.message}`;
@@ -418,6 +420,7 @@ interface BindingJob {
   readonly queued: QueuedPod;
   readonly profile: Profile;
   readonly nodeName: string;
+  readonly record: DecisionRecord;
   readonly waits: readonly PermitWait[];
   /** Monotonic time when the cycle began. */
   readonly startedMs: number;

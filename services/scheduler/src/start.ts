@@ -25,8 +25,8 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
   const client = new Client(transport);
   const configuration =
     config.configuration === undefined ? defaultConfiguration : parseConfiguration(config.configuration);
-  const { tracer, metrics } = telemetry;
-  const scheduler = new Scheduler({ world, log, tracer, client, configuration, metrics });
+  const { tracer, metrics, journal } = telemetry;
+  const scheduler = new Scheduler({ world, log, tracer, journal, name, client, configuration, metrics });
   const services = [config.debug, whyService(scheduler)];
   const server = config.isStandalone
     ? undefined

@@ -5,7 +5,7 @@ import { Metrics, silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { parseConfiguration } from '../src/config/configuration.js';
-import { decisionAnnotation, keptDecision } from '../src/record/kept-decision.js';
+import { annotatedDecision, decisionAnnotation } from '../src/record/kept-decision.js';
 import { Scheduler } from '../src/scheduler.js';
 import { asks, node, pod } from './support.js';
 
@@ -15,9 +15,11 @@ const defaults = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedule
 async function setUp(t: Test, config = defaults, api = new MemoryApi()) {
   const simulation = createSimulation({ seed: 7 });
   const world = simulation.world('scheduler-0');
-  const { log } = silentTelemetry(world, 'scheduler', 'scheduler-0');
+  const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
+  const kept: unknown[] = [];
   const scheduler = new Scheduler({
+    journal: { ...journal, isKept: true, defer: (_lane, line) => kept.push(JSON.parse(line())) },
     world,
     log,
     client: new Client(api),
@@ -45,7 +47,7 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi()) {
       ({ type }) => type === 'PodScheduled',
     );
   const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, run, on, condition, put, metrics };
+  return { api, scheduler, run, on, condition, put, metrics, kept };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
@@ -243,20 +245,41 @@ t.test('decisions are stored; asking for one changes nothing', async (t) => {
   t.same(scheduler.decisions('default/q'), []);
 });
 
-t.test('the scheduling decision is stored with the pod, so another scheduler can explain it', async (t) => {
-  const { api, run, scheduler, put } = await setUp(t);
-  for (const name of ['a', 'b', 'c']) api.put('nodes', node(name, { unschedulable: name === 'c' }));
+t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
+  const { api, run, put, on, kept } = await setUp(t);
+  for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
+  await run(100);
   put(pod('p', asks('1')));
   await run(500);
-  const [original] = scheduler.decisions('default/p');
-  const kept = (api.get('pods', 'default/p') as Pod).metadata.annotations?.[decisionAnnotation] ?? '';
-  t.ok(kept.length < 1_000, `${kept.length} bytes`);
-  const next = await setUp(t, defaults, api);
-  const { tookMs, ...same } = original ?? {};
-  t.match(next.scheduler.decisions('default/p'), [same]);
-  t.equal(next.scheduler.findPod('default/p')?.spec?.nodeName, original?.node);
-  t.equal(next.scheduler.findPod('default/none'), undefined);
-  t.same(next.scheduler.decisions('default/none'), []);
+  const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
+  t.equal(annotations, undefined);
+  const scores = { length: 5, 0: { node: on('p') } };
+  t.match(kept, [{ uid, decision: { node: on('p'), refused: [{ nodes: ['c'] }], scores } }]);
+});
+
+t.test('failures of an unchanged pod become a series, whose count is written when it ends', async (t) => {
+  const { api, run, put } = await setUp(t);
+  api.put('nodes', node('a', { unschedulable: true }));
+  put(pod('p'));
+  await run(1_400_000);
+  t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
+  api.remove('pods', 'default/p');
+  await run(800_000);
+  t.match(api.list('events'), { length: 2, 1: { series: { count: 4 } } });
+});
+
+t.test('the annotation of an earlier release still explains its pod', async (t) => {
+  const { run, scheduler, put } = await setUp(t);
+  const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
+  const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
+  const kept = JSON.stringify({ ...counts, ...table, profile: 'default-scheduler', node: 'a', refused: [] });
+  const old = pod('p', { on: 'a' });
+  put({ ...old, metadata: { ...old.metadata, annotations: { [decisionAnnotation]: kept } } });
+  await run(500);
+  t.match(scheduler.decisions('default/p'), [
+    { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
+  ]);
+  t.same(scheduler.decisions('default/none'), []);
   for (const text of [
     undefined,
     '',
@@ -266,7 +289,7 @@ t.test('the scheduling decision is stored with the pod, so another scheduler can
     '{"scores":[[]]}',
     kept.replace('"attempt":1', '"attempt":"x"'),
   ])
-    t.equal(keptDecision('default/p', text), undefined, 'an annotation that somebody else wrote');
+    t.equal(annotatedDecision('default/p', text), undefined, 'an annotation that somebody else wrote');
 });
 
 t.test(

@@ -4,6 +4,7 @@ import type { DecisionRecord, DecisionsAnswer } from '@kubelab/scheduler';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
 import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
+import { withHistory } from '../../history-client.js';
 import { columns, styled, type Terminal, UsageError } from '../../output.js';
 import { requireRunning } from '../../running-cluster.js';
 import { connectFailure } from '../../supervisor/connect-failure.js';
@@ -66,6 +67,8 @@ async function remembered(
   const name = podKeyOf(options);
   const { decisions, pod } = await ask<DecisionsAnswer>(host, cluster, 'debug.decisions', { pod: name });
   if (pod !== null && pod.node !== '' && pod.node !== decisions[0]?.node) {
+    const kept = await keptDecision(host, cluster, pod.uid);
+    if (kept !== undefined) return options.all ? [kept, ...decisions] : [kept];
     const evidence = await readBindingEvidence(host, cluster, name);
     const text = evidence === undefined ? noDecision(name, null) : binderText(evidence);
     if (!options.all || decisions.length === 0) {
@@ -76,6 +79,20 @@ async function remembered(
   }
   if (decisions.length === 0) throw new UsageError(noDecision(name, pod));
   return options.all ? [...decisions] : decisions.slice(0, 1);
+}
+
+/** Asks history-0 for a decision that another scheduler made, or that the active one has forgotten. */
+async function keptDecision(host: CommandHost, { dataDirectory }: Cluster, uid: string | undefined) {
+  try {
+    const { decision } = await withHistory(host, dataDirectory, (history) =>
+      history.ask<{ decision?: DecisionRecord }>('decision', { uid }),
+    );
+    return decision;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    host.terminal.progress(`earlier decisions cannot be read: ${error.message}`);
+    return undefined;
+  }
 }
 
 /** Explains why there is no decision for a pod that has no node. */

@@ -437,7 +437,11 @@ export class Bootstrap {
     for (const { object } of registry.storage.cache(eventKind).all()) {
       const event = object as Event;
       const seen = Date.parse(
-        event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp ?? '',
+        event.series?.lastObservedTime ??
+          event.lastTimestamp ??
+          event.eventTime ??
+          event.metadata.creationTimestamp ??
+          '',
       );
       if (seen >= before) continue;
       await this.#delete({

@@ -183,18 +183,6 @@ export class DecisionLog {
     this.#next = (this.#next + 1) % decisionsMax;
   }
 
-  /**
-   * Returns the latest decision about a pod. Searches from the newest entry, because the
-   * decision was usually just added.
-   */
-  latest(pod: string): DecisionRecord | undefined {
-    for (let back = 1; back <= this.#records.length; back += 1) {
-      const record = this.#records[(this.#next - back + decisionsMax) % decisionsMax];
-      if (record?.pod === pod) return record;
-    }
-    return undefined;
-  }
-
   /** Returns the decisions about one pod, latest first. */
   of(pod: string): DecisionRecord[] {
     return this.#records

@@ -1,37 +1,38 @@
+import type { Journal } from '@kubelab/telemetry';
 import type { DecisionRecord, Refusal } from './decision-record.js';
 
-/**
- * The annotation with the decision that placed the pod on its node, so that later schedulers can
- * explain it too. It is sent with the Binding, whose annotations the apiserver copies to the pod,
- * so no further request is needed.
- */
+/** Earlier releases stored the decision that placed a pod in this annotation. It is only read. */
 export const decisionAnnotation = 'scheduler.kubelab.dev/decision';
 
-/** Limit of stored nodes, and of names per reason. The annotation has a few hundred bytes. */
+/** Limit of stored nodes, and of names per reason. */
 const nodesKept = 5;
 const reasonsKept = 10;
+/** About the memory of a kept decision. */
+const keptBytes = 2_000;
 /** The latest time that a Date can represent. */
 const timeMsMax = 8.64e15;
 
 /** A record whose scores are stored as a table: `plugins` names the columns of the rows in `scores`. */
-interface KeptDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'message' | 'scores'> {
+interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'message' | 'scores'> {
   readonly plugins: readonly (readonly [name: string, weight: number])[];
   readonly scores: readonly (readonly [node: string, total: number, ...points: number[]])[];
 }
 
-/** Encodes a decision that found a node. Pure. */
-export function keepDecision(record: DecisionRecord): string {
-  const { pod, outcome, message, scores, refused, ...rest } = record;
-  const kept: KeptDecision = {
-    ...rest,
-    tookMs: Math.round(record.tookMs * 100) / 100,
-    refused: refused.slice(0, reasonsKept).map(shortened),
-    plugins: (scores[0]?.plugins ?? []).map(({ name, weight }) => [name, weight]),
-    scores: scores
-      .slice(0, nodesKept)
-      .map(({ node, total, plugins }) => [node, total, ...plugins.map(({ score }) => score)]),
+/** Passes the decision that placed a pod to history-0, so that it outlasts this scheduler. */
+export function keepDecision(journal: Journal, uid: string, record: DecisionRecord): void {
+  const chosen = record.scores.filter(({ node }) => node === record.node);
+  const others = record.scores.filter(({ node }) => node !== record.node);
+  const decision: DecisionRecord = {
+    ...record,
+    refused: record.refused.slice(0, reasonsKept).map(shortened),
+    scores: [...chosen, ...others].slice(0, nodesKept),
   };
-  return JSON.stringify(kept);
+  defer(journal, { uid, decision });
+}
+
+/** It is a function of its own, so that its closure does not retain the complete record. */
+function defer(journal: Journal, line: object): void {
+  journal.defer('decisions', () => JSON.stringify(line), keptBytes);
 }
 
 function shortened({ nodes, more, ...rest }: Refusal): Refusal {
@@ -41,10 +42,10 @@ function shortened({ nodes, more, ...rest }: Refusal): Refusal {
 /**
  * Decodes the annotation. Returns undefined if the text is invalid, because any client may write annotations.
  */
-export function keptDecision(pod: string, text: string | undefined): DecisionRecord | undefined {
+export function annotatedDecision(pod: string, text: string | undefined): DecisionRecord | undefined {
   if (text === undefined) return undefined;
   try {
-    const kept: KeptDecision = JSON.parse(text);
+    const kept: AnnotatedDecision = JSON.parse(text);
     const { timeMs, tookMs, attempt, nodes, looked, feasible } = kept;
     const numbers = { timeMs, tookMs, attempt, nodes, looked, feasible };
     if (!Object.values(numbers).every((value) => Number.isFinite(value) && value < timeMsMax))

@@ -16,7 +16,11 @@ export interface DecisionsAnswer {
   /** The latest first. Decisions about deleted pods are kept for a while. */
   readonly decisions: readonly DecisionRecord[];
   /** null: there is no such pod. `node` is '' while the pod waits. */
-  readonly pod: { readonly node: string; readonly scheduler: string } | null;
+  readonly pod: {
+    readonly node: string;
+    readonly scheduler: string;
+    readonly uid?: string | undefined;
+  } | null;
 }
 
 /**
@@ -44,10 +48,13 @@ export function whyService(source: WhySource): WireService {
         const pod = fieldOf(head, 'pod');
         if (typeof pod !== 'string')
           throw new WireError('invalidArgument', 'expected { pod: NAMESPACE/NAME }');
-        const { spec } = source.findPod(pod) ?? {};
+        const { spec, metadata } = source.findPod(pod) ?? {};
         const decisions: DecisionsAnswer = {
           decisions: source.decisions(pod),
-          pod: spec === undefined ? null : { node: spec.nodeName ?? '', scheduler: spec.schedulerName ?? '' },
+          pod:
+            spec === undefined
+              ? null
+              : { node: spec.nodeName ?? '', scheduler: spec.schedulerName ?? '', uid: metadata?.uid },
         };
         return answer(decisions);
       },

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, call, list } from '../api.js';
 import { components } from '../live/live.js';
 import { clockText } from '../model/format.js';
+import { askHistory } from '../past.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { type Decision, isDecision, type MatrixCell, whyMatrix } from './model/why-matrix.js';
@@ -75,10 +76,7 @@ function Decisions({ pod }: { readonly pod: string }) {
     setQuestion(undefined);
     setAt(0);
     setError('');
-    askLeader(names, 'debug.decisions', { pod }).then((answer) => {
-      const found: { decisions?: unknown } = answer;
-      setDecisions(Array.isArray(found.decisions) ? found.decisions.filter(isDecision) : []);
-    }, fail);
+    readDecisions(names, pod).then(setDecisions, fail);
   }, [pod, names.join()]);
   const askNow = async () => {
     const [namespace = '', name = ''] = pod.split('/');
@@ -128,8 +126,9 @@ function Decisions({ pod }: { readonly pod: string }) {
       </div>
       {shown === undefined ? (
         <Notice title="The scheduler remembers no decision about this pod">
-          The active scheduler remembers the last 1,000 decisions that it made itself. Static pods are not
-          scheduled at all. “Try again now” shows how it would decide at the moment.
+          The active scheduler remembers the last 1,000 decisions that it made itself, and history-0 keeps
+          earlier ones if it runs. Static pods are not scheduled at all. “Try again now” shows how it would
+          decide at the moment.
         </Notice>
       ) : (
         <DecisionCard decision={shown} isQuestion={question !== undefined} />
@@ -142,6 +141,22 @@ function Decisions({ pod }: { readonly pod: string }) {
 function schedulerNames(): string[] {
   const names = components.value.filter(({ component }) => component === 'scheduler').map(({ name }) => name);
   return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : names;
+}
+
+/** If the leader does not remember the decision that placed the pod, history-0 may have it. */
+async function readDecisions(names: readonly string[], key: string): Promise<Decision[]> {
+  const { decisions, pod }: { decisions?: unknown; pod?: { node: string; uid?: string } | null } =
+    await askLeader(names, 'debug.decisions', { pod: key });
+  const remembered = Array.isArray(decisions) ? decisions.filter(isDecision) : [];
+  if (!pod?.node || pod.node === remembered[0]?.node) return remembered;
+  try {
+    const { decision } = await askHistory<{ decision?: unknown }>('decision', { uid: pod.uid });
+    return [decision, ...remembered].filter(isDecision);
+  } catch (error) {
+    // A cluster need not have history-0. The notice about a missing decision names it.
+    if (error instanceof ApiError) return remembered;
+    throw error;
+  }
 }
 
 /** Only the scheduler that is the leader can answer. */

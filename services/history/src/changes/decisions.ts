@@ -1,0 +1,40 @@
+import type { Keeper, KeeperContext, LaneSink } from '../keeper.js';
+import { textIn } from '../request-fields.js';
+import { linesOf, splitLines, type TaggedHead, TaggedLog, tagHashes } from './tagged-log.js';
+
+const share = 0.005;
+
+/** A line of the lane `decisions`: a pod's uid, and the scheduler's DecisionRecord that placed it. */
+interface Placement {
+  readonly uid: string;
+  readonly decision: unknown;
+}
+
+const parse = (line: string): Placement => JSON.parse(line);
+
+/** Keeps the schedulers' decisions. `history.decision { uid }` answers `{ decision }`, or `{}` without one. */
+export async function keepDecisions({ world, folder }: KeeperContext): Promise<Keeper> {
+  const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', share));
+  const decisions: LaneSink = {
+    cursor: (source) => log.cursor(source),
+    append: (head, body) => {
+      const tags = tagHashes(splitLines(body).map((line) => parse(line).uid));
+      return log.append({ tags, ...head }, body);
+    },
+  };
+  return {
+    lanes: { decisions },
+    methods: {
+      decision: async ({ fields, reader, signal }) => {
+        reader.requireOperator('the decisions of schedulers');
+        const uid = textIn(fields, 'uid') ?? '';
+        for await (const block of log.search({ tags: [uid], signal })) {
+          const placements = linesOf(block).map(parse);
+          const found = placements.find((placement) => placement.uid === uid);
+          if (found !== undefined) return { decision: found.decision };
+        }
+        return {};
+      },
+    },
+  };
+}

@@ -1,0 +1,167 @@
+import { ApiError, type KubeObject, microTimestamp, type Pod } from '@kubelab/api';
+import { type Client, isNotFound } from '@kubelab/client';
+import type { Logger, Traceparent } from '@kubelab/telemetry';
+import type { Timer, World } from '@kubelab/world';
+import { seriesEventKind } from './informers.js';
+
+/** Limit of Events that wait to be written. Further ones are dropped, and their number is logged. */
+const waitingMax = 10_000;
+/** Limit of Events that may become a series. Beyond it, each repetition is an Event of its own. */
+const repeatableMax = 10_000;
+/** A series ends after this long without a repetition. */
+const finishMs = 360_000;
+/** A series that goes on is written this often, so that its Event does not expire. */
+const refreshMs = 1_800_000;
+/** A name has at most 253 characters, of which the time takes 17. */
+const prefixLengthMax = 236;
+
+const reasons = {
+  Scheduled: { type: 'Normal', action: 'Binding' },
+  FailedScheduling: { type: 'Warning', action: 'Scheduling' },
+  Preempted: { type: 'Normal', action: 'Preempting' },
+} as const;
+
+interface EventInput {
+  readonly reason: keyof typeof reasons;
+  readonly note: string;
+  /** The pod for which another one is preempted. */
+  readonly related?: Pod;
+  readonly trace?: Traceparent | undefined;
+}
+
+interface Occurrences {
+  readonly event: KubeObject;
+  readonly trace: Traceparent | undefined;
+  count: number;
+  lastMs: number;
+  writtenMs: number;
+}
+
+interface WriterParts {
+  readonly world: World;
+  readonly log: Logger;
+  readonly client: Client;
+  /** The name of this scheduler, where kube-scheduler has that of its host. */
+  readonly instance: string;
+}
+
+/**
+ * Writes Events of events.k8s.io in the background, like kube-scheduler (KEP-383). A repetition for an
+ * unchanged pod starts a series. Later repetitions are counted in memory until the series ends.
+ */
+export class EventWriter {
+  readonly #parts: WriterParts;
+  /** By the uid and resourceVersion of the pod. */
+  readonly #repeatable = new Map<string, Occurrences>();
+  readonly #waiting = new Set<Occurrences>();
+  #timer: Timer | undefined;
+  #lastNanos = 0n;
+  #isWriting = false;
+  #dropped = 0;
+
+  constructor(parts: WriterParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#timer = this.#parts.world.timers.setInterval(() => this.#flushSeries(), finishMs);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#waiting.clear();
+  }
+
+  record(pod: Pod, input: EventInput): void {
+    const nowMs = this.#parts.world.clock.nowMs();
+    const mayRepeat = input.reason === 'FailedScheduling';
+    const key = `${pod.metadata.uid}/${pod.metadata.resourceVersion}`;
+    const known = mayRepeat ? this.#repeatable.get(key) : undefined;
+    if (known !== undefined) {
+      known.count += 1;
+      known.lastMs = nowMs;
+      if (known.count === 2) this.#enqueue(known);
+      return;
+    }
+    const event = this.#eventOf(pod, input, nowMs);
+    const first = { event, trace: input.trace, count: 1, lastMs: nowMs, writtenMs: nowMs };
+    if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, first);
+    this.#enqueue(first);
+  }
+
+  #eventOf(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {
+    const profile = (related ?? pod).spec?.schedulerName;
+    // Names contain the time in nanoseconds, so that a pod's Events are listed in their order.
+    const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
+    this.#lastNanos = nanos > this.#lastNanos ? nanos : this.#lastNanos + 1n;
+    const { name, namespace = 'default', uid } = pod.metadata;
+    const prefix = name.length > prefixLengthMax ? uid : name;
+    return {
+      apiVersion: 'events.k8s.io/v1',
+      kind: 'Event',
+      metadata: { namespace, name: `${prefix}.${this.#lastNanos.toString(16)}` },
+      eventTime: microTimestamp(nowMs),
+      reportingController: profile,
+      reportingInstance: `${profile}-${this.#parts.instance}`,
+      regarding: referenceTo(pod),
+      related: related && referenceTo(related),
+      reason,
+      note,
+      ...reasons[reason],
+    };
+  }
+
+  #flushSeries(): void {
+    const nowMs = this.#parts.world.clock.nowMs();
+    for (const [key, known] of this.#repeatable) {
+      const hasEnded = nowMs - known.lastMs > finishMs;
+      if (hasEnded) this.#repeatable.delete(key);
+      if (known.count > 2 && (hasEnded || nowMs - known.writtenMs >= refreshMs)) this.#enqueue(known);
+    }
+  }
+
+  #enqueue(occurrences: Occurrences): void {
+    if (this.#timer === undefined) return;
+    if (this.#waiting.size < waitingMax) this.#waiting.add(occurrences);
+    else this.#dropped += 1;
+    if (!this.#isWriting) void this.#writeWaiting();
+  }
+
+  async #writeWaiting(): Promise<void> {
+    const { log, world } = this.#parts;
+    this.#isWriting = true;
+    for (const next of this.#waiting) {
+      this.#waiting.delete(next);
+      try {
+        await this.#write(next);
+        next.writtenMs = world.clock.nowMs();
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        log.debug({ reason: next.event.reason, error: error.message }, 'an Event could not be written');
+      }
+    }
+    this.#isWriting = false;
+    if (this.#dropped > 0) log.warn({ dropped: this.#dropped }, 'too many events at once; some were dropped');
+    this.#dropped = 0;
+  }
+
+  async #write({ event, trace, count, lastMs }: Occurrences): Promise<void> {
+    const events = this.#parts.client.for(seriesEventKind);
+    if (count === 1) {
+      await events.create(event, { trace });
+      return;
+    }
+    const series = { count, lastObservedTime: microTimestamp(lastMs) };
+    try {
+      await events.patch(event.metadata, 'strategic', { series });
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      await events.create({ series, ...event });
+    }
+  }
+}
+
+function referenceTo({ metadata: { namespace, name, uid, resourceVersion } }: Pod) {
+  return { kind: 'Pod', namespace, name, uid, apiVersion: 'v1', resourceVersion };
+}

@@ -33,25 +33,8 @@ spec:
       dnsConfig: { options: [{ name: timeout, value: "1" }] }
       containers:
         - name: shop
-          image: kubelab/node
-          args:
-            - -e
-            - |
-              const { createServer, get } = require('node:http');
-              createServer((request, page) => {
-                const end = (status, text) => page.headersSent || page.writeHead(status).end(`${text}\n`);
-                const fail = (error) => {
-                  if (!page.headersSent) console.log(String(error));
-                  end(503, error);
-                };
-                if (request.url === '/healthz') return end(200, 'ok');
-                const query = get({ host: 'db', port: 5432, agent: false }, (answer) => {
-                  answer.resume();
-                  end(200, 'sold');
-                });
-                query.on('error', fail);
-                setTimeout(() => fail(new Error('no answer from db within 1 s')), 1000).unref();
-              }).listen(8080);
+          image: kubelab/app
+          env: [{ name: UPSTREAM, value: "http://db:5432" }, { name: MESSAGE, value: sold }]
           ports: [{ name: http, containerPort: 8080 }]
           readinessProbe: { httpGet: { path: /healthz, port: http }, periodSeconds: 1 }
 ---

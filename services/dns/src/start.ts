@@ -10,6 +10,7 @@ import { Client, connectApiserver, Informer, watchableProcess } from '@kubelab/c
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import type { Exchange } from './forward/contract.js';
 import { NetworkExchange } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
 import { nameservers } from './forward/resolv-conf.js';
@@ -34,6 +35,8 @@ export interface DnsConfig extends ComponentConfig {
   readonly upstreams: readonly Address[] | { readonly resolvConf: string };
   /** See ExchangeOptions. */
   readonly egressSocket?: string | undefined;
+  /** Replaces the sockets, in a simulated network. */
+  readonly sockets?: { readonly listen: typeof listenForQuestions; readonly exchange: Exchange };
 }
 
 export interface RunningDns extends RunningComponent {
@@ -63,7 +66,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     objects: () => (isSynced() ? objects : undefined),
     forwarder: new Forwarder({
       clock: world.clock,
-      exchange: new NetworkExchange(world, { egressSocket: config.egressSocket }),
+      exchange: config.sockets?.exchange ?? new NetworkExchange(world, { egressSocket: config.egressSocket }),
       servers: () => upstreamsOf(world, config),
     }),
     messages: telemetry.messages,
@@ -71,9 +74,8 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     timers: world.timers,
     faults: config.dnsFaults ?? (() => []),
   });
-  const questions = await listenForQuestions(world, dnsListen, (message, by) =>
-    responder.handle(message, by),
-  );
+  const listen = config.sockets?.listen ?? listenForQuestions;
+  const questions = await listen(world, dnsListen, (message, by) => responder.handle(message, by));
   if (dnsListen.port !== 0 && dnsListen.port !== questions.address.port)
     log.warn({ address: questions.address }, 'the port for questions is in use; another one is used');
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });

@@ -21,7 +21,7 @@ import { NodeServices, type NodeServicesOptions, removeServiceTable } from './nf
 import { hostCidrs, ipv6AddressesOf, nodeHosts } from './node-hosts.js';
 import { NodePods } from './node-pods.js';
 import { NodePolicies } from './policy/node-policies.js';
-import { DataPlane } from './proxy/data-plane.js';
+import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
 import { hasHints, isLocal, placeOf, servesExternalIp } from './rules/places.js';
@@ -51,6 +51,8 @@ export interface KubeProxyConfig extends ComponentConfig {
    * in use are tried every 250 ms.
    */
   readonly meetingAddress?: Address | undefined;
+  /** Replaces the sockets, on a simulated node. Its addresses need no interface. */
+  readonly simulatedPlane?: (options: DataPlaneOptions) => ServicePlane;
 }
 
 export interface RunningKubeProxy extends RunningComponent {
@@ -76,7 +78,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, place: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const followPods = () => new Informer<Pod>(client, podKind, { world, log });
-  const faults = new PodFaults({ ...config, world, nodes, followPods, watch });
+  const seesAllConnections = config.simulatedPlane !== undefined;
+  const faults = new PodFaults({ ...config, world, nodes, followPods, watch, seesAllConnections });
   const plane = openDataPlane(world, config, { spans, policies, faults, services, events });
   const addresses = new LocalAddresses({
     world,
@@ -155,7 +158,7 @@ interface PlaneParts {
   readonly events: EventRecorder;
 }
 
-function openDataPlane(world: World, config: KubeProxyConfig, parts: PlaneParts): DataPlane {
+function openDataPlane(world: World, config: KubeProxyConfig, parts: PlaneParts): ServicePlane {
   const { telemetry, meetingAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
@@ -164,7 +167,8 @@ function openDataPlane(world: World, config: KubeProxyConfig, parts: PlaneParts)
       if (plane.reportsShared) parts.events.record(service, event);
     },
   });
-  const plane: DataPlane = new DataPlane({
+  const open = config.simulatedPlane ?? ((options) => new DataPlane(options));
+  const plane: ServicePlane = open({
     world,
     telemetry,
     meetingAddress,
@@ -202,9 +206,10 @@ function noteChanges(spans: ProxySpans, services: Informer<Service>, slices: Inf
 
 /** Returns the kernel's part in serving Services. Undefined in the mode `userspace`. */
 function kernelRules(
-  { proxyMode, nodeName, nodeIp, nodeIpv6, network }: KubeProxyConfig,
+  { proxyMode, nodeName, nodeIp, nodeIpv6, network, simulatedPlane }: KubeProxyConfig,
   parts: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'nodes' | 'watch'>,
 ): NodeServices | undefined {
+  if (simulatedPlane !== undefined) return undefined;
   const options = { ...parts, nodeName, nodeIp, nodeIpv6, network };
   if (proxyMode === 'nftables') return new NodeServices(options);
   // Pods without a network of their own were never served by rules.
@@ -218,6 +223,7 @@ function wantedAddresses(
   { services }: Pick<RulesInput, 'services'>,
   config: KubeProxyConfig,
 ): ReadonlySet<string> {
+  if (config.simulatedPlane !== undefined) return new Set();
   if (config.network === 'loopback')
     return new Set(config.nodeIpv6 === undefined ? [] : ipv6AddressesOf(services));
   const { tcp, udp } = nodeHosts(config);

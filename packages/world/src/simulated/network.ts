@@ -42,10 +42,16 @@ export class SimulatedNetwork {
   readonly #listeners = new Map<string, HostListener>();
   readonly #pipes = new Set<Pipe>();
   readonly #faults = new Map<string, WireFaults>();
+  readonly #aliases = new Map<string, string>();
   #nextPort = 40_000;
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
+  }
+
+  /** Connections to `address` reach `host`. A Node's InternalIP needs this. */
+  alias(address: string, host: string): void {
+    this.#aliases.set(address, host);
   }
 
   setFaults(from: string, to: string, faults: WireFaults | undefined): void {
@@ -81,7 +87,8 @@ export class SimulatedNetwork {
   view(host: string): Network {
     return {
       listen: (options) => this.#listen(host, options),
-      connect: async ({ address, tls, timeoutMs, signal }) => {
+      connect: async ({ address: given, tls, timeoutMs, signal }) => {
+        const address = { host: this.#aliases.get(given.host) ?? given.host, port: given.port };
         const kernel = this.#kernel;
         await kernel.delayOn(host, this.delayMs(host, address.host));
         const blocked =

@@ -34,6 +34,8 @@ export interface PodFaultsOptions {
   /** Returns a new informer for all pods. It only runs while there are faults. */
   readonly followPods: () => PodSource;
   readonly watch: TableWatch | undefined;
+  /** True if connections to a pod's own address use `openLink` too, as on a simulated node. */
+  readonly seesAllConnections?: boolean;
 }
 
 /** `hits` and `warnings` are always current. */
@@ -227,6 +229,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     if (this.#pods?.synced !== true)
       return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
     const warnings = new Set([...from.warnings(), ...to.warnings()]);
+    if (this.#options.seesAllConnections === true) return [...warnings];
     const affected =
       proxyMode === 'nftables'
         ? 'nothing is affected'

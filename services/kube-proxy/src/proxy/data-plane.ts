@@ -23,6 +23,8 @@ export interface DataPlaneOptions {
   readonly denied: (service: string) => void;
 }
 
+export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'>;
+
 /** All sockets at which a node serves Services. */
 export class DataPlane {
   readonly #spans: ProxySpans;

@@ -1,30 +1,44 @@
 import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { type LogEntry, logTime } from '../log/entry.js';
+import type { PodManager } from '../pod/manager.js';
+import type { SimulatedLogLine, SimulatedRuntime } from '../runtime/hollow/contract.js';
 import { chosenRun, followPollMs, LogText, logOptions } from '../streaming/logs.js';
-import type { HollowPods } from './hollow-pods.js';
 
-/** Handles `kubelet.containerLogs`. A hollow container has written its setting `log` at its start. */
-export function hollowLogs(world: World, pods: HollowPods): StreamHandler {
+type NodeOf = (
+  podKey: string,
+) => { readonly runtime: SimulatedRuntime; readonly manager: PodManager } | undefined;
+
+/** Handles `kubelet.containerLogs` for logs in memory. */
+export function hollowLogs(world: World, nodeOf: NodeOf): StreamHandler {
   return async (stream, { head }, { signal }) => {
     const options = logOptions(head, world.clock.nowMs());
-    const node = pods.nodeOf(`${options.namespace}/${options.pod}`);
+    const node = nodeOf(`${options.namespace}/${options.pod}`);
     if (node === undefined) throw new WireError('notFound', `pod "${options.pod}" does not exist`);
     const { runtime, manager } = node;
     const run = await chosenRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
-    const text = runtime.logOf(run.id);
-    const lines = text === '' ? [] : text.replace(/\n$/, '').split('\n');
-    const time = logTime(run.startedAtMs);
-    const entries = lines
-      .slice(Math.max(0, lines.length - (options.tailLines ?? lines.length)))
-      .map(
-        (line): LogEntry => ({ time, stream: 'stdout', content: Buffer.from(`${line}\n`), endsLine: true }),
-      );
-    const payload = new LogText(options).of(entries).subarray(0, options.limitBytes);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
-    if (payload.length > 0) stream.send({ head: {}, payload });
-    if (!options.follow || payload.length >= options.limitBytes) return;
-    while (!signal.aborted && (await runtime.ContainerStatus(run.id))?.state === 'CONTAINER_RUNNING')
+    const text = new LogText(options);
+    let leftBytes = options.limitBytes;
+    let nextLine: number | undefined;
+    while (!signal.aborted) {
+      // Ask for the state first, so that the last read includes everything written before the end.
+      const isOver = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
+      const { dropped, lines } = runtime.logOf(run.id);
+      nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
+      const payload = text
+        .of(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
+        .subarray(0, leftBytes);
+      nextLine = dropped + lines.length;
+      leftBytes -= payload.length;
+      if (payload.length > 0) stream.send({ head: {}, payload });
+      if (!options.follow || isOver || leftBytes <= 0) return;
+      await stream.writable();
       await world.timers.sleep(followPollMs);
+    }
   };
+}
+
+function entryOf({ timeMs, stream, text }: SimulatedLogLine): LogEntry {
+  return { time: logTime(timeMs), stream, content: Buffer.from(`${text}\n`), endsLine: true };
 }

@@ -44,6 +44,8 @@ export interface HollowNodesOptions {
    * it are scheduled on these nodes.
    */
   readonly tainted: boolean;
+  /** The name of the only node, if it has a kubelet of its own. It lacks the label `type=hollow`. */
+  readonly onlyNode?: string;
 }
 
 /**
@@ -63,9 +65,13 @@ export class HollowNodes {
 
   constructor(options: HollowNodesOptions) {
     this.#options = options;
-    const { client, world, log } = options;
+    const { client, world, log, onlyNode } = options;
+    const selector =
+      onlyNode === undefined
+        ? { labelSelector: 'type=hollow' }
+        : { fieldSelector: `metadata.name=${onlyNode}` };
     this.#own = new Set(options.nodes.map(({ name }) => name));
-    this.#informer = new Informer<Node>(client, nodeKind, { world, log, labelSelector: 'type=hollow' });
+    this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
     this.#informer.handle({
       changed: (node) => {
         if (this.#own.has(node.metadata.name) && !this.#isFresh(node) && !isSilent(node))
@@ -170,8 +176,9 @@ export class HollowNodes {
   }
 
   async #create({ name, podCidr }: HollowNodeSpec): Promise<void> {
-    const { client, tainted } = this.#options;
-    const labels = { type: 'hollow', ...nodeLabels(name, { os: 'linux', architecture: 'amd64' }) };
+    const { client, tainted, onlyNode } = this.#options;
+    const type = onlyNode === undefined ? { type: 'hollow' } : {};
+    const labels = { ...type, ...nodeLabels(name, { os: 'linux', architecture: 'amd64' }) };
     const taints = [{ key: `${hollowDomain}/node`, value: 'hollow', effect: 'NoSchedule' }];
     try {
       await client.for<Node>(nodeKind).create({

@@ -8,10 +8,10 @@ import type { Allocatable } from '../pod/sources/env.js';
 import { hollowSetting, parseDuration } from '../runtime/hollow/life.js';
 import { HollowRuntime } from '../runtime/hollow/runtime.js';
 import type { TimingWheel, WheelEntry } from '../runtime/hollow/timing-wheel.js';
-import { lookEveryMs } from '../stats/collector.js';
 import type { UsageReport } from '../stats/snapshot.js';
 import type { HollowNodeSpec } from './hollow-nodes.js';
 import { hollowPod } from './hollow-pod.js';
+import { hollowUsage } from './hollow-usage.js';
 import { annotationsWithRules } from './pod-rules.js';
 import { RuleSource, type RuleSourceOptions } from './rule-source.js';
 
@@ -91,17 +91,9 @@ export class HollowPods {
     return this.#pods.list().filter((pod) => this.#nodes.has(pod.spec?.nodeName ?? ''));
   }
 
-  /** Returns the usage that the annotations define. The usage of a node is the sum of its pods. */
+  /** Returns the usage that the annotations define. */
   usage(): UsageReport {
-    const byNode = [...this.#nodes].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
-    const nodes = byNode.map(({ name, pods }) => {
-      const all = pods.flatMap(({ containers }) => containers);
-      const sum = (key: 'cpuNanoCores' | 'memoryBytes') =>
-        all.reduce((total, container) => total + container[key], 0);
-      return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
-    });
-    const timeMs = this.#options.world.clock.nowMs();
-    return { timeMs, windowMs: lookEveryMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };
+    return hollowUsage(this.#nodes, this.#options.world.clock.nowMs());
   }
 
   start(): void {

@@ -19,6 +19,7 @@ import { boundedTransport } from './bounded-transport.js';
 import { hollowLogs } from './hollow-logs.js';
 import { HollowNodes, type HollowNodesOptions, hollowNodeSpecs } from './hollow-nodes.js';
 import { HollowPods } from './hollow-pods.js';
+import { onlyApiservers } from './only-apiservers.js';
 
 /**
  * Limit of concurrent writes for pods; writes of leases do not count. An apiserver accepts 200 concurrent
@@ -119,14 +120,11 @@ function hollowService(world: World, pods: HollowPods): WireService {
       'kubelet.stats': () => ({ head: pods.usage(), payload: noBytes }),
     },
     stream: {
-      'kubelet.containerLogs': hollowLogs(world, pods),
+      'kubelet.containerLogs': hollowLogs(world, (key) => pods.nodeOf(key)),
       'kubelet.exec': failCommand,
       'kubelet.attach': failCommand,
       'kubelet.portForward': refuse,
     },
-    authorize: (peer) => {
-      if (!peer.organizations.includes('kubelab:apiservers'))
-        throw new WireError('permissionDenied', `${peer.commonName} is not an apiserver`);
-    },
+    authorize: onlyApiservers,
   };
 }

@@ -2,6 +2,7 @@ import { type Container, type NodeRuntimeHandler, type Pod, podKind, type Servic
 import { type Client, type EventRecorder, type Informer, isNotFound, type WorkQueue } from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import type { ProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { Admission, type AdmissionParts } from './admission/admission.js';
 import { Allocations } from './admission/resize.js';
@@ -54,6 +55,10 @@ export interface PodManagerOptions extends Pick<AdmissionParts, 'allocatable' | 
   readonly csi?: CsiVolumes | undefined;
   /** Returns how the pod resolves names. Undefined on nodes without processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
+  /** Default: real sockets. */
+  readonly probeClient?: ProbeClient;
+  /** Replaces the volumes on the disk, for a simulated machine. It has the guarantees of setUpVolumes(). */
+  readonly simulatedVolumes?: (pod: Pod, sources: EnvSources) => Promise<ReadonlyMap<string, string>>;
 }
 
 /**
@@ -226,7 +231,7 @@ export class PodManager {
     const { runtime } = this.#options;
     const { name, namespace = 'default', uid = '' } = pod.metadata;
     let sandbox: PodSandbox;
-    if (known === undefined)
+    if (known === undefined && this.#options.simulatedVolumes === undefined)
       requestVolumeSources(withUsedVolumes(pod), { objects: this.#objects, tokens: this.#tokens, ...memory });
     try {
       const hostNetwork = pod.spec?.hostNetwork === true;
@@ -276,7 +281,7 @@ export class PodManager {
   }
 
   async #mounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
-    const { world, localVolumeDirectory, csi } = this.#options;
+    const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
     const known = memory.mounted;
@@ -285,11 +290,8 @@ export class PodManager {
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
-    const directories = await setUpVolumes(world, pod, sandbox, sources, {
-      isInUse,
-      localVolumeDirectory,
-      csi,
-    });
+    const directories = await (simulatedVolumes?.(pod, sources) ??
+      setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi }));
     const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncMs = isLive ? volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));

@@ -13,7 +13,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import type { Backoff } from './containers/backoff.js';
-import { PodManager } from './manager.js';
+import { PodManager, type PodManagerOptions } from './manager.js';
 import type { PodDns } from './sources/dns.js';
 import type { Allocatable } from './sources/env.js';
 import { StaticPods } from './static/static-pods.js';
@@ -32,7 +32,7 @@ const workers = 128;
 const relistMs = 1_000;
 const unsyncedRetryMs = 100;
 
-export interface PodSyncLoopOptions {
+export interface PodSyncLoopOptions extends Pick<PodManagerOptions, 'probeClient' | 'simulatedVolumes'> {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer;
@@ -69,7 +69,7 @@ export class PodSyncLoop {
   readonly #services: Informer<Service>;
   readonly #queue: WorkQueue;
   readonly #static: StaticPods;
-  readonly #nodeLogs = new NodeLogs();
+  readonly #nodeLogs: NodeLogs | undefined;
   #states = new Map<string, string>();
   #relisting = false;
   #listed = false;
@@ -79,6 +79,7 @@ export class PodSyncLoop {
 
   constructor(options: PodSyncLoopOptions) {
     this.#options = options;
+    this.#nodeLogs = options.simulatedVolumes === undefined ? new NodeLogs() : undefined;
     const { world, log, client, nodeName } = options;
     this.#pods = new Informer<Pod>(client, podKind, {
       world,
@@ -190,7 +191,7 @@ export class PodSyncLoop {
       this.#states = next;
       this.#listed = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
-      await this.#nodeLogs.update(this.pods(), sandboxes, containers);
+      await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
       log.error({ error }, 'the check of the containers failed; it is retried');
     } finally {

@@ -1,12 +1,14 @@
 import { type Container, type HTTPGetAction, kubernetesVersion } from '@kubelab/api';
+import { type ProbeClient, socketProbes } from './client.js';
 import { portOf } from './container.js';
-import { httpProbe, type ProbeResult } from './probe.adapter.js';
+import type { ProbeResult } from './probe.adapter.js';
 
 /** Sends the HTTP request of a probe or hook. With HTTPS, any certificate is accepted, as in Kubernetes. */
 export function httpGetOnce(
   { scheme, host, port, path = '/', httpHeaders = [] }: HTTPGetAction,
   from: { readonly container: Container; readonly podIp: string; readonly agent: string },
   timeoutMs: number,
+  client: ProbeClient = socketProbes,
 ): Promise<ProbeResult> {
   const own = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   const target = {
@@ -16,7 +18,7 @@ export function httpGetOnce(
     path: escaped(path.startsWith('/') ? path : `/${path}`),
     headers: { 'User-Agent': `${from.agent}/1.${kubernetesVersion.minor}`, Accept: '*/*', ...own },
   };
-  return httpProbe(target, timeoutMs);
+  return client.http(target, timeoutMs);
 }
 
 /**

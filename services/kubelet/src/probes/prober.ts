@@ -2,6 +2,7 @@ import type { Probe } from '@kubelab/api';
 import type { Span, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime } from '../runtime/cri.js';
+import type { ProbeClient } from './client.js';
 import { type HookTarget, type ProbeKind, probesOf } from './container.js';
 import { ProbeCounter } from './counter.js';
 import type { ProbeResult } from './probe.adapter.js';
@@ -28,6 +29,7 @@ export interface ProbeRun {
 export interface ProberParts {
   readonly world: World;
   readonly runtime: ContainerRuntime;
+  readonly probeClient?: ProbeClient;
   readonly unhealthy: (message: string) => void;
   /** Starts a span for an attempt that may change the verdict. The span ends if it does. */
   readonly span?: () => Span | undefined;
@@ -78,13 +80,13 @@ export function runProbes(parts: ProberParts, target: HookTarget, run: ProbeRun)
  * with increasing delays. Only the last result counts.
  */
 async function untilSomebodyListens(
-  { runtime, world }: ProberParts,
+  { runtime, world, probeClient }: ProberParts,
   probe: Probe,
   target: HookTarget,
   state: ProbeState,
 ): Promise<ProbeResult> {
   for (let waitMs = knockMinMs; ; waitMs *= knockGrowth) {
-    const result = await probeOnce(runtime, probe, target);
+    const result = await probeOnce(runtime, probe, target, probeClient);
     const isNew = state.counter.verdict === undefined;
     if (result.refused !== true || !isNew || world.clock.monotonicMs() + waitMs >= state.dueMs) return result;
     await world.timers.sleep(waitMs);

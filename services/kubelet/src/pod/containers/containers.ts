@@ -2,6 +2,7 @@ import type { Container, NodeRuntimeHandler, Pod } from '@kubelab/api';
 import type { WorkQueue } from '@kubelab/client';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import type { ProbeClient } from '../../probes/client.js';
 import { probesOf } from '../../probes/container.js';
 import { runProbes } from '../../probes/prober.js';
 import { startErrorExitCode } from '../../runtime/container-file.js';
@@ -44,6 +45,7 @@ export interface ContainerManagerParts {
   readonly world: World;
   readonly tracer?: Tracer;
   readonly runtime: ContainerRuntime;
+  readonly probeClient?: ProbeClient;
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
   readonly starts: Starts;

@@ -1,5 +1,6 @@
 import type { LifecycleHandler } from '@kubelab/api';
 import type { World } from '@kubelab/world';
+import type { ProbeClient } from '../../probes/client.js';
 import type { HookTarget } from '../../probes/container.js';
 import { httpGetOnce } from '../../probes/http-get.js';
 import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
@@ -11,7 +12,7 @@ export const postStartMsMax = 120_000;
 
 /** Runs a postStart or preStop handler. Returns an error message, or undefined if the handler succeeded. */
 export async function runHook(
-  parts: { readonly world: World; readonly runtime: ContainerRuntime },
+  parts: { readonly world: World; readonly runtime: ContainerRuntime; readonly probeClient?: ProbeClient },
   handler: LifecycleHandler,
   { container, containerId, podIp }: HookTarget,
   timeoutMs: number,
@@ -22,7 +23,8 @@ export async function runHook(
     return undefined;
   }
   if (httpGet !== undefined) {
-    const result = await httpGetOnce(httpGet, { container, podIp, agent: 'kube-lifecycle' }, timeoutMs);
+    const from = { container, podIp, agent: 'kube-lifecycle' };
+    const result = await httpGetOnce(httpGet, from, timeoutMs, parts.probeClient);
     // Any HTTP response counts as success, whatever its status code.
     return result.ok || result.answered === true ? undefined : result.output;
   }

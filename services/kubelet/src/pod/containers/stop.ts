@@ -1,6 +1,7 @@
 import type { Container, Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import type { ProbeClient } from '../../probes/client.js';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 import { containersOf, graceMsOf } from '../spec.js';
 import { graceLeftMinMs, runHook } from './hooks.js';
@@ -10,6 +11,7 @@ export interface PodStopperParts {
   readonly world: World;
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
+  readonly probeClient?: ProbeClient;
   readonly event: (
     pod: Pod,
     type: 'Normal' | 'Warning',

@@ -166,12 +166,12 @@ async function onHost(path: string, type: string, fail: (why: string) => ConfigE
   return path;
 }
 
-/**
- * Returns the directory of a claim's volume, which must be bound, and `local`, `hostPath` or `csi`.
- */
-async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
-  const { name, persistentVolumeClaim } = ofPod;
-  const { pod, sources, fail, isInUse } = context;
+/** Returns the claim of a pod's volume. Rejects with ConfigError unless it is bound. */
+export async function boundClaim(
+  { name, persistentVolumeClaim }: Volume,
+  pod: Pod,
+  sources: EnvSources,
+): Promise<{ readonly claim: PersistentVolumeClaim; readonly volumeName: string }> {
   // A generic ephemeral volume has a claim that belongs to the pod (KEP-1698).
   const claimName = persistentVolumeClaim?.claimName ?? `${pod.metadata.name}-${name}`;
   const { namespace = 'default' } = pod.metadata;
@@ -188,6 +188,14 @@ async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
   const { volumeName = '' } = claim.spec ?? {};
   if (volumeName === '' || claim.status?.phase !== 'Bound')
     throw new ConfigError(`error processing PVC ${namespace}/${claimName}: PVC is not bound`);
+  return { claim, volumeName };
+}
+
+/** Returns the directory of a claim's volume, which must be bound, and `local`, `hostPath` or `csi`. */
+async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
+  const { persistentVolumeClaim } = ofPod;
+  const { pod, sources, fail, isInUse } = context;
+  const { claim, volumeName } = await boundClaim(ofPod, pod, sources);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');

@@ -3,7 +3,6 @@ import type { World } from '@kubelab/world';
 import {
   type CommandStreams,
   type ContainerConfig,
-  type ContainerRuntime,
   type ContainerStatus,
   type ExecResult,
   type LinuxContainerResources,
@@ -15,6 +14,7 @@ import {
 import type { ContainerStats } from '../cri-stats.js';
 import type { Image } from '../process/images.js';
 import { addressAt, nextAddress } from '../process/network.js';
+import type { SimulatedLog, SimulatedRuntime } from './contract.js';
 import { type Annotations, type HollowLife, lifeOf, missingImagesAnnotation } from './life.js';
 import type { TimingWheel, WheelEntry } from './timing-wheel.js';
 
@@ -43,7 +43,7 @@ interface HollowSandbox {
  * the state from the pods' statuses. Every image can be pulled except those whose registry is below
  * `.invalid` (RFC 2606), which allows tests of missing images.
  */
-export class HollowRuntime implements ContainerRuntime {
+export class HollowRuntime implements SimulatedRuntime {
   readonly #options: HollowRuntimeOptions;
   readonly #sandboxes = new Map<string, HollowSandbox>();
   readonly #addresses = new Set<string>();
@@ -259,8 +259,12 @@ export class HollowRuntime implements ContainerRuntime {
     );
   }
 
-  logOf(containerId: string): string {
-    return this.#find(containerId)?.life.log ?? '';
+  /** A hollow container has written its setting `log` at its start. */
+  logOf(containerId: string): SimulatedLog {
+    const { life, status } = this.#find(containerId) ?? {};
+    const texts = life === undefined || life.log === '' ? [] : life.log.replace(/\n$/, '').split('\n');
+    const timeMs = status?.startedAtMs ?? 0;
+    return { dropped: 0, lines: texts.map((text) => ({ timeMs, stream: 'stdout', text })) };
   }
 
   has(uid: string): boolean {

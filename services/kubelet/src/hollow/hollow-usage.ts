@@ -1,0 +1,18 @@
+import type { SimulatedRuntime } from '../runtime/hollow/contract.js';
+import { lookEveryMs } from '../stats/collector.js';
+import type { UsageReport } from '../stats/snapshot.js';
+
+/** The usage of a node is the sum of its pods. */
+export function hollowUsage(
+  byName: ReadonlyMap<string, { readonly runtime: SimulatedRuntime }>,
+  timeMs: number,
+): UsageReport {
+  const byNode = [...byName].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
+  const nodes = byNode.map(({ name, pods }) => {
+    const all = pods.flatMap(({ containers }) => containers);
+    const sum = (key: 'cpuNanoCores' | 'memoryBytes') =>
+      all.reduce((total, container) => total + container[key], 0);
+    return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
+  });
+  return { timeMs, windowMs: lookEveryMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };
+}

@@ -1,0 +1,17 @@
+import type { ClusterDns } from '../../pod/sources/dns.js';
+import type { ProbeClient } from '../../probes/client.js';
+import type { SimulatedRuntime } from '../../runtime/hollow/contract.js';
+import type { HollowNodesOptions } from '../hollow-nodes.js';
+
+/** A node without processes whose pods still have files and a network. It outlives its kubelets. */
+export interface SimulatedMachine {
+  readonly nodeName: string;
+  readonly nodeIp: string;
+  readonly podCidr: string;
+  readonly capacity: HollowNodesOptions['capacity'];
+  readonly clusterDns: ClusterDns;
+  readonly runtime: SimulatedRuntime;
+  readonly probeClient: ProbeClient;
+  /** Replaces the content of a folder of the machine. `files` has texts by their relative paths. */
+  writeFolder(path: string, files: ReadonlyMap<string, string>): void;
+}

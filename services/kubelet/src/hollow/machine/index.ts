@@ -1,0 +1,20 @@
+// The kubelet on a simulated machine, and the parts with which the browser tab builds such a machine.
+export type { ProbeClient } from '../../probes/client.js';
+export {
+  type CommandStreams,
+  type ContainerConfig,
+  type ContainerStatus,
+  type DnsConfig,
+  type ExecResult,
+  type LinuxContainerResources,
+  type Mount,
+  type PodSandbox,
+  type PodSandboxConfig,
+  RuntimeError,
+  terminationPathAnnotation,
+} from '../../runtime/cri.js';
+export type { SimulatedLog, SimulatedLogLine, SimulatedRuntime } from '../../runtime/hollow/contract.js';
+export { commandOf, type Image, imageName } from '../../runtime/process/images.js';
+export { addressAt, nextAddress } from '../../runtime/process/network.js';
+export { startKubeletOn } from './start.js';
+export { podFolder } from './volumes.js';

@@ -1,0 +1,95 @@
+import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { type MayChange, noBytes, serveWire, type WireService } from '@kubelab/wire';
+import type { Address, World } from '@kubelab/world';
+import { Backoff } from '../../pod/containers/backoff.js';
+import { podDns } from '../../pod/sources/dns.js';
+import { PodSyncLoop } from '../../pod/sync-loop.js';
+import { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
+import { kubeletPage } from '../../streaming/pages.js';
+import { streamingHandlers } from '../../streaming/service.js';
+import { hollowLogs } from '../hollow-logs.js';
+import { HollowNodes } from '../hollow-nodes.js';
+import { hollowUsage } from '../hollow-usage.js';
+import { onlyApiservers } from '../only-apiservers.js';
+import type { SimulatedMachine } from './contract.js';
+import { machineVolumes } from './volumes.js';
+
+interface MachineKubeletConfig extends ComponentConfig {
+  readonly apiservers: MayChange<readonly Address[]>;
+  readonly containerRestartBackoffMs: number;
+}
+
+/** Runs the real kubelet's loop for pods on a simulated machine, with the heartbeat of a hollow node. */
+export async function startKubeletOn(
+  machine: SimulatedMachine,
+  world: World,
+  config: MachineKubeletConfig,
+): Promise<RunningComponent> {
+  const { telemetry, links, tls } = config;
+  const { log, tracer } = telemetry;
+  const { nodeName, nodeIp, podCidr, capacity, runtime, probeClient } = machine;
+  const context = { world, telemetry, links };
+  const transport = connectApiserver(context, { addresses: config.apiservers, tls });
+  const shared = { world, log, client: new Client(transport) };
+  const events = new EventRecorder({ ...shared, component: 'kubelet', host: nodeName });
+  const pods = new PodSyncLoop({
+    ...shared,
+    tracer,
+    nodeName,
+    nodeIp,
+    runtime,
+    probeClient,
+    events,
+    backoff: new Backoff(config.containerRestartBackoffMs),
+    allocatable: capacity,
+    manifestDirectory: undefined,
+    dnsOf: async (pod) => podDns(pod, machine.clusterDns, ''),
+    simulatedVolumes: (pod, sources) => machineVolumes(machine, pod, sources),
+  });
+  const services = [kubeletService(world, machine, pods), config.debug];
+  const server = await serveWire(context, { address: config.listen, tls, services });
+  const wheel = new TimingWheel(world);
+  const heartbeat = new HollowNodes({
+    ...shared,
+    wheel,
+    nodes: [{ name: nodeName, podCidr }],
+    onlyNode: nodeName,
+    address: { host: nodeIp, port: server.address.port },
+    capacity,
+    tainted: false,
+  });
+  pods.start();
+  heartbeat.start();
+  return {
+    address: server.address,
+    role: () => 'serving',
+    ready: () => pods.synced && heartbeat.registered,
+    stop: async () => {
+      for (const part of [heartbeat, wheel, events]) part.stop();
+      await pods.stop();
+      await server.close();
+      await transport.close();
+    },
+  };
+}
+
+function kubeletService(
+  world: World,
+  { nodeName, runtime }: SimulatedMachine,
+  pods: PodSyncLoop,
+): WireService {
+  const node = { runtime, manager: pods.manager };
+  const nodes = new Map([[nodeName, node]]);
+  return {
+    unary: {
+      'kubelet.page': kubeletPage(() => pods.pods()),
+      'kubelet.stats': () => ({ head: hollowUsage(nodes, world.clock.nowMs()), payload: noBytes }),
+    },
+    stream: {
+      'kubelet.containerLogs': hollowLogs(world, () => node),
+      ...streamingHandlers({ world, runtime }),
+    },
+    authorize: onlyApiservers,
+  };
+}

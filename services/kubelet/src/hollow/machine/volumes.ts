@@ -1,0 +1,55 @@
+import type { Pod, Volume } from '@kubelab/api';
+import { ConfigError, type EnvSources } from '../../pod/sources/env.js';
+import { volumeFiles } from '../../pod/volumes/volume-files.js';
+import { boundClaim } from '../../pod/volumes/volumes.js';
+import type { SimulatedMachine } from './contract.js';
+
+const decoder = new TextDecoder();
+
+/** The folder of the volumes that end with their pod. The runtime removes it with the sandbox. */
+export const podFolder = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
+
+/** Returns the path of each volume on the machine. Rejects with ConfigError if something is missing. */
+export async function machineVolumes(
+  machine: SimulatedMachine,
+  pod: Pod,
+  sources: EnvSources,
+): Promise<ReadonlyMap<string, string>> {
+  const paths = new Map<string, string>();
+  for (const volume of pod.spec?.volumes ?? [])
+    paths.set(volume.name, await setUp(machine, volume, pod, sources));
+  return paths;
+}
+
+async function setUp(
+  machine: SimulatedMachine,
+  volume: Volume,
+  pod: Pod,
+  sources: EnvSources,
+): Promise<string> {
+  const fail = (why: string) =>
+    new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
+  const path = `${podFolder(pod.metadata.uid ?? '')}/${volume.name}`;
+  if (volume.emptyDir !== undefined) return path;
+  if (volume.hostPath !== undefined) return volume.hostPath.path;
+  if (volume.persistentVolumeClaim !== undefined || volume.ephemeral !== undefined) {
+    const { volumeName } = await boundClaim(volume, pod, sources);
+    const { local, hostPath } = (await sources.persistentVolume(volumeName))?.spec ?? {};
+    const source = local ?? hostPath;
+    if (source === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
+    return source.path;
+  }
+  const files = await volumeFiles(withoutCredentials(volume), { pod, sources, fail });
+  if (files === undefined) throw fail('a simulated node does not have this kind of volume');
+  machine.writeFolder(path, new Map([...files].map(([name, { data }]) => [name, decoder.decode(data)])));
+  return path;
+}
+
+/** No simulated program calls the API, so pods get neither a token nor the certificate of the CA. */
+function withoutCredentials(volume: Volume): Volume {
+  const sources = volume.projected?.sources?.filter(
+    ({ serviceAccountToken, configMap }) =>
+      serviceAccountToken === undefined && configMap?.name !== 'kube-root-ca.crt',
+  );
+  return sources === undefined ? volume : { ...volume, projected: { ...volume.projected, sources } };
+}

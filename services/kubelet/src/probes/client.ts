@@ -1,0 +1,12 @@
+import type { Address } from '@kubelab/world';
+import { grpcProbe } from './grpc.adapter.js';
+import { type HttpTarget, httpProbe, type ProbeResult, tcpProbe } from './probe.adapter.js';
+
+/** Sends the requests of probes and hooks. Each resolves within its timeout, also after a failure. */
+export interface ProbeClient {
+  http(target: HttpTarget, timeoutMs: number): Promise<ProbeResult>;
+  tcp(target: Address, timeoutMs: number): Promise<ProbeResult>;
+  grpc(target: Address & { readonly service: string }, timeoutMs: number): Promise<ProbeResult>;
+}
+
+export const socketProbes: ProbeClient = { http: httpProbe, tcp: tcpProbe, grpc: grpcProbe };

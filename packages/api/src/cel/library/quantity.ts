@@ -4,7 +4,7 @@ import {
   parseQuantity,
   quantityValue,
   subtractQuantities,
-} from '@kubelab/api';
+} from '../../values/quantity.js';
 import { parsingCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';

@@ -1,4 +1,4 @@
-import { compilePattern } from '@kubelab/api';
+import { compilePattern } from '../../values/regex.js';
 import { findCost, joinCost, listCost, readingCost, replaceCost, splitCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError } from '../values.js';

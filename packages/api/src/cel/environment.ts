@@ -1,4 +1,5 @@
-import { compilePattern, getField } from '@kubelab/api';
+import { getField } from '../json/json.js';
+import { compilePattern } from '../values/regex.js';
 import { type Checked, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';

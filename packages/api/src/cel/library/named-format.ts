@@ -1,4 +1,5 @@
-import { isOfFormat, labelValueDetails, nameDetails, qualifiedNameDetails } from '@kubelab/api';
+import { isOfFormat } from '../../schema-structural/formats.js';
+import { labelValueDetails, nameDetails, qualifiedNameDetails } from '../../validate/common.js';
 import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Opaque, Optional } from '../values.js';

@@ -1,6 +1,6 @@
-import { parseFieldSelector } from '@kubelab/api';
 import type { Attributes, Decision, ResourceAttributes } from '../../auth/attributes.js';
 import type { UserInfo } from '../../request/scope.js';
+import { parseFieldSelector } from '../../selectors/selectors.js';
 import { constantCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';

@@ -1,4 +1,4 @@
-import { isObject } from '@kubelab/api';
+import { isObject } from '../json/json.js';
 import { type Type, types } from './types.js';
 
 /** A value of an expression. `bigint` is CEL's int, and `number` its double. */

@@ -41,7 +41,6 @@ const layers = {
     'storage',
     'protobuf',
     'auth',
-    'cel',
     'webhook',
     'admission',
     'registry',

@@ -1,6 +1,5 @@
 import { tests } from '@bufbuild/cel-spec/testdata/conformance.js';
-import t from 'tap';
-import { CelEnvironment, listOf, mapOf, opaque, type Type, types, type Value } from '../src/cel/index.js';
+import { CelEnvironment, listOf, mapOf, opaque, type Type, types, type Value } from '@kubelab/api/cel';
 import {
   EntryMap,
   isEqual,
@@ -9,11 +8,12 @@ import {
   TypeValue,
   typeNameOf,
   Uint,
-} from '../src/cel/values.js';
+} from '@kubelab/api/cel/values';
+import t from 'tap';
 import { pick } from './harness.js';
 
 /**
- * Runs the test data of the language (cel-spec). src/cel/README.md says which
+ * Runs the test data of the language (cel-spec). packages/api/src/cel/README.md says which
  * parts do not apply to Kubernetes.
  */
 

@@ -1,6 +1,6 @@
 import type { Schema } from '@kubelab/api';
+import { CelEnvironment, CompileError, EvaluationError, types } from '@kubelab/api/cel';
 import t from 'tap';
-import { CelEnvironment, CompileError, EvaluationError, types } from '../src/cel/index.js';
 import { compileRules } from '../src/crd/cel/rules.js';
 
 const text: Schema = { type: 'string' };

@@ -1,8 +1,8 @@
 import { ApiError, findKind, type KindInfo, type KubeObject } from '@kubelab/api';
+import { fromJson } from '@kubelab/api/cel';
 import t from 'tap';
 import { ExpressionError } from '../src/admission/dynamic/expressions.js';
 import { mutated } from '../src/admission/dynamic/mutations.js';
-import { fromJson } from '../src/cel/index.js';
 import { pick } from './harness.js';
 
 /** MutatingAdmissionPolicy (KEP-3962). */

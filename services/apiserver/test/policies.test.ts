@@ -1,4 +1,5 @@
 import type { ValidatingAdmissionPolicy } from '@kubelab/api';
+import { EvaluationError, fromJson, LazyMap } from '@kubelab/api/cel';
 import t from 'tap';
 import { evaluatePolicy } from '../src/admission/dynamic/policies.js';
 import {
@@ -6,7 +7,6 @@ import {
   policyExpressions,
   withVariables,
 } from '../src/admission/dynamic/policy-expressions.js';
-import { EvaluationError, fromJson, LazyMap } from '../src/cel/index.js';
 import { type Answer, eventually, pick, readyServer } from './harness.js';
 
 /** ValidatingAdmissionPolicy (KEP-3488). */

@@ -1,6 +1,9 @@
 /**
- * The Common Expression Language, as Kubernetes uses it. The rest of the apiserver imports only this file.
+ * The Common Expression Language, as Kubernetes uses it. Services import only this file.
  */
+
+export type { Attributes, Decision, ResourceAttributes } from '../shared/authorization.js';
+export { compileDeviceSelector, selectsDevice } from './devices.js';
 export {
   type Budget,
   budgetOf,

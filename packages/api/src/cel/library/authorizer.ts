@@ -1,9 +1,13 @@
-import type { Attributes, Decision, ResourceAttributes } from '../../auth/attributes.js';
-import type { UserInfo } from '../../request/scope.js';
 import { parseFieldSelector } from '../../selectors/selectors.js';
+import type { Attributes, Decision, ResourceAttributes } from '../../shared/authorization.js';
 import { constantCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';
+
+interface UserInfo {
+  readonly name: string;
+  readonly groups: readonly string[];
+}
 
 type Authorize = (user: UserInfo, attributes: Attributes) => Decision;
 

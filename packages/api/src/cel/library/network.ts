@@ -8,7 +8,7 @@ import {
   networkOf,
   parseCidr,
   parseIp,
-} from '@kubelab/api';
+} from '../../values/ip.js';
 import { constantCost, parsingCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';

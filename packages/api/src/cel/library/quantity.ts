@@ -13,7 +13,7 @@ const type = 'kubernetes.Quantity';
 const billion = 1_000_000_000n;
 const pattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
-class Quantity extends Opaque {
+export class Quantity extends Opaque {
   override readonly typeName = type;
   readonly text: string;
 

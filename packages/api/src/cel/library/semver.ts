@@ -7,7 +7,7 @@ const type = 'kubernetes.Semver';
 const pattern =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*)(?:\.(?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*))*))?(?:\+[\dA-Za-z-]+(?:\.[\dA-Za-z-]+)*)?$/;
 
-class Semver extends Opaque {
+export class Semver extends Opaque {
   override readonly typeName = type;
   readonly numbers: readonly bigint[];
   readonly prerelease: readonly string[];

@@ -8,7 +8,7 @@ import {
   type ParamKind,
   type ParamRef,
 } from '@kubelab/api';
-import { fromJson } from '../../cel/index.js';
+import { fromJson } from '@kubelab/api/cel';
 import { Lookup } from '../../storage/lookup.js';
 import type { PluginParts, ReviewedAttributes } from '../contract.js';
 import { Equivalents } from './equivalents.js';

@@ -1,5 +1,4 @@
 import type { KindInfo } from '@kubelab/api';
-import type { Authorizer } from '../../auth/authorize.js';
 import {
   AuthorizerValue,
   type Budget,
@@ -15,7 +14,8 @@ import {
   type Type,
   types,
   type Value,
-} from '../../cel/index.js';
+} from '@kubelab/api/cel';
+import type { Authorizer } from '../../auth/authorize.js';
 import type { ReviewedAttributes } from '../contract.js';
 
 /** Kubernetes' cost limit of an expression. */

@@ -10,7 +10,7 @@ import {
   type MutatingAdmissionPolicyBinding,
   statusErrors,
 } from '@kubelab/api';
-import { fromJson } from '../../cel/index.js';
+import { fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, Attributes, PluginParts } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
 import { shownName } from '../shown-name.js';

@@ -14,7 +14,7 @@ import {
   statusErrors,
   undeclaredText,
 } from '@kubelab/api';
-import { EvaluationError, misplacedTypes, toJson, type Value } from '../../cel/index.js';
+import { EvaluationError, misplacedTypes, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
 import { evaluateNamed, mutationExpressions, type NamesWithin, policyBudget } from './policy-expressions.js';
 

@@ -6,7 +6,7 @@ import {
   type ValidatingAdmissionPolicyBinding,
   type Validation,
 } from '@kubelab/api';
-import { type Budget, fromJson } from '../../cel/index.js';
+import { type Budget, fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
 import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';

@@ -1,5 +1,5 @@
 import type { MatchCondition, Variable } from '@kubelab/api';
-import { type Budget, budgetOf, EvaluationError, LazyMap, type Value } from '../../cel/index.js';
+import { type Budget, budgetOf, EvaluationError, LazyMap, type Value } from '@kubelab/api/cel';
 import { ExpressionError, Expressions, errorOfOne, type Names } from './expressions.js';
 
 /** Names that expressions of policies may use. `params` is null without a paramKind. */

@@ -18,7 +18,7 @@ import {
   structOf,
   type Type,
   types,
-} from '../../cel/index.js';
+} from '@kubelab/api/cel';
 import type { AdmissionOptions } from '../contract.js';
 import { authorizerTypes } from './expressions.js';
 

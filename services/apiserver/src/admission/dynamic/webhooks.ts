@@ -16,8 +16,8 @@ import {
   type ValidatingWebhook,
   type ValidatingWebhookConfiguration,
 } from '@kubelab/api';
+import { fromJson } from '@kubelab/api/cel';
 import type { Authorizer } from '../../auth/authorize.js';
-import { fromJson } from '../../cel/index.js';
 import { Lookup } from '../../storage/lookup.js';
 import { postReview, type WebhookParts } from '../../webhook/post.js';
 import type { AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';

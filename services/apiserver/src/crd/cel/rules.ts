@@ -26,7 +26,7 @@ import {
   type Type,
   types,
   type Value,
-} from '../../cel/index.js';
+} from '@kubelab/api/cel';
 import { childCount, RuleCosts } from './rule-costs.js';
 import { itemName, propertyName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
 

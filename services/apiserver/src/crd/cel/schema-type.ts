@@ -16,7 +16,7 @@ import {
   structOf,
   type Type,
   types,
-} from '../../cel/index.js';
+} from '@kubelab/api/cel';
 
 /** The type of a schema's values in rules, and the size of the shortest one as JSON. */
 export interface SchemaType {

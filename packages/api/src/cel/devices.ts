@@ -1,0 +1,60 @@
+import type { Device, DeviceAttribute } from '../generated/types.js';
+import { CelEnvironment, type CelProgram } from './environment.js';
+import { Quantity } from './library/quantity.js';
+import { Semver } from './library/semver.js';
+import { mapOf, opaque, structOf, type Type, types } from './types.js';
+import { EntryMap, EvaluationError, typeNameOf, type Value } from './values.js';
+
+/** Kubernetes' limit for one evaluation of a selector. */
+const costMax = 1_000_000;
+const typeName = 'kubernetes.DRADevice';
+
+const byDomainOf = (type: Type) => mapOf(types.string, mapOf(types.string, type));
+const fields = Object.entries({
+  driver: types.string,
+  attributes: byDomainOf(types.dyn),
+  capacity: byDomainOf(opaque('kubernetes.Quantity')),
+}).map(([property, type]) => [property, { property, type }] as const);
+
+/** Compiles a selector of a DeviceClass or ResourceClaim (KEP-4381). Throws CompileError. */
+export function compileDeviceSelector(source: string): CelProgram {
+  return new CelEnvironment({ variables: { device: structOf(typeName, new Map(fields)) } }).compile(source);
+}
+
+/** Throws EvaluationError or BudgetError. */
+export function selectsDevice(selector: CelProgram, driver: string, device: Device): boolean {
+  const entries = Object.entries<Value>({
+    driver,
+    attributes: byDomain(driver, device.attributes ?? {}, attributeValue),
+    capacity: byDomain(driver, device.capacity ?? {}, ({ value }) => new Quantity(value)),
+  });
+  const variable = new EntryMap(entries, typeName);
+  const result = selector.evaluate(() => variable, { limit: costMax });
+  if (typeof result === 'boolean') return result;
+  throw new EvaluationError(`CEL result of type ${typeNameOf(result)} could not be converted to bool`);
+}
+
+function attributeValue({ int, version, bool, string }: DeviceAttribute): Value {
+  if (int !== undefined) return BigInt(int);
+  return version === undefined ? (bool ?? string ?? null) : new Semver(version);
+}
+
+/** An unknown domain is an empty map, so that a selector can ask any device for an attribute. */
+class DomainMap extends EntryMap {
+  override get(key: Value): Value {
+    return super.get(key) ?? new EntryMap();
+  }
+}
+
+/** A name without a domain belongs to that of the driver. */
+function byDomain<T>(driver: string, values: Readonly<Record<string, T>>, convert: (value: T) => Value) {
+  const domains = new Map<string, EntryMap>();
+  for (const [name, value] of Object.entries(values)) {
+    const slash = name.indexOf('/');
+    const domain = slash < 0 ? driver : name.slice(0, slash);
+    const known = domains.get(domain) ?? new EntryMap();
+    known.set(name.slice(slash + 1), convert(value));
+    domains.set(domain, known);
+  }
+  return new DomainMap(domains);
+}

@@ -45,7 +45,7 @@ export interface Session {
   list<T extends KubeObject = KubeObject>(resource: string, labelSelector?: string): Promise<T[]>;
   /** Waits for the condition, by default for at most 30 s, and records whether it came true. */
   until(label: string, condition: () => Promise<unknown>, limitMs?: number): Promise<void>;
-  /** Waits until no object of the scenario changes. Timers of a second or more need `until`. */
+  /** Waits until no object of the scenario has changed for 1.2 s. Longer timers need `until`. */
   settle(): Promise<void>;
   /** Settles, and records the scenario's objects with their managedFields, and its Events. */
   snapshot(label: string, options?: SnapshotOptions): Promise<void>;

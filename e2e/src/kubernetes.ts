@@ -12,7 +12,7 @@ import { freePorts, requireEtcd, startEtcd } from './etcd.js';
 import { fetchFromCondaForge } from './foreign-clients.js';
 import { until } from './run.js';
 
-const version = '1.34.3';
+export const kubernetesVersion = '1.34.3';
 const users = ['admin', 'system:kube-scheduler', 'system:kube-controller-manager'] as const;
 type User = (typeof users)[number];
 type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
@@ -20,7 +20,15 @@ type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
 /** Returns the path of one of Kubernetes' own servers. KUBERNETES_SERVERS may name their folder. */
 export async function kubernetesProgram(name: Server): Promise<string> {
   const folder = process.env.KUBERNETES_SERVERS;
-  return join(folder ?? join(await fetchFromCondaForge(`kubernetes-server=${version}`), 'bin'), name);
+  return join(
+    folder ?? join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin'),
+    name,
+  );
+}
+
+interface ControllerFlags {
+  readonly scheduler?: readonly string[];
+  readonly controllerManager?: readonly string[];
 }
 
 /** Kubernetes' apiserver with Debian's etcd, on free ports of 127.0.0.1. It has no nodes. */
@@ -31,7 +39,7 @@ export interface RealControlPlane {
   /** Returns the path of a kubeconfig with the user's certificate. */
   kubeconfig(user: User): string;
   /** Starts Kubernetes' scheduler and controller-manager, without ports and without waiting for them. */
-  startControllers(): Promise<void>;
+  startControllers(flags?: ControllerFlags): Promise<void>;
   /** Starts a program that ends with the control plane. The result returns its output so far. */
   run(name: string, command: string, args: readonly string[]): () => string;
   /** Kills all programs, and deletes their data. */
@@ -66,7 +74,7 @@ export async function startRealControlPlane(flags: readonly string[] = []): Prom
     `--tls-private-key-file=${file('apiserver.key')}`,
     `--client-ca-file=${file('ca.crt')}`,
     '--authorization-mode=Node,RBAC',
-    '--service-account-issuer=https://kubernetes.default.svc',
+    '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
     `--service-account-key-file=${file('tokens.key')}`,
     `--service-account-signing-key-file=${file('tokens.key')}`,
     '--service-cluster-ip-range=10.96.0.0/16',
@@ -83,12 +91,13 @@ export async function startRealControlPlane(flags: readonly string[] = []): Prom
     const common = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
     run(name, await kubernetesProgram(name), [...common, ...more]);
   };
-  const startControllers = async () => {
-    await startServer('kube-scheduler', []);
+  const startControllers = async ({ scheduler = [], controllerManager = [] }: ControllerFlags = {}) => {
+    await startServer('kube-scheduler', scheduler);
     await startServer('kube-controller-manager', [
       '--use-service-account-credentials',
       `--service-account-private-key-file=${file('tokens.key')}`,
       `--flex-volume-plugin-dir=${file('volume-plugins')}`,
+      ...controllerManager,
     ]);
   };
   return { directory, client, kubeconfig: kubeconfigOf, startControllers, run, stop };
@@ -99,7 +108,7 @@ async function writeCredentials(directory: string, server: string): Promise<Clie
   const read = (name: string) => readFileSync(join(directory, name), 'utf8');
   const requests = [...users, 'apiserver'].map((name) => ({
     name,
-    commonName: name,
+    commonName: name === 'admin' ? 'kubernetes-admin' : name,
     organizations: name === 'admin' ? ['system:masters'] : [],
     hosts: ['127.0.0.1'],
   }));

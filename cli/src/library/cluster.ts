@@ -36,10 +36,10 @@ const defaultTolerationSeconds = 5;
 
 /** Changes the apiserver beyond the public options, so that it can stand in for kube-apiserver. */
 export interface Adaptation {
-  readonly tokenKeys: ServiceAccountKeys;
+  readonly tokenKeys?: ServiceAccountKeys;
   configure(usual: ApiserverConfig): ApiserverConfig;
   /** The cluster closes the store. */
-  openStore(world: World, config: ApiserverConfig): Promise<Store>;
+  openStore?(world: World, config: ApiserverConfig): Promise<Store>;
 }
 
 /** The environment of a cluster: its own World and the resources of this process that it may use. */
@@ -219,7 +219,7 @@ async function startApi(
     tokens: ownTokenConfig(starting.tokenKeys),
   };
   const config = adaptation?.configure(usual) ?? usual;
-  const store = (await adaptation?.openStore(world, config)) ?? openSoloStore(world, config.telemetry);
+  const store = (await adaptation?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
   const apiserver = await serveApiserver(world, config, store).catch(async (error: unknown) => {
     await store.close();
     throw error;

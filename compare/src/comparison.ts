@@ -1,0 +1,88 @@
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Scenario } from './contract.js';
+import { startKubelab, startKubernetes } from './plane/control-planes.js';
+import { Side } from './side.js';
+import { type Difference, defectOf, differences, type Transcript } from './transcript/differences.js';
+
+const savedFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
+
+export interface ComparisonOptions {
+  readonly kubectl: string;
+  /** Compares Kubernetes with a second Kubernetes. */
+  readonly self: boolean;
+  /** Takes Kubernetes' transcripts from earlier runs. */
+  readonly reuse: boolean;
+}
+
+export interface Outcome {
+  readonly scenario: Scenario;
+  readonly expected: Transcript;
+  readonly actual: Transcript;
+  readonly differences: readonly Difference[];
+  readonly tookMs: number;
+}
+
+/** The two control planes. Each starts when a scenario first needs it. */
+export class Comparison {
+  readonly #options: ComparisonOptions;
+  #reference: Promise<Side> | undefined;
+  #candidate: Promise<Side> | undefined;
+
+  constructor(options: ComparisonOptions) {
+    this.#options = options;
+  }
+
+  async run(scenario: Scenario): Promise<Outcome> {
+    const { self, kubectl, reuse } = this.#options;
+    const digest = createHash('sha256')
+      .update(String(scenario.run).replace(/[\s'",;()]/g, ''))
+      .digest('hex');
+    const file = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
+    const isSaved = reuse && existsSync(file);
+    if (!isSaved) this.#reference ??= startKubernetes().then((plane) => Side.open(plane, kubectl));
+    this.#candidate ??= (self ? startKubernetes() : startKubelab()).then((plane) =>
+      Side.open(plane, kubectl),
+    );
+    const [reference, candidate] = await Promise.all([
+      isSaved ? undefined : this.#reference,
+      this.#candidate,
+    ]);
+    const startedMs = performance.now();
+    const [expected, actual] = await Promise.all([
+      reference?.run(scenario) ?? readTranscript(file),
+      candidate.run(scenario),
+    ]);
+    if (!isSaved && defectOf(expected) === undefined) {
+      mkdirSync(savedFolder, { recursive: true });
+      writeFileSync(file, JSON.stringify(expected));
+    }
+    const tookMs = performance.now() - startedMs;
+    return { scenario, expected, actual, differences: differences(expected, actual), tookMs };
+  }
+
+  /** Runs `jobs` scenarios at a time, and then those that need the cluster for themselves. */
+  async runAll(
+    scenarios: readonly Scenario[],
+    jobs: number,
+    report: (outcome: Outcome) => void,
+  ): Promise<void> {
+    const shared = scenarios.filter(({ alone }) => !alone).values();
+    const work = async (queue: Iterable<Scenario>) => {
+      for (const scenario of queue) report(await this.run(scenario));
+    };
+    await Promise.all(Array.from({ length: jobs }, () => work(shared)));
+    await work(scenarios.filter(({ alone }) => alone));
+  }
+
+  /** run() has already reported a side that could not start. */
+  async close(): Promise<void> {
+    await Promise.allSettled([this.#reference, this.#candidate].map(async (side) => (await side)?.close()));
+  }
+}
+
+function readTranscript(file: string): Transcript {
+  return JSON.parse(readFileSync(file, 'utf8'));
+}

@@ -1,0 +1,130 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { fetchFromCondaForge, kubernetesProgram, kubernetesVersion, run } from '@kubelab/e2e';
+import { Comparison, type Outcome } from './comparison.js';
+import type { Scenario } from './contract.js';
+import { searchSeed } from './random/search.js';
+import { outcomeLines, type Verdict, verdictOf, verdicts } from './report.js';
+import { areas } from './scenarios/index.js';
+
+const help = `Runs the same scenarios on Kubernetes' control plane and on kubelab's, and prints the differences.
+
+Usage: npm run compare -- [flags] [WORD...]
+
+A word is an area (${Object.keys(areas).join(', ')}) or a part of a scenario's name.
+
+  --kubernetes FOLDER  has kube-apiserver, kube-controller-manager, kube-scheduler and kubectl
+                       (default: ${kubernetesVersion} of conda-forge, which needs micromamba); etcd must be in PATH
+  --self               compare Kubernetes with a second Kubernetes
+  --random N           run N random sequences instead, and shrink those that differ
+  --seed N             the seed of the first sequence (default 1)
+  --brief              leave out slow scenarios, and those that need the cluster for themselves
+  --reuse              take Kubernetes' answers from an earlier run, if the text of the scenario's function is the same
+  --jobs N             scenarios at a time (default 8)
+  --show N             differences to print for each scenario (default 10)
+  --out FOLDER         write both transcripts of each scenario
+
+The exit code is 1 if a difference is not in docs/divergence.md, and 2 if the comparison could not run.`;
+
+const options = {
+  kubernetes: { type: 'string' },
+  self: { type: 'boolean', default: false },
+  random: { type: 'string' },
+  seed: { type: 'string', default: '1' },
+  brief: { type: 'boolean', default: false },
+  reuse: { type: 'boolean', default: false },
+  jobs: { type: 'string', default: '8' },
+  show: { type: 'string', default: '10' },
+  out: { type: 'string' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+
+function print(...lines: readonly string[]): void {
+  for (const line of lines) process.stdout.write(`${line}\n`);
+}
+
+function count(flag: string, text: string, most: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
+  throw new Error(`--${flag} must be 1 to ${most}, not '${text}'`);
+}
+
+function choose(words: readonly string[], brief: boolean): Scenario[] {
+  const matches = (area: string, name: string) =>
+    words.length === 0 ||
+    words.some((word) => (Object.hasOwn(areas, word) ? word === area : name.includes(word)));
+  const chosen = Object.entries(areas)
+    .flatMap(([area, scenarios]) => scenarios.filter(({ name }) => matches(area, name)))
+    .filter(({ slow, alone }) => !brief || !(slow || alone));
+  if (chosen.length === 0) throw new Error(`no scenario matches '${words.join(' ')}'`);
+  return chosen;
+}
+
+/** Prints the version of Kubernetes, and returns the path of its kubectl. */
+async function findPrograms(folder: string | undefined): Promise<string> {
+  if (folder !== undefined) process.env.KUBERNETES_SERVERS = resolve(process.env.INIT_CWD ?? '', folder);
+  for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const) {
+    const path = await kubernetesProgram(name);
+    if (!existsSync(path)) throw new Error(`${path} does not exist`);
+  }
+  const apiserver = await kubernetesProgram('kube-apiserver');
+  print((await run(apiserver, ['--version'])).stdout.trim());
+  const beside = join(dirname(apiserver), 'kubectl');
+  if (existsSync(beside)) return beside;
+  return join(await fetchFromCondaForge(`kubernetes-client=${kubernetesVersion}`), 'bin/kubectl');
+}
+
+function writeTranscripts(folder: string, { scenario, expected, actual }: Outcome): void {
+  mkdirSync(folder, { recursive: true });
+  for (const [side, transcript] of Object.entries({ expected, actual }))
+    writeFileSync(join(folder, `${scenario.name}.${side}.json`), `${JSON.stringify(transcript, null, 2)}\n`);
+}
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  if (values.help) {
+    print(help);
+    return 0;
+  }
+  const { self, out } = values;
+  const jobs = count('jobs', values.jobs, 64);
+  const show = count('show', values.show, 100_000);
+  const firstSeed = count('seed', values.seed, 2 ** 31);
+  const sequences = values.random === undefined ? 0 : count('random', values.random, 10_000);
+  const scenarios = sequences > 0 ? [] : choose(positionals, values.brief);
+  const kubectl = await findPrograms(values.kubernetes);
+  const comparison = new Comparison({ kubectl, self, reuse: values.reuse && sequences === 0 });
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.once(signal, () => comparison.close().then(() => process.exit(130)));
+  const results: Verdict[] = [];
+  const report = (outcome: Outcome) => {
+    results.push(verdictOf(outcome, self));
+    print(...outcomeLines(outcome, { self, show }));
+    if (out !== undefined) writeTranscripts(out, outcome);
+  };
+  const seeds = Array.from({ length: sequences }, (_, index) => firstSeed + index).values();
+  const search = async () => {
+    for (const seed of seeds) {
+      const { outcome, operations } = await searchSeed(seed, (scenario) => comparison.run(scenario));
+      report(outcome);
+      print(...operations.map(({ text }, index) => `  step ${index + 1}: ${text}`));
+      if (operations.length > 0) print(`  again: npm run compare -- --random 1 --seed ${seed}`);
+    }
+  };
+  try {
+    await comparison.runAll(scenarios, jobs, report);
+    await Promise.all(Array.from({ length: jobs }, search));
+  } finally {
+    await comparison.close();
+  }
+  const counts = verdicts.map(
+    (verdict) => `${verdict}: ${results.filter((result) => result === verdict).length}`,
+  );
+  print(`${results.length} scenarios in ${Math.round(process.uptime())} s; ${counts.join(', ')}`);
+  return results.includes('differs') || results.includes('broken') ? 1 : 0;
+}
+
+process.exitCode = await main().catch((error: Error) => {
+  process.stderr.write(`${error.message}\nnpm run compare -- --help lists the arguments.\n`);
+  return process.exit(2);
+});

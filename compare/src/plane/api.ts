@@ -1,0 +1,122 @@
+import { isObject, type KubeObject } from '@kubelab/api';
+import type { ApiTransport } from '@kubelab/client';
+import type { Answer, PatchType, Request } from '../contract.js';
+
+export const patchTypes: Readonly<Record<PatchType, string>> = {
+  merge: 'application/merge-patch+json',
+  strategic: 'application/strategic-merge-patch+json',
+  json: 'application/json-patch+json',
+  apply: 'application/apply-patch+yaml',
+};
+
+/** A resource as the server's discovery describes it. */
+export interface Resource {
+  readonly group: string;
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly plural: string;
+  readonly namespaced: boolean;
+  readonly canWatch: boolean;
+}
+
+interface Discovery {
+  readonly items: readonly {
+    readonly metadata: { readonly name?: string };
+    readonly versions: readonly {
+      readonly version: string;
+      readonly resources?: readonly {
+        readonly resource: string;
+        readonly responseKind?: { readonly kind: string };
+        readonly scope: string;
+        readonly verbs: readonly string[];
+      }[];
+    }[];
+  }[];
+}
+
+export function pathOf({ group, apiVersion, plural, namespaced }: Resource, namespace?: string): string {
+  const scope = namespaced && namespace !== undefined ? `/namespaces/${namespace}` : '';
+  return `/${group === '' ? 'api' : 'apis'}/${apiVersion}${scope}/${plural}`;
+}
+
+/** Sends requests to either apiserver. It knows kinds only from discovery, and not from kubelab's tables. */
+export class Api {
+  readonly transport: ApiTransport;
+  #resources: readonly Resource[] = [];
+
+  constructor(transport: ApiTransport) {
+    this.transport = transport;
+  }
+
+  async send({ method = 'GET', path, body, headers }: Request): Promise<Answer> {
+    const text = typeof body === 'string' ? body : JSON.stringify(body);
+    const response = await this.transport.request({
+      // HTTPS also carries the methods that components never use, such as HEAD.
+      method: method as 'GET',
+      path,
+      headers: { 'user-agent': 'compare', ...headers },
+      body: Buffer.from(text ?? ''),
+    });
+    const answer = Buffer.from(response.body).toString();
+    const isJson = response.headers['content-type']?.startsWith('application/json') === true;
+    return {
+      code: response.code,
+      warnings: response.headers.warning?.split(/, ?(?=299 - ")/) ?? [],
+      body: isJson ? jsonOrText(answer) : answer,
+    };
+  }
+
+  /** Throws unless the request succeeds or has one of the `tolerated` codes, for which it returns undefined. */
+  async must<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
+    const { code, body } = await this.send(request);
+    if (code < 300) return body as T;
+    if (tolerated.includes(code)) return undefined;
+    const reason = isObject(body) ? body.message : body;
+    throw new Error(`${request.method ?? 'GET'} ${request.path}: ${code} ${reason}`);
+  }
+
+  /** Returns all resources, with the preferred version of each first. */
+  async discover(): Promise<readonly Resource[]> {
+    const headers = { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' };
+    const lists = await Promise.all(['/api', '/apis'].map((path) => this.must<Discovery>({ path, headers })));
+    this.#resources = lists.flatMap((list) => list?.items ?? []).flatMap(resourcesOf);
+    return this.#resources;
+  }
+
+  /** Finds `pods` or `events.events.k8s.io`. */
+  named(name: string): Promise<Resource> {
+    return this.#find(name, ({ plural, group }) => name === plural || name === `${plural}.${group}`);
+  }
+
+  of({ apiVersion, kind }: KubeObject): Promise<Resource> {
+    return this.#find(kind, (resource) => resource.apiVersion === apiVersion && resource.kind === kind);
+  }
+
+  async #find(name: string, matches: (resource: Resource) => boolean): Promise<Resource> {
+    const found = this.#resources.find(matches) ?? (await this.discover()).find(matches);
+    if (found === undefined) throw new Error(`the server has no resource ${name}`);
+    return found;
+  }
+}
+
+function resourcesOf({ metadata: { name: group = '' }, versions }: Discovery['items'][number]): Resource[] {
+  return versions.flatMap(({ version, resources = [] }) =>
+    resources.map(({ resource, responseKind, scope, verbs }) => ({
+      group,
+      apiVersion: group === '' ? version : `${group}/${version}`,
+      kind: responseKind?.kind ?? '',
+      plural: resource,
+      namespaced: scope === 'Namespaced',
+      canWatch: verbs.includes('watch'),
+    })),
+  );
+}
+
+/** A watch has several JSON values, and the answer to HEAD has none. */
+function jsonOrText(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,48 @@
+import { join } from 'node:path';
+import type { ApiTransport } from '@kubelab/client';
+import { httpsTransport } from '@kubelab/client/https';
+import { startRealControlPlane } from '@kubelab/e2e';
+import { startAdaptedCluster } from 'kubelab/adapted-cluster';
+
+/** An apiserver with controllers and a scheduler, and without nodes. */
+export interface ControlPlane {
+  /** Both have the rights of the administrator. */
+  readonly transport: ApiTransport;
+  readonly kubeconfig: string;
+  stop(): Promise<void>;
+}
+
+/** Starts Kubernetes with the settings of kubeadm, and with higher rate limits. */
+export async function startKubernetes(): Promise<ControlPlane> {
+  const plane = await startRealControlPlane([
+    '--allow-privileged',
+    '--enable-admission-plugins=NodeRestriction',
+    '--enable-bootstrap-token-auth',
+  ]);
+  const common = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
+  await plane.startControllers({
+    scheduler: common,
+    controllerManager: [
+      ...common,
+      '--controllers=*,bootstrapsigner,tokencleaner',
+      `--root-ca-file=${join(plane.directory, 'ca.crt')}`,
+      `--cluster-signing-cert-file=${join(plane.directory, 'ca.crt')}`,
+      `--cluster-signing-key-file=${join(plane.directory, 'ca.key')}`,
+    ],
+  });
+  return { transport: plane.client.transport, kubeconfig: plane.kubeconfig('admin'), stop: plane.stop };
+}
+
+/** Starts kubelab in this process, with the Service addresses and the tolerations of the other side. */
+export async function startKubelab(): Promise<ControlPlane> {
+  const cluster = await startAdaptedCluster(
+    { readyTimeoutMs: 120_000 },
+    { configure: (usual) => ({ ...usual, serviceCidr: '10.96.0.0/16', defaultTolerationSeconds: 300 }) },
+  );
+  const [user] = cluster.kubeconfig.object.users;
+  const tls = { ca: cluster.caPem, cert: atob(user?.certData ?? ''), key: atob(user?.keyData ?? '') };
+  const transport = httpsTransport({ url: cluster.url, tls, userAgent: 'compare', broken: (error) => error });
+  // Like kind, kubelab brings a default StorageClass. Kubernetes alone has none.
+  await transport.request({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
+  return { transport, kubeconfig: cluster.kubeconfig.path, stop: cluster.stop };
+}

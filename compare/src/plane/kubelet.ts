@@ -1,0 +1,154 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type KubeObject, mergePatch, microTimestamp, type Node, type Pod } from '@kubelab/api';
+import { until } from '@kubelab/e2e';
+import { type Kubelet, podStates } from '../contract.js';
+import { type Api, patchTypes } from './api.js';
+import type { Mirror } from './mirror.js';
+import { defaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
+
+/** Like a real kubelet, it is slower than the controllers. That keeps the order of their writes stable. */
+const reactionMs = 300;
+const leaseEveryMs = 5_000;
+const headers = { 'user-agent': 'kubelet' };
+const asPatch = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
+/** The object is gone, or another one has its name. */
+const outdated = [404, 409];
+
+const isPod = (object: KubeObject): object is Pod => object.kind === 'Pod';
+const podPath = ({ namespace, name }: Pod['metadata']) => `/api/v1/namespaces/${namespace}/pods/${name}`;
+const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+/** Stands in for the kubelets of one control plane. */
+export class ScriptedKubelet {
+  /** Failed requests, by the pod's namespace. They belong into the transcript. */
+  readonly failures = new Map<string, string>();
+  readonly #api: Api;
+  readonly #mirror: Mirror;
+  readonly #liveNodes = new Set<string>();
+  readonly #holdingNamespaces = new Set<string>();
+  /** The last task for each pod's path. Tasks for one pod run one after the other. */
+  readonly #tasks = new Map<string, Promise<void>>();
+  readonly #timer: NodeJS.Timeout;
+  #addresses = 0;
+
+  constructor(api: Api, mirror: Mirror) {
+    this.#api = api;
+    this.#mirror = mirror;
+    mirror.listen((object) => this.#notice(object));
+    // The next round repeats a renewal that failed.
+    const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#renew(name)));
+    this.#timer = setInterval(renewAll, leaseEveryMs);
+  }
+
+  forgetNodes(): void {
+    this.#liveNodes.clear();
+  }
+
+  stop(): void {
+    this.forgetNodes();
+    clearInterval(this.#timer);
+  }
+
+  in(namespace: string): Kubelet {
+    return {
+      addNode: (name, patch = {}) => this.#addNode(name, patch),
+      setNode: async (name, state) => {
+        if (state === 'silent') return void this.#liveNodes.delete(name);
+        const body = { status: { conditions: nodeConditions(state === 'ready') } };
+        await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
+        await this.#serve(name);
+      },
+      setPod: (name, state, details) =>
+        this.#inTurn({ namespace, name }, (pod) => this.#report(pod, { state, ...details })),
+      holdTermination: async (hold) => {
+        if (hold) this.#holdingNamespaces.add(namespace);
+        else this.#holdingNamespaces.delete(namespace);
+        this.#noticeAll();
+      },
+    };
+  }
+
+  async #addNode(name: string, patch: object): Promise<void> {
+    const body = mergePatch(defaultNode(name), patch);
+    await this.#api.must({ method: 'POST', path: '/api/v1/nodes', headers, body });
+    await this.#serve(name);
+    const takesPods = async () => {
+      const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` });
+      return !node?.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready');
+    };
+    await until(`${name} takes pods`, takesPods, { timeoutMs: 120_000 });
+  }
+
+  async #serve(node: string): Promise<void> {
+    this.#liveNodes.add(node);
+    await this.#renew(node);
+    this.#noticeAll();
+  }
+
+  async #renew(name: string): Promise<void> {
+    const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: microTimestamp(Date.now()) };
+    await this.#api.must({
+      method: 'PATCH',
+      path: `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}?fieldManager=kubelet`,
+      headers: { 'content-type': patchTypes.apply },
+      body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec },
+    });
+  }
+
+  #noticeAll(): void {
+    for (const object of this.#mirror.objects()) this.#notice(object);
+  }
+
+  #notice(object: KubeObject): void {
+    if (!isPod(object) || !this.#needsWork(object)) return;
+    void sleep(reactionMs).then(() =>
+      this.#inTurn(object.metadata, async (pod) => {
+        if (pod.metadata.uid !== object.metadata.uid || !this.#needsWork(pod)) return;
+        await (pod.metadata.deletionTimestamp === undefined ? this.#start(pod) : this.#remove(pod));
+      }),
+    );
+  }
+
+  #needsWork(pod: Pod): boolean {
+    const { namespace = '', deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata;
+    if (!this.#liveNodes.has(pod.spec?.nodeName ?? '')) return false;
+    if (deletionTimestamp === undefined)
+      return pod.status?.startTime === undefined && pod.status?.phase === 'Pending';
+    return !this.#holdingNamespaces.has(namespace) && (deletionGracePeriodSeconds !== 0 || !hasEnded(pod));
+  }
+
+  #inTurn(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
+    const path = podPath(metadata);
+    const done = (this.#tasks.get(path) ?? Promise.resolve())
+      .then(() => this.#api.must<Pod>({ path }, outdated))
+      .then((pod) => pod && task(pod))
+      .catch((error: Error) => void this.failures.set(metadata.namespace ?? '', error.message));
+    this.#tasks.set(path, done);
+    return done;
+  }
+
+  #start(pod: Pod): Promise<void> {
+    for (const { image = '' } of pod.spec?.containers ?? []) {
+      const [name, tag] = image.split(':');
+      const state = podStates.find((known) => known === name);
+      if (state !== undefined) return this.#report(pod, { state, exitCode: Number(tag) || 1 });
+    }
+    return this.#report(pod, { state: 'ready' });
+  }
+
+  async #remove(pod: Pod): Promise<void> {
+    const { uid, finalizers = [] } = pod.metadata;
+    // The Job controller waits for the final phase.
+    if (finalizers.length > 0 && !hasEnded(pod)) await this.#report(pod, { state: 'failed', exitCode: 137 });
+    const body = { gracePeriodSeconds: 0, preconditions: { uid } };
+    await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, outdated);
+  }
+
+  async #report(pod: Pod, report: PodReport): Promise<void> {
+    this.#addresses += 1;
+    const address =
+      pod.status?.podIP ?? `10.244.${(this.#addresses >> 7) % 256}.${(this.#addresses % 128) + 1}`;
+    const body = { status: podStatus(pod, report, address) };
+    await this.#api.must({ ...asPatch, path: `${podPath(pod.metadata)}/status`, body }, outdated);
+  }
+}

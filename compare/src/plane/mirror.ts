@@ -1,0 +1,90 @@
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import type { KubeObject } from '@kubelab/api';
+import { type Api, pathOf, type Resource } from './api.js';
+
+type Listener = (object: KubeObject) => void;
+
+/** A copy of all objects of a control plane, kept by one watch for each resource. */
+export class Mirror {
+  readonly #api: Api;
+  /** The objects of each watched resource, by uid. */
+  readonly #watched = new Map<string, Map<string, KubeObject>>();
+  readonly #ordinals = new Map<string, number>();
+  readonly #listeners = new Set<Listener>();
+  #needsDiscovery = true;
+
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  /** The number of objects that have appeared so far. */
+  get appeared(): number {
+    return this.#ordinals.size;
+  }
+
+  /** The number of objects that appeared before this one. */
+  ordinalOf({ metadata }: KubeObject): number {
+    return this.#ordinals.get(metadata.uid ?? '') ?? this.appeared;
+  }
+
+  objects(): KubeObject[] {
+    return [...this.#watched.values()].flatMap((objects) => [...objects.values()]);
+  }
+
+  /** Reports each change and deletion until the returned function is called. */
+  listen(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Watches resources that are new, or whose watch has ended. */
+  async refresh(): Promise<void> {
+    if (!this.#needsDiscovery) return;
+    this.#needsDiscovery = false;
+    // events.k8s.io shows the same Events as the core group.
+    const all = (await this.#api.discover()).filter(
+      (kind) => kind.canWatch && kind.group !== 'events.k8s.io',
+    );
+    await Promise.all(all.map((resource) => this.#start(resource)));
+  }
+
+  async #start(resource: Resource): Promise<void> {
+    const key = `${resource.plural}.${resource.group}`;
+    if (this.#watched.has(key)) return;
+    const objects = new Map<string, KubeObject>();
+    this.#watched.set(key, objects);
+    const ended = () => {
+      this.#watched.delete(key);
+      this.#needsDiscovery = true;
+    };
+    const path = pathOf(resource);
+    // A custom resource may be gone, still loading, or have a conversion webhook that fails.
+    const list = await this.#api.must<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
+    if (list === undefined) return ended();
+    const { apiVersion, kind } = resource;
+    for (const item of list.items) this.#apply(objects, 'ADDED', { ...item, apiVersion, kind });
+    this.#follow(objects, `${path}?watch=1&resourceVersion=${list.metadata.resourceVersion}`).then(
+      ended,
+      ended,
+    );
+  }
+
+  async #follow(objects: Map<string, KubeObject>, path: string): Promise<void> {
+    const stream = await this.#api.transport.stream({ method: 'GET', path: `${path}&timeoutSeconds=86400` });
+    const input = Readable.from(stream).map(({ bytes }) => bytes);
+    for await (const line of createInterface({ input })) {
+      const { type, object }: { type: string; object: KubeObject } = JSON.parse(line);
+      if (stream.code === 200 && type !== 'ERROR') this.#apply(objects, type, object);
+    }
+  }
+
+  #apply(objects: Map<string, KubeObject>, type: string, object: KubeObject): void {
+    const { uid = '' } = object.metadata;
+    if (!this.#ordinals.has(uid)) this.#ordinals.set(uid, this.appeared);
+    if (type === 'DELETED') objects.delete(uid);
+    else objects.set(uid, object);
+    if (object.kind === 'CustomResourceDefinition') this.#needsDiscovery = true;
+    for (const listener of this.#listeners) listener(object);
+  }
+}

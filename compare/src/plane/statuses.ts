@@ -1,0 +1,108 @@
+import { type Container, type Pod, timestamp } from '@kubelab/api';
+import type { PodState } from '../contract.js';
+
+export interface PodReport {
+  readonly state: PodState;
+  readonly exitCode?: number;
+  readonly restarts?: number;
+}
+
+const hostIP = '192.0.2.1';
+const phases = {
+  pending: 'Pending',
+  unready: 'Running',
+  ready: 'Running',
+  succeeded: 'Succeeded',
+  failed: 'Failed',
+};
+
+export function nodeConditions(isReady: boolean): object[] {
+  const now = timestamp(Date.now());
+  const rows = [
+    ['MemoryPressure', 'False', 'KubeletHasSufficientMemory'],
+    ['DiskPressure', 'False', 'KubeletHasNoDiskPressure'],
+    ['PIDPressure', 'False', 'KubeletHasSufficientPID'],
+    isReady ? ['Ready', 'True', 'KubeletReady'] : ['Ready', 'False', 'KubeletNotReady'],
+  ];
+  return rows.map(([type, status, reason]) => ({
+    type,
+    status,
+    reason,
+    message: reason,
+    lastHeartbeatTime: now,
+    lastTransitionTime: now,
+  }));
+}
+
+export function defaultNode(name: string): object {
+  const capacity = { cpu: '4', memory: '8Gi', 'ephemeral-storage': '100Gi', pods: '110' };
+  return {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: {
+      name,
+      labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
+      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
+    },
+    status: {
+      capacity,
+      allocatable: capacity,
+      conditions: nodeConditions(true),
+      nodeInfo: { kubeletVersion: 'v1.34.3', operatingSystem: 'linux', architecture: 'amd64' },
+    },
+  };
+}
+
+/** Returns a strategic merge patch of the pod's status. */
+export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
+  const now = timestamp(Date.now());
+  const isReady = report.state === 'ready';
+  const condition = (type: string, holds: boolean) => {
+    const status = holds ? 'True' : 'False';
+    const same = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
+    return { type, status, lastTransitionTime: same?.lastTransitionTime ?? now };
+  };
+  const initStatus = (container: Container) =>
+    containerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
+  return {
+    phase: phases[report.state],
+    hostIP,
+    hostIPs: [{ ip: hostIP }],
+    ...(report.state === 'pending' ? {} : { podIP, podIPs: [{ ip: podIP }] }),
+    startTime: pod.status?.startTime ?? now,
+    conditions: [
+      condition('Initialized', true),
+      condition('Ready', isReady),
+      condition('ContainersReady', isReady),
+    ],
+    initContainerStatuses: pod.spec?.initContainers?.map(initStatus),
+    containerStatuses: pod.spec?.containers.map((container) => containerStatus(container, report, now)),
+  };
+}
+
+function containerStatus(
+  { name, image }: Container,
+  { state, exitCode, restarts = 0 }: PodReport,
+  now: string,
+): object {
+  const running = { running: { startedAt: now } };
+  const ended = (code: number, reason: string) => ({
+    terminated: { exitCode: code, reason, startedAt: now, finishedAt: now },
+  });
+  const states = {
+    pending: { waiting: { reason: 'ContainerCreating' } },
+    unready: running,
+    ready: running,
+    succeeded: ended(0, 'Completed'),
+    failed: ended(exitCode ?? 1, 'Error'),
+  };
+  return {
+    name,
+    image,
+    imageID: '',
+    ready: state === 'ready',
+    started: states[state] === running,
+    restartCount: restarts,
+    state: states[state],
+  };
+}

@@ -1,0 +1,189 @@
+import type { Pod } from '@kubelab/api';
+import type { Random } from '@kubelab/world';
+import type { PatchType, Session } from '../contract.js';
+
+/** One step of a random sequence. It is valid in any state, so a sequence can lose any of its steps. */
+export interface Operation {
+  readonly text: string;
+  run(session: Session): Promise<void>;
+}
+
+type Pick = <T>(...choices: readonly [T, ...T[]]) => T;
+
+/** An object, and the changes that users make to it. */
+interface Subject {
+  readonly target: string;
+  object(pick: Pick): object;
+  change(pick: Pick): object;
+}
+
+const template = (app: string, image: string, more: object = {}) => ({
+  metadata: { labels: { app } },
+  spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...more },
+});
+const newImage = (pick: Pick) => ({
+  template: { spec: { containers: [{ name: 'main', image: pick('app:1', 'app:2', 'app:3', 'unready') }] } },
+});
+const workload = (kind: string, name: string, spec: object) => ({
+  apiVersion: 'apps/v1',
+  kind,
+  metadata: { name },
+  spec: { selector: { matchLabels: { app: name } }, template: template(name, 'app:1'), ...spec },
+});
+const scaled = (pick: Pick) => ({ replicas: pick(0, 1, 2, 3) });
+
+const workloads: readonly [Subject, ...Subject[]] = [
+  {
+    target: 'deployments/app',
+    object: (pick) =>
+      workload('Deployment', 'app', {
+        replicas: pick(1, 2),
+        strategy: { type: pick('Recreate', 'RollingUpdate') },
+      }),
+    change: (pick) =>
+      pick<object>(
+        scaled(pick),
+        newImage(pick),
+        newImage(pick),
+        { paused: pick(true, false) },
+        { revisionHistoryLimit: pick(0, 1) },
+      ),
+  },
+  {
+    target: 'statefulsets/app',
+    object: (pick) =>
+      workload('StatefulSet', 'app', {
+        replicas: pick(1, 2),
+        serviceName: 'front',
+        podManagementPolicy: pick('OrderedReady', 'Parallel'),
+      }),
+    change: (pick) =>
+      pick<object>(
+        scaled(pick),
+        newImage(pick),
+        { updateStrategy: { rollingUpdate: { partition: pick(0, 1, 2) } } },
+        { ordinals: { start: pick(0, 1) } },
+      ),
+  },
+  {
+    target: 'daemonsets/app',
+    object: (pick) =>
+      workload('DaemonSet', 'app', {
+        updateStrategy: pick<object>(
+          {},
+          { type: 'OnDelete' },
+          { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+        ),
+      }),
+    change: (pick) =>
+      pick<object>(newImage(pick), { template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } } }),
+  },
+  {
+    target: 'jobs/app',
+    object: (pick) => ({
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'app' },
+      // A retry would come 10 s later, during some other step.
+      spec: {
+        backoffLimit: 0,
+        completions: pick(1, 3),
+        completionMode: pick('Indexed', 'NonIndexed'),
+        template: template('app', 'app:1', { restartPolicy: 'Never' }),
+      },
+    }),
+    change: (pick) =>
+      pick<object>({ suspend: pick(true, false) }, { parallelism: pick(0, 1) }, { completions: 2 }),
+  },
+];
+
+const companions: readonly [Subject, ...Subject[]] = [
+  {
+    target: 'services/front',
+    object: (pick) => ({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'front' },
+      spec: { selector: { app: 'app' }, ports: [{ port: 80 }], clusterIP: pick('', 'None') },
+    }),
+    change: (pick) =>
+      pick<object>(
+        { type: pick('ClusterIP', 'NodePort') },
+        { publishNotReadyAddresses: pick(true, false) },
+        { selector: { app: pick('app', 'other') } },
+        { ports: [{ port: 80, targetPort: pick<string | number>('http', 'htp', 8080) }] },
+      ),
+  },
+  {
+    target: 'poddisruptionbudgets/budget',
+    object: () => ({
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'budget' },
+      spec: { selector: { matchLabels: { app: 'app' } }, minAvailable: 1 },
+    }),
+    change: (pick) => ({ minAvailable: pick(0, 1, 2) }),
+  },
+];
+
+/** Returns operations on one workload, its pods, and one object that selects them. */
+export function randomOperations(random: Random, length: number): Operation[] {
+  const pick: Pick = (...choices) => choices[random.int(choices.length)] ?? choices[0];
+  const [main, companion] = [pick(...workloads), pick(...companions)];
+  const change = (subject: Subject) => () =>
+    patch(subject.target, { spec: subject.change(pick) }, 'strategic');
+  const label = () => {
+    const metadata = { [pick('labels', 'annotations')]: { team: pick('a', 'b', null) } };
+    return patch(pick(main, companion).target, { metadata }, 'merge');
+  };
+  const replace = () => {
+    const subject = pick(main, companion);
+    return [remove(subject.target, pick('Background', 'Orphan')), create(subject.object(pick))];
+  };
+  const onPod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
+  const operations = [create(main.object(pick)), create(companion.object(pick))];
+  while (operations.length < length) {
+    const next = pick<() => Operation | Operation[]>(
+      change(main),
+      change(main),
+      change(main),
+      change(companion),
+      onPod,
+      onPod,
+      label,
+      replace,
+    );
+    operations.push(...[next()].flat());
+  }
+  return operations;
+}
+
+function create(object: object): Operation {
+  return { text: `create ${JSON.stringify(object)}`, run: (session) => session.create(object) };
+}
+
+function patch(target: string, body: object, type: PatchType): Operation {
+  return {
+    text: `patch ${target} ${JSON.stringify(body)}`,
+    run: (session) => session.patch(target, body, type),
+  };
+}
+
+function remove(target: string, propagationPolicy: string): Operation {
+  return {
+    text: `delete ${target} (${propagationPolicy})`,
+    run: (session) => session.delete(target, { propagationPolicy }),
+  };
+}
+
+function podOperation(action: 'delete' | 'unready' | 'ready' | 'succeeded' | 'failed'): Operation {
+  return {
+    text: `the oldest running pod: ${action}`,
+    run: async (session) => {
+      const pod = (await session.list<Pod>('pods')).find(({ status }) => status?.phase === 'Running');
+      if (pod === undefined) return;
+      const { name } = pod.metadata;
+      await (action === 'delete' ? session.delete(`pods/${name}`) : session.kubelet.setPod(name, action));
+    },
+  };
+}

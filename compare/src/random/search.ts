@@ -1,0 +1,63 @@
+import { createSimulation } from '@kubelab/world';
+import type { Outcome } from '../comparison.js';
+import type { Scenario } from '../contract.js';
+import { type Operation, randomOperations } from './operations.js';
+
+const sequenceLength = 10;
+/** These count the writes and passes of controllers, which depend on how many changes each pass sees. */
+const random = ['EndpointSlice.metadata.generation', 'Event.count', 'Event:NoPods'];
+
+export interface Finding {
+  readonly outcome: Outcome;
+  /** The shortest sequence that still differs. Empty if the sequence is equal. */
+  readonly operations: readonly Operation[];
+}
+
+/** Runs the sequence of a seed, and shrinks it if it differs. */
+export async function searchSeed(
+  seed: number,
+  run: (scenario: Scenario) => Promise<Outcome>,
+): Promise<Finding> {
+  const whole = randomOperations(createSimulation({ seed }).random, sequenceLength);
+  let attempts = 0;
+  const attempt = async (operations: readonly Operation[]): Promise<Finding> => {
+    attempts += 1;
+    const outcome = await run(scenarioOf(`seed-${seed}-run-${attempts}`, operations));
+    return { outcome, operations: operations.slice(0, firstDifferingStep(outcome)) };
+  };
+  let best = await attempt(whole);
+  // Each round tries without each single step, side by side. It ends when every step is needed.
+  for (;;) {
+    const { operations } = best;
+    const shorter = await Promise.all(
+      operations.slice(0, -1).map((_, index) => attempt(operations.toSpliced(index, 1))),
+    );
+    const [shortest] = shorter
+      .filter((found) => found.operations.length > 0)
+      .sort((a, b) => a.operations.length - b.operations.length);
+    if (shortest === undefined) return best;
+    best = shortest;
+  }
+}
+
+function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
+  return {
+    name,
+    run: async (session) => {
+      for (const [index, operation] of operations.entries()) {
+        await operation.run(session);
+        await session.snapshot(`step ${index + 1}`, { random });
+      }
+    },
+  };
+}
+
+/** Counts from 1, and returns 0 if all steps are equal. Each step's records end with its snapshot. */
+function firstDifferingStep({ expected, differences: [first] }: Outcome): number {
+  if (first === undefined) return 0;
+  const labels = Object.keys(expected);
+  return (
+    labels.slice(0, labels.indexOf(first.path[0] ?? '')).filter((label) => label.startsWith('step ')).length +
+    1
+  );
+}

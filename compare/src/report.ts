@@ -1,0 +1,53 @@
+import type { Outcome } from './comparison.js';
+import { type Difference, defectOf } from './transcript/differences.js';
+
+const valueLengthMax = 400;
+
+/** `known`: it differs as docs/divergence.md says. `broken`: it does not run to its end on Kubernetes. */
+export const verdicts = ['equal', 'known', 'differs', 'broken'] as const;
+export type Verdict = (typeof verdicts)[number];
+
+export function verdictOf({ scenario, expected, differences }: Outcome, self: boolean): Verdict {
+  if (defectOf(expected) !== undefined) return 'broken';
+  if (differences.length === 0) return 'equal';
+  return scenario.divergence === undefined || self ? 'differs' : 'known';
+}
+
+export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; show: number }): string[] {
+  const { scenario, expected, differences, tookMs } = outcome;
+  const verdict = verdictOf(outcome, self);
+  const labels = new Set(differences.map(({ path }) => path[0])).size;
+  const records = `${labels === 0 ? '' : `${labels} of `}${Object.keys(expected).length} records`;
+  const head = `${verdict.padEnd(8)}${scenario.name} (${records}, ${(tookMs / 1000).toFixed(1)} s)`;
+  if (verdict === 'known') return [`${head}: ${scenario.divergence}`];
+  if (verdict === 'broken') return [head, `  on Kubernetes, ${defectOf(expected)}`];
+  const distinct = withoutRepetitions(differences);
+  const shown = distinct
+    .slice(0, show)
+    .flatMap((difference) => [
+      `  ${difference.path.slice(0, 2).join(' > ')} ${difference.path.slice(2).join('.')}`,
+      `      Kubernetes: ${brief(difference.expected)}`,
+      `      ${self ? 'the second:' : 'kubelab:   '} ${brief(difference.actual)}`,
+    ]);
+  return [
+    head,
+    ...shown,
+    ...(distinct.length > show ? [`  and ${distinct.length - show} more (--show N)`] : []),
+  ];
+}
+
+/** One cause usually shows in many objects and snapshots. */
+function withoutRepetitions(differences: readonly Difference[]): Difference[] {
+  const first = new Map<string, Difference>();
+  for (const difference of differences) {
+    const key = JSON.stringify([difference.path.slice(2), difference.expected, difference.actual]);
+    if (!first.has(key)) first.set(key, difference);
+  }
+  return [...first.values()];
+}
+
+function brief(value: unknown): string {
+  const text =
+    JSON.stringify(value, (name, inner) => (name === 'managedFields' ? undefined : inner)) ?? '(absent)';
+  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
+}

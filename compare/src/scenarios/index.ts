@@ -1,0 +1,14 @@
+import type { Scenario } from '../contract.js';
+import { apiScenarios } from './api/index.js';
+import { clusterScenarios } from './cluster/index.js';
+import { requestsScenarios } from './requests/index.js';
+import { schedulerScenarios } from './scheduler/index.js';
+import { workloadsScenarios } from './workloads/index.js';
+
+export const areas: Readonly<Record<string, readonly Scenario[]>> = {
+  api: apiScenarios,
+  workloads: workloadsScenarios,
+  cluster: clusterScenarios,
+  scheduler: schedulerScenarios,
+  requests: requestsScenarios,
+};

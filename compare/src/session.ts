@@ -1,0 +1,161 @@
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isKubeObject, type KubeObject, parseDocuments } from '@kubelab/api';
+import { run } from '@kubelab/e2e';
+import type { Answer, Kubelet, PatchType, Request, Session, SnapshotOptions } from './contract.js';
+import { type Api, patchTypes, pathOf } from './plane/api.js';
+import type { Mirror } from './plane/mirror.js';
+import { type Transcript, timedOut } from './transcript/differences.js';
+import { Mask } from './transcript/mask.js';
+import { snapshotOf } from './transcript/snapshot.js';
+
+/** Silence must outlast the second for which Kubernetes collects changes of Jobs and EndpointSlices. */
+const quietRounds = 6;
+const roundMs = 200;
+const settleRoundsMax = 150;
+
+export interface SessionPlace {
+  readonly api: Api;
+  readonly mirror: Mirror;
+  readonly kubelet: Kubelet;
+  readonly kubectl: string;
+  readonly kubeconfig: string;
+  readonly namespace: string;
+  owns(object: KubeObject): boolean;
+}
+
+/** Runs a scenario's steps on one control plane, and writes their transcript. */
+export class RecordingSession implements Session {
+  readonly namespace: string;
+  readonly kubelet: Kubelet;
+  readonly #place: SessionPlace;
+  readonly #mask = new Mask();
+  /** Values are masked at the end, when all hashes are known. */
+  readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
+  readonly #stopListening: () => void;
+  #changes = 0;
+
+  constructor(place: SessionPlace) {
+    this.#place = place;
+    this.namespace = place.namespace;
+    this.kubelet = place.kubelet;
+    this.#stopListening = place.mirror.listen((object) => {
+      if (!place.owns(object)) return;
+      this.#changes += 1;
+      this.#mask.learn(object);
+    });
+  }
+
+  finish(): Transcript {
+    this.#stopListening();
+    const counts = new Map<string, number>();
+    const entries = this.#records.map((record) => {
+      const label = this.#mask.text(record.label);
+      const count = (counts.get(label) ?? 0) + 1;
+      counts.set(label, count);
+      return [count === 1 ? label : `${label} (${count})`, record.masked() ?? null];
+    });
+    // A transcript equals its saved form, which has no undefined fields.
+    return JSON.parse(JSON.stringify(Object.fromEntries(entries)));
+  }
+
+  record(label: string, value: unknown): void {
+    const copy = structuredClone(value);
+    this.#records.push({ label, masked: () => this.#mask.value(copy) });
+  }
+
+  async kubectl(args: string | readonly string[], input = ''): Promise<void> {
+    const { kubectl, kubeconfig } = this.#place;
+    const words = typeof args === 'string' ? args.split(' ') : args;
+    const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
+    const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...words], { env, input });
+    const masked = () => ({ code, stdout: this.#mask.output(stdout), stderr: this.#mask.output(stderr) });
+    this.#records.push({ label: `kubectl ${words.join(' ')}`, masked });
+  }
+
+  async request(request: Request): Promise<Answer> {
+    const { method = 'GET', path, label = `${method} ${path}`, select = (whole) => whole } = request;
+    const answer = await this.#place.api.send(request);
+    if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
+      this.#mask.learn(answer.body);
+    this.record(label, select(answer));
+    return answer;
+  }
+
+  async create(...objects: readonly (object | string)[]): Promise<void> {
+    for (const body of objects.flatMap((given) =>
+      typeof given === 'string' ? parseDocuments(given) : given,
+    )) {
+      if (!isKubeObject(body)) throw new Error(`not an object of the API: ${JSON.stringify(body)}`);
+      const { namespace = this.namespace, name, generateName } = body.metadata;
+      const path = pathOf(await this.#place.api.of(body), namespace);
+      await this.#write({ label: `create ${body.kind}/${name ?? generateName}`, method: 'POST', path, body });
+    }
+  }
+
+  async patch(target: string, body: unknown, type: PatchType = 'merge'): Promise<void> {
+    const path = `${await this.#pathOf(target)}?fieldManager=compare`;
+    const headers = { 'content-type': patchTypes[type] };
+    await this.#write({ label: `patch ${target}`, method: 'PATCH', path, body, headers });
+  }
+
+  async delete(target: string, body?: object): Promise<void> {
+    await this.#write({
+      label: `delete ${target}`,
+      method: 'DELETE',
+      path: await this.#pathOf(target),
+      body,
+    });
+  }
+
+  async get<T extends KubeObject>(target: string): Promise<T | undefined> {
+    return this.#place.api.must<T>({ path: await this.#pathOf(target) }, [404]);
+  }
+
+  async list<T extends KubeObject>(resource: string, labelSelector = ''): Promise<T[]> {
+    const { api, mirror } = this.#place;
+    const path = `${await this.#pathOf(resource)}?${new URLSearchParams({ labelSelector })}`;
+    const list = await api.must<{ items: T[] }>({ path });
+    return list?.items.sort((a, b) => mirror.ordinalOf(a) - mirror.ordinalOf(b)) ?? [];
+  }
+
+  async until(label: string, condition: () => Promise<unknown>, limitMs = 30_000): Promise<void> {
+    const endMs = performance.now() + limitMs;
+    while (!(await condition())) {
+      if (performance.now() > endMs) return this.record(`until ${label}`, timedOut);
+      await sleep(roundMs);
+    }
+    this.record(`until ${label}`, true);
+  }
+
+  async settle(): Promise<void> {
+    for (let round = 0, quiet = 0; quiet < quietRounds; round += 1) {
+      if (round === settleRoundsMax) return this.record('until nothing changes', timedOut);
+      const before = this.#changes;
+      await this.#place.mirror.refresh();
+      await sleep(roundMs);
+      // The request makes a round longer on a busy machine, where the controllers are slower too.
+      await this.get('namespaces/default');
+      quiet = this.#changes === before ? quiet + 1 : 0;
+    }
+  }
+
+  async snapshot(label: string, { random = [] }: SnapshotOptions = {}): Promise<void> {
+    await this.settle();
+    const objects = this.#place.mirror.objects().filter(this.#place.owns);
+    this.#records.push({ label, masked: () => snapshotOf(objects, this.#mask, random) });
+  }
+
+  /** The body of a success depends on how far the controllers are. The next snapshot has the object. */
+  async #write(request: Request): Promise<void> {
+    await this.request({
+      ...request,
+      select: (answer) => (answer.code < 300 ? { ...answer, body: null } : answer),
+    });
+  }
+
+  async #pathOf(target: string): Promise<string> {
+    const [resource = '', ...rest] = target.split('/');
+    return [pathOf(await this.#place.api.named(resource), this.namespace), ...rest].join('/');
+  }
+}

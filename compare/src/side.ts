@@ -1,0 +1,163 @@
+import { isObject, type KubeObject } from '@kubelab/api';
+import { until } from '@kubelab/e2e';
+import type { Scenario } from './contract.js';
+import { Api, patchTypes, pathOf } from './plane/api.js';
+import type { ControlPlane } from './plane/control-planes.js';
+import { ScriptedKubelet } from './plane/kubelet.js';
+import { Mirror } from './plane/mirror.js';
+import { RecordingSession } from './session.js';
+import { failureLabel, type Transcript } from './transcript/differences.js';
+
+const sharedNode = 'node-0';
+const large = { cpu: '1000', memory: '4000Gi', pods: '5000' };
+const patience = { timeoutMs: 120_000 };
+const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
+
+const titleOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+
+/** Runs scenarios on one control plane, and removes their objects afterwards. */
+export class Side {
+  readonly #plane: ControlPlane;
+  readonly #kubectl: string;
+  readonly #api: Api;
+  readonly #mirror: Mirror;
+  readonly #kubelet: ScriptedKubelet;
+  readonly #namespaces = new Set<string>();
+  #sharedNode: Promise<void> | undefined;
+
+  private constructor(plane: ControlPlane, kubectl: string) {
+    this.#plane = plane;
+    this.#kubectl = kubectl;
+    this.#api = new Api(plane.transport);
+    this.#mirror = new Mirror(this.#api);
+    this.#kubelet = new ScriptedKubelet(this.#api, this.#mirror);
+  }
+
+  /** Resolves when the controllers and the scheduler work. */
+  static async open(plane: ControlPlane, kubectl: string): Promise<Side> {
+    const side = new Side(plane, kubectl);
+    await side.#mirror.refresh();
+    await side.run(warmUp);
+    return side;
+  }
+
+  async close(): Promise<void> {
+    this.#kubelet.stop();
+    await this.#plane.stop();
+  }
+
+  /** Each name can be used once. While a scenario runs alone, the caller must not start another. */
+  async run(scenario: Scenario): Promise<Transcript> {
+    const { name: namespace, alone = false } = scenario;
+    await (alone ? this.#removeNodes() : this.#addSharedNode());
+    const first = this.#mirror.appeared;
+    const owns = (object: KubeObject) => {
+      if (this.#mirror.ordinalOf(object) < first) return false;
+      const owner = this.#ownerOf(object);
+      return owner === namespace || (alone && owner === undefined && !isBackground(object));
+    };
+    await this.#createNamespace(namespace);
+    const session = new RecordingSession({
+      api: this.#api,
+      mirror: this.#mirror,
+      kubelet: this.#kubelet.in(namespace),
+      kubectl: this.#kubectl,
+      kubeconfig: this.#plane.kubeconfig,
+      namespace,
+      owns,
+    });
+    const fail = (error: unknown) => session.record(failureLabel, String(error));
+    await scenario.run(session).catch(fail);
+    if (this.#kubelet.failures.has(namespace)) fail(this.#kubelet.failures.get(namespace));
+    await this.#purge((object) => owns(object) && !isHarmless(object)).catch(fail);
+    return session.finish();
+  }
+
+  /** Returns the scenario with the longest name that is part of the object's name or namespace. */
+  #ownerOf({ metadata, involvedObject }: KubeObject): string | undefined {
+    const { namespace = '', name } = metadata;
+    if (this.#namespaces.has(namespace)) return namespace;
+    const text = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
+    return [...this.#namespaces]
+      .filter((known) => text.includes(known))
+      .sort((a, b) => b.length - a.length)[0];
+  }
+
+  #addSharedNode(): Promise<void> {
+    this.#sharedNode ??= this.#kubelet
+      .in('')
+      .addNode(sharedNode, { status: { capacity: large, allocatable: large } });
+    return this.#sharedNode;
+  }
+
+  async #removeNodes(): Promise<void> {
+    this.#sharedNode = undefined;
+    this.#kubelet.forgetNodes();
+    await this.#purge(({ kind }) => kind === 'Node');
+  }
+
+  async #createNamespace(name: string): Promise<void> {
+    this.#namespaces.add(name);
+    await this.#api.must({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name } } });
+    const isFilled = async () => {
+      const titles = this.#mirror
+        .objects()
+        .filter(({ metadata }) => metadata.namespace === name)
+        .map(titleOf);
+      return namespaceDefaults.every((title) => titles.includes(title));
+    };
+    await until(`the namespace ${name} has its service account`, isFilled, patience);
+  }
+
+  /** Deletes the objects one by one, because Kubernetes takes at least 5 s for a namespace. */
+  async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
+    const removeAll = async () => {
+      const left = this.#mirror.objects().filter(matches);
+      await Promise.all(left.map((object) => this.#remove(object)));
+      if (left.length > 0) throw new Error(`${left.map(titleOf).join(', ')} remain`);
+      return true;
+    };
+    await until("the scenario's objects are deleted", removeAll, { timeoutMs: 30_000 });
+  }
+
+  async #remove(object: KubeObject): Promise<void> {
+    const { namespace, name, deletionTimestamp, finalizers } = object.metadata;
+    const path = `${pathOf(await this.#api.of(object), namespace)}/${encodeURIComponent(name)}`;
+    const body = { gracePeriodSeconds: 0, propagationPolicy: 'Background' };
+    await this.#api.must({ method: 'DELETE', path, body }, [404, 409]);
+    if (deletionTimestamp === undefined || finalizers === undefined) return;
+    const headers = { 'content-type': patchTypes.merge };
+    await this.#api.must({ method: 'PATCH', path, headers, body: { metadata: { finalizers: null } } }, [404]);
+  }
+}
+
+function isHarmless(object: KubeObject): boolean {
+  return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(titleOf(object));
+}
+
+/** Kubernetes notices new and removed nodes in rounds of 5 s, so these Events arrive in any scenario. */
+function isBackground({ kind, metadata, reason }: KubeObject): boolean {
+  if (kind === 'Event') return reason === 'RegisteredNode' || reason === 'RemovingNode';
+  return ['Lease', 'ServiceAccount'].includes(kind) && metadata.namespace?.startsWith('kube-') === true;
+}
+
+/** The garbage collector is the last of Kubernetes' controllers to begin its work. */
+const warmUp: Scenario = {
+  name: 'warm-up',
+  run: async (session) => {
+    const template = {
+      metadata: { labels: { app: 'a' } },
+      spec: { containers: [{ name: 'a', image: 'a' }] },
+    };
+    await session.create({
+      apiVersion: 'v1',
+      kind: 'ReplicationController',
+      metadata: { name: 'a' },
+      spec: { template },
+    });
+    const isReady = async () => JSON.stringify(await session.list('pods')).includes('Running');
+    await session.until('a pod runs', isReady, patience.timeoutMs);
+    await session.delete('replicationcontrollers/a', { propagationPolicy: 'Background' });
+    await session.until('it is gone', async () => !(await isReady()), patience.timeoutMs);
+  },
+};

@@ -1,0 +1,135 @@
+import { equalityText, isObject, type KubeObject, parseDocuments } from '@kubelab/api';
+
+const dayMs = 86_400_000;
+/** The characters of generated names and of hashes. */
+const letter = '[bcdfghjklmnpqrstvwxz24-9]';
+const suffix = '*****';
+
+/** Texts that differ between two runs of Kubernetes, and their placeholders. */
+const randomTexts: readonly (readonly [RegExp, string])[] = [
+  [/-----BEGIN ([A-Z ]+)-----[^-]{100,}-----END [A-Z ]+-----\n?/g, '<$1>'],
+  [/LS0tLS1CRUdJTi[\w+/=]{100,}/g, '<PEM in base64>'],
+  [/eyJ[\w-]+\.[\w-]*\.[\w-]+|ZXlKaGJH[\w+/=]{100,}/g, '<token>'],
+  [/X509SHA256=\w{64}/g, 'X509SHA256=<hash>'],
+  [/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, '<uid>'],
+  [/\b0xc[\da-f]{9}\b/g, '<pointer>'],
+  [/\.[\da-f]{16}\b/g, '.<nanoseconds>'],
+  [/(?<=\w)-[23]\d{7}\b/g, '-<minute>'],
+  [/\b10\.96\.\d+\.\d+\b(?!\/)/g, '<cluster IP>'],
+  [/\b10\.244\.\d+\.\d+\b(?!\/)/g, '<pod IP>'],
+  [/(?<=[: ])3[012]\d{3}(?=\/(TCP|UDP|SCTP))/g, '<node port>'],
+  [/https:\/\/127\.0\.0\.1:\d{5}/g, '<server>'],
+  [/(resource ?version\\?"?[:=] *\\?"?)[1-9]\d*/gi, '$1<version>'],
+  [new RegExp(`(?<=[\\w>]-)(?!https)${letter}{5}(?![a-z\\d])`, 'g'), suffix],
+];
+const times =
+  /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)|\w{3}, \d\d \w{3} \d{4} [\d:]{8} (UTC|[+-]\d{4})|\d{4}-\d\d-\d\d [\d:.]+ [+-]\d{4}/g;
+const ages = /(?<=^|[\s(])(\d+m)?\d+s(?=$|[\s)])/g;
+const randomFields = new Set(['resourceVersion', 'continue', 'reportingInstance']);
+/** Kubernetes sorts these lists by time, address or hash, or takes their order from a Go map. */
+const unorderedLists = new Set(['managedFields', 'endpoints', 'subsets', 'addresses', 'notReadyAddresses']);
+
+export function sortedByContent<T>(values: readonly T[]): T[] {
+  return values
+    .map((value) => ({ value, text: equalityText(value) }))
+    .sort((a, b) => Number(a.text > b.text) - Number(a.text < b.text))
+    .map(({ value }) => value);
+}
+
+/** Replaces the random parts of one scenario's answers by placeholders (docs/comparison.md). */
+export class Mask {
+  /** Hashes and generated suffixes, with their placeholders. */
+  readonly #words = new Map<string, string>();
+  readonly #hashesByOwner = new Map<string, number>();
+
+  /** Must see the objects in the order of their creation, because it numbers each owner's hashes. */
+  learn({ kind, metadata }: KubeObject): void {
+    const { name = '', generateName, labels = {}, ownerReferences } = metadata;
+    const lastWord = name.split(/[-.]/).at(-1) ?? '';
+    if (generateName !== undefined && new RegExp(`.${letter}{5}$`).test(lastWord))
+      this.#words.set(lastWord, `${lastWord.slice(0, -5)}${suffix}`);
+    if (kind !== 'ReplicaSet' && kind !== 'ControllerRevision') return;
+    const hash =
+      labels['pod-template-hash'] ??
+      labels['controller.kubernetes.io/hash'] ??
+      labels['controller-revision-hash'];
+    if (hash !== lastWord || this.#words.has(hash)) return;
+    const owner = `${kind}/${ownerReferences?.[0]?.name}`;
+    const number = (this.#hashesByOwner.get(owner) ?? 0) + 1;
+    this.#hashesByOwner.set(owner, number);
+    this.#words.set(hash, `<hash ${number}>`);
+  }
+
+  value(value: unknown, field = ''): unknown {
+    if (typeof value === 'string') {
+      if (randomFields.has(field) && value !== '') return `<${field}>`;
+      return this.text(field === 'cells' ? value.replace(ages, '<age>') : value);
+    }
+    if (typeof value === 'number' && /nodePort$/i.test(field) && value >= 30_000 && value < 32_768)
+      return '<node port>';
+    if (Array.isArray(value)) {
+      const items = value.map((item) => this.value(item, field));
+      const isSortedByRandomNames =
+        (field === 'items' || field === 'rows') && hasRandomName(JSON.stringify(items));
+      return isSortedByRandomNames || (unorderedLists.has(field) && items.every(isObject))
+        ? sortedByContent(items)
+        : items;
+    }
+    if (!isObject(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([name, inner]) => [this.text(name), this.value(inner, name)]),
+    );
+  }
+
+  text(text: string): string {
+    if (text.length < 5) return text;
+    let masked = text
+      .replace(times, maskTime)
+      .replace(/[a-z\d]{5,}/g, (word) => this.#words.get(word) ?? word);
+    for (const [pattern, placeholder] of randomTexts) masked = masked.replace(pattern, placeholder);
+    return masked;
+  }
+
+  /** Returns kubectl's output as objects if it is YAML or JSON, and else as lines. */
+  output(text: string): unknown {
+    if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
+      return this.value(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
+    // The widths of columns follow from random texts.
+    const lines = this.text(withoutAges(text))
+      .replace(/(?<=\S) {2,}/g, '  ')
+      .split('\n');
+    return withRandomRowsSorted(lines.map((line) => line.trimEnd()));
+  }
+}
+
+function hasRandomName(text: string): boolean {
+  return /\*{5}|<hash \d|<uid>/.test(text.replace(/kube-api-access-\*+|"<uid>"/g, ''));
+}
+
+/** Fixed times of a scenario lie far from today, and stay. */
+function maskTime(text: string): string {
+  const aheadMs = Date.parse(text) - Date.now();
+  if (aheadMs < -7 * dayMs || aheadMs > 370 * dayMs) return text;
+  return /T.*\.\d{6}Z/.test(text) ? '<microtime>' : '<time>';
+}
+
+/** `5m` can be an amount of CPU, so it only counts as an age in the column AGE. */
+function withoutAges(text: string): string {
+  let column = -1;
+  const lines = text.split('\n').map((line) => {
+    if (line.startsWith('NAME')) column = line.search(/\bAGE\b/);
+    return column < 0 ? line : line.slice(0, column) + line.slice(column).replace(/^\d\w+/, '<age>');
+  });
+  return lines.join('\n').replace(ages, '<age>');
+}
+
+/** Sorts neighbouring rows that kubectl has ordered by a random name, or by the time of an Event. */
+function withRandomRowsSorted(lines: readonly string[]): string[] {
+  const result: string[] = [];
+  const rows: string[] = [];
+  for (const line of lines) {
+    if (hasRandomName(line) || / {2}(Normal|Warning) {2}/.test(line)) rows.push(line);
+    else result.push(...rows.splice(0).sort(), line);
+  }
+  return [...result, ...rows.sort()];
+}

@@ -1,0 +1,52 @@
+import { deepEqual, isObject, type KubeObject } from '@kubelab/api';
+import { type Mask, sortedByContent } from './mask.js';
+
+/** The number of repetitions of a warning depends on time. */
+const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
+/** Warnings about a write that lost a race, and about a retry that the recorder has combined with others. */
+const passingWarning = /the object has been modified|^\(combined from similar events\)/;
+
+/** Returns masked objects by their titles. Objects with the same title are numbered by their content. */
+export function snapshotOf(
+  objects: readonly KubeObject[],
+  mask: Mask,
+  random: readonly string[],
+): Record<string, unknown> {
+  const groups = new Map<string, unknown[]>();
+  for (const object of objects) {
+    const { kind } = object;
+    const isWarning = kind === 'Event' && object.type === 'Warning';
+    if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
+    if (isWarning && passingWarning.test(String(object.message))) continue;
+    const paths = random
+      .filter((path) => path.startsWith(`${kind}.`))
+      .map((path) => path.slice(kind.length + 1));
+    const copy = structuredClone(object);
+    for (const path of isWarning ? [...paths, ...repetitions] : paths) remove(copy, path);
+    const masked = mask.value(copy);
+    const title = mask.text(titleOf(object));
+    const group = groups.get(title) ?? [];
+    if (!isWarning || !group.some((other) => deepEqual(other, masked))) groups.set(title, [...group, masked]);
+  }
+  const entries = [...groups].flatMap(([title, group]) =>
+    sortedByContent(group).map((value, index): [string, unknown] => [
+      index === 0 ? title : `${title} (${index + 1})`,
+      value,
+    ]),
+  );
+  return Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b)));
+}
+
+function titleOf({ kind, metadata, involvedObject, reason, message }: KubeObject): string {
+  if (kind !== 'Event' || !isObject(involvedObject)) return `${kind}/${metadata.name}`;
+  return `Event/${involvedObject.kind}/${involvedObject.name} ${reason}: ${message}`;
+}
+
+/** Names of fields may contain dots, as those of annotations do. */
+function remove(value: unknown, path: string): void {
+  if (Array.isArray(value)) for (const item of value) remove(item, path);
+  if (!isObject(value)) return;
+  delete value[path];
+  for (const [name, inner] of Object.entries(value))
+    if (path.startsWith(`${name}.`)) remove(inner, path.slice(name.length + 1));
+}

@@ -28,7 +28,8 @@ const ranks = [
   [/^sim$/, 6],
   [/^cli$/, 7],
   [/^tab$/, 8],
-  [/^(bench|conformance|e2e)$/, 9],
+  [/^e2e$/, 9],
+  [/^(bench|compare|conformance)$/, 10],
 ];
 
 /**
@@ -92,7 +93,7 @@ const sources = new Map();
 const places = ['packages', 'services'].flatMap((top) =>
   readdirSync(join(root, top)).map((name) => `${top}/${name}`),
 );
-for (const place of [...places, 'cli', 'sim', 'tab', 'bench', 'conformance', 'e2e']) {
+for (const place of [...places, 'cli', 'sim', 'tab', 'bench', 'compare', 'conformance', 'e2e']) {
   if (!existsSync(join(root, place, 'package.json'))) continue;
   checkPlace(place);
 }
@@ -140,7 +141,9 @@ function filesBelow(folder) {
 /** The docs name files and functions, so that readers find their way. The changelog may name earlier ones. */
 function checkDocs() {
   const folders = ['docs', 'examples', 'deploy', 'images', 'packages', 'services', 'cli', 'sim', 'bench'];
-  const files = [...folders, 'tab', 'conformance', 'e2e'].flatMap((folder) => filesBelow(join(root, folder)));
+  const files = [...folders, 'tab', 'compare', 'conformance', 'e2e'].flatMap((folder) =>
+    filesBelow(join(root, folder)),
+  );
   const pages = files.filter((path) => path.endsWith('.md'));
   for (const name of ['README.md', 'CONTRIBUTING.md', 'SECURITY.md']) pages.push(join(root, name));
   for (const page of pages) {
@@ -195,8 +198,7 @@ function headings(path) {
 
 /** Tests, benchmarks and the adapters that hold the real thing. */
 function mayReachOutside(place, name) {
-  if (place === 'packages/world' || place === 'bench' || place === 'conformance' || place === 'e2e')
-    return true;
+  if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(place)) return true;
   // The page's world is the browser's.
   if (name.startsWith('services/dashboard/page/')) return true;
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);

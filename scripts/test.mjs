@@ -70,7 +70,8 @@ function argumentsOrUsage() {
  *     // Own process: it measures memory.
  */
 function partOf(file) {
-  const [, part, path] = /^((?:packages|services)\/[^/]+|cli|sim|tab)\/dist\/test\/([^/]+)\.js$/.exec(file) ?? [];
+  const [, part, path] =
+    /^((?:packages|services)\/[^/]+|cli|sim|tab)\/dist\/test\/([^/]+)\.js$/.exec(file) ?? [];
   if (part === undefined || isLong(file)) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;
@@ -81,7 +82,7 @@ function testFiles() {
   const places = ['packages', 'services'].flatMap((top) =>
     readdirSync(join(root, top)).map((name) => join(top, name)),
   );
-  return [...places, 'cli', 'sim', 'tab', 'e2e', 'examples/operator'].flatMap((place) => {
+  return [...places, 'cli', 'sim', 'tab', 'compare', 'e2e', 'examples/operator'].flatMap((place) => {
     const folder = join(root, place, 'test');
     if (!existsSync(folder)) return [];
     return readdirSync(folder, { recursive: true })

@@ -10,6 +10,7 @@ const randomTexts: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN ([A-Z ]+)-----[^-]{100,}-----END [A-Z ]+-----\n?/g, '<$1>'],
   [/LS0tLS1CRUdJTi[\w+/=]{100,}/g, '<PEM in base64>'],
   [/eyJ[\w-]+\.[\w-]*\.[\w-]+|ZXlKaGJH[\w+/=]{100,}/g, '<token>'],
+  [/(?<=default-scheduler, default-scheduler-)\S+/g, '<host>'],
   [/X509SHA256=\w{64}/g, 'X509SHA256=<hash>'],
   [/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, '<uid>'],
   [/\b0xc[\da-f]{9}\b/g, '<pointer>'],

@@ -5,23 +5,29 @@ const similarMax = 10;
 const combinedPrefix = '(combined from similar events): ';
 /** Limit of each kind of record. The one that was unused for the longest time is dropped first. */
 const rememberedMax = 4_096;
-/** Rate limit per source and object: this many events at once, then one every five minutes. */
+/** Rate limit per source, object and type: this many events at once, then one every five minutes. */
 const burst = 25;
 const refillMs = 300_000;
 
 /** Identifies an event. */
 export interface EventIdentity {
-  /** The source and the object. */
+  /** The object and the type of the event. */
   readonly subject: string;
-  /** Type, reason and the field of the object. */
-  readonly what: string;
+  readonly reason: string;
+  readonly fieldPath?: string | undefined;
   readonly message: string;
+}
+
+interface KnownEvent {
+  readonly name: string;
+  readonly firstMs: number;
+  count: number;
 }
 
 export interface CorrelatedEvent {
   readonly message: string;
   /** The existing Event and its new count. If the count is 1, the Event must be created. */
-  readonly known: { name: string; count: number };
+  readonly known: KnownEvent;
   /** The subject has exceeded its rate limit, so the event is counted but not written. */
   readonly dropped: boolean;
 }
@@ -33,20 +39,23 @@ export interface CorrelatedEvent {
  */
 export class EventCorrelator {
   readonly #similar = new Recent<{ messages: Set<string>; atMs: number }>();
-  readonly #known = new Recent<{ name: string; count: number }>();
+  readonly #known = new Recent<KnownEvent>();
   readonly #allowance = new Recent<{ tokens: number; atMs: number }>();
 
   /** `newName` is called if the event is new. */
   correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
     const { message, key } = this.#combine(event, nowMs);
-    const known = this.#known.get(key) ?? { name: newName(), count: 0 };
+    const known = this.#known.get(key) ?? { name: newName(), firstMs: nowMs, count: 0 };
     known.count += 1;
     this.#known.put(key, known);
     return { message, known, dropped: !this.#allows(event.subject, nowMs) };
   }
 
-  #combine({ subject, what, message }: EventIdentity, nowMs: number): { message: string; key: string } {
-    const group = `${subject}\0${what}`;
+  #combine(
+    { subject, reason, fieldPath, message }: EventIdentity,
+    nowMs: number,
+  ): { message: string; key: string } {
+    const group = `${subject}\0${reason}`;
     const found = this.#similar.get(group);
     const record =
       found === undefined || nowMs - found.atMs > similarWindowMs
@@ -55,7 +64,7 @@ export class EventCorrelator {
     record.messages.add(message);
     record.atMs = nowMs;
     this.#similar.put(group, record);
-    if (record.messages.size < similarMax) return { message, key: `${group}\0${message}` };
+    if (record.messages.size < similarMax) return { message, key: `${group}\0${fieldPath}\0${message}` };
     const [oldest] = record.messages;
     if (oldest !== undefined) record.messages.delete(oldest);
     return { message: combinedPrefix + message, key: group };

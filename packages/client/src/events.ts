@@ -1,4 +1,4 @@
-import { ApiError, type Event, eventKind, type KubeObject, timestamp } from '@kubelab/api';
+import { ApiError, type Event, eventKind, type KubeObject, nameDetails, timestamp } from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Client, isNotFound, type KindClient } from './client.js';
@@ -101,8 +101,9 @@ export class EventRecorder {
     const { namespace = 'default', uid, name } = object.metadata;
     const nowMs = this.#world.clock.nowMs();
     const identity = {
-      subject: [object.apiVersion, object.kind, namespace, name, uid].join('\0'),
-      what: [input.type, input.reason, input.fieldPath].join('\0'),
+      subject: [object.apiVersion, object.kind, namespace, name, uid, input.type].join('\0'),
+      reason: input.reason,
+      fieldPath: input.fieldPath,
       message: input.message,
     };
     const { message, known, dropped } = this.#correlator.correlate(identity, nowMs, () =>
@@ -120,22 +121,25 @@ export class EventRecorder {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.
       }
     }
-    const metadata = { namespace, name: known.count > 1 ? this.#newName(name) : known.name };
-    known.name = metadata.name;
-    const event = this.#event(object, { ...input, message }, metadata, now);
-    await this.#events.create({ ...event, count: known.count }, options);
+    const event = this.#event(object, input, { namespace, name: known.name }, now);
+    // In client-go, a combined Event has only a source.
+    const combined =
+      message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
+    const repeated = known.count > 1 ? { count: known.count, firstTimestamp: timestamp(known.firstMs) } : {};
+    await this.#events.create({ ...event, ...combined, ...repeated }, options);
   }
 
   /**
    * Names contain the time in nanoseconds, as in client-go, so that lists of events are in the order of their
-   * creation.
+   * creation. An object with a name such as `system:node`, or a very long one, gets a random name.
    */
   #newName(of: string): string {
     const now = BigInt(Math.floor(this.#world.clock.nowMs())) * 1_000_000n;
     // A random part distinguishes recorders that write about the same object within a millisecond.
     const later = this.#lastNanos < now ? now : this.#lastNanos + 1n;
     this.#lastNanos = later + BigInt(this.#world.random.int(1_000));
-    return `${of}.${this.#lastNanos.toString(16)}`;
+    const name = `${of}.${this.#lastNanos.toString(16)}`;
+    return nameDetails('subdomain', name).length === 0 ? name : this.#world.random.uuid();
   }
 
   #event(

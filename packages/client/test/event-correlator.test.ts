@@ -8,7 +8,7 @@ const names = () => {
     return `event-${next}`;
   };
 };
-const event = (message: string, subject = 'web', what = 'Warning/Failed') => ({ subject, what, message });
+const event = (message: string, subject = 'web', reason = 'Failed') => ({ subject, reason, message });
 
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
@@ -17,7 +17,7 @@ t.test('a repeated event increases its count', async (t) => {
   t.same([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, name);
   t.same([second.known.count, second.known.name], [2, 'event-1']);
-  const other = correlator.correlate(event('no', 'web', 'Normal/Pulled'), 1_000, name);
+  const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, name);
   t.same([other.known.count, other.known.name], [1, 'event-2'], 'another reason is another event');
 });
 

@@ -50,6 +50,7 @@ t.test('similar events are combined in the API; a deleted one is written again',
   t.equal(stored.size, 10);
   const last = [...stored.values()].at(-1);
   t.match(last, { message: '(combined from similar events): try 11', count: 3 });
+  t.equal(last?.reportingComponent, '');
 
   stored.clear();
   record('try 12');

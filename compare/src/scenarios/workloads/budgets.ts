@@ -1,0 +1,98 @@
+import type { Scenario, Session } from '../../contract.js';
+import { budget, deployment, job, pod, statefulSet, template } from './manifests.js';
+import { condition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+
+const web = 'poddisruptionbudgets/web';
+
+async function evict(session: Session, name: string, deleteOptions: object = {}): Promise<void> {
+  await session.settle();
+  await session.request({
+    method: 'POST',
+    path: `/api/v1/namespaces/${session.namespace}/pods/${name}/eviction`,
+    body: { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, deleteOptions },
+  });
+}
+
+export const budgetScenarios: readonly Scenario[] = [
+  {
+    name: 'budget-eviction',
+    covers: ['disruption'],
+    run: async (session) => {
+      await session.create(pod('a'), pod('b'));
+      await session.settle();
+      await session.create(budget({ minAvailable: 1 }));
+      await reach(session, web, { disruptionsAllowed: 1 });
+      await session.kubelet.holdTermination(true);
+      await evict(session, 'a', { dryRun: ['All'] });
+      await session.snapshot('allowed');
+      await evict(session, 'a', { gracePeriodSeconds: 77 });
+      await evict(session, 'b');
+      await evict(session, 'absent');
+      await session.snapshot('used up');
+      await session.kubectl('get pdb');
+      await session.kubectl('describe pdb web');
+    },
+  },
+  {
+    name: 'budget-unhealthy',
+    covers: ['disruption'],
+    run: async (session) => {
+      await session.create(
+        pod('a', 'unready'),
+        pod('b', 'pending'),
+        pod('c', 'succeeded', { finalizers: ['example.com/keep'] }),
+      );
+      await session.settle();
+      await session.create(budget({ minAvailable: 1 }));
+      await session.kubelet.holdTermination(true);
+      for (const name of ['a', 'b', 'c']) await evict(session, name);
+      await setSpec(session, web, { unhealthyPodEvictionPolicy: 'AlwaysAllow' });
+      await evict(session, 'a', { preconditions: { uid: 'other' } });
+      await evict(session, 'a');
+      await session.snapshot('evicted');
+    },
+  },
+  {
+    name: 'budget-scale',
+    covers: ['disruption'],
+    run: async (session) => {
+      await session.create(deployment({ replicas: 2, template: template('unready') }), statefulSet());
+      await makeReady(session, 2);
+      await session.create(budget({ maxUnavailable: '34%' }));
+      await session.snapshot('two owners');
+      await setImage(session, 'deployments/web', 'pending');
+      await setSpec(session, web, { maxUnavailable: null, minAvailable: '50%' });
+      await session.snapshot('during a rollout');
+      await setSpec(session, web, { minAvailable: null });
+      await session.snapshot('without a limit');
+    },
+  },
+  {
+    name: 'budget-unmanaged',
+    covers: ['disruption'],
+    run: async (session) => {
+      await session.create(budget({ maxUnavailable: 1 }));
+      await session.snapshot('no pods');
+      await session.create(pod('a'));
+      await evict(session, 'a');
+      const matchExpressions = [{ key: 'app', operator: 'In', values: ['web', 'db'] }];
+      await session.create(
+        budget({ minAvailable: '10%', selector: { matchExpressions } }, { name: 'second' }),
+      );
+      await evict(session, 'a');
+      await session.snapshot('two budgets');
+    },
+  },
+  {
+    name: 'budget-no-scale',
+    covers: ['disruption'],
+    run: async (session) => {
+      await session.create(job());
+      await reach(session, 'jobs/web', { ready: 1 });
+      await session.create(budget({ maxUnavailable: 1 }));
+      await condition(session, web, 'SyncFailed');
+      await evict(session, await runningPod(session));
+      await session.snapshot('a Job has no scale');
+    },
+  },
+];

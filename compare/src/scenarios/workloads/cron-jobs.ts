@@ -1,0 +1,104 @@
+import type { Job } from '@kubelab/api';
+import type { Scenario, Session } from '../../contract.js';
+import { cronJob } from './manifests.js';
+import { condition, count, endPod, reach, setSpec } from './steps.js';
+
+const web = 'cronjobs/web';
+
+/** Makes the last first day of a month due, as if the controller had missed it. */
+async function makeDue(session: Session, month: number, sinceYear = 2020): Promise<void> {
+  await setSpec(session, web, { suspend: true, schedule: `0 0 1 ${month} *` });
+  await session.patch(`${web}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });
+  await setSpec(session, web, { suspend: false });
+}
+
+function jobsAreReady(session: Session): Promise<void> {
+  return session.until('the Jobs are ready', async () =>
+    (await session.list<Job>('jobs')).every(({ status }) => status?.ready === 1),
+  );
+}
+
+function lastJobEnds(session: Session): Promise<void> {
+  return reach(session, web, { active: 0 });
+}
+
+export const cronJobScenarios: readonly Scenario[] = [
+  {
+    name: 'cronjob-run',
+    covers: ['cronjob'],
+    run: async (session) => {
+      await session.create(cronJob({ timeZone: 'Asia/Kolkata' }));
+      await makeDue(session, 1);
+      await jobsAreReady(session);
+      await session.snapshot('active');
+      await endPod(session, 0);
+      await lastJobEnds(session);
+      await session.snapshot('complete');
+      await session.kubectl('get cronjobs -o wide');
+      await setSpec(session, web, { successfulJobsHistoryLimit: 0 });
+      await session.snapshot('without history');
+    },
+  },
+  {
+    name: 'cronjob-concurrency',
+    covers: ['cronjob'],
+    run: async (session) => {
+      await session.create(cronJob({ concurrencyPolicy: 'Forbid' }));
+      await makeDue(session, 1);
+      await jobsAreReady(session);
+      await makeDue(session, 2);
+      await session.snapshot('forbidden');
+      await setSpec(session, web, { concurrencyPolicy: 'Replace' });
+      await jobsAreReady(session);
+      await session.snapshot('replaced');
+      await setSpec(session, web, { concurrencyPolicy: 'Allow' });
+      await makeDue(session, 3);
+      await jobsAreReady(session);
+      await session.snapshot('allowed');
+    },
+  },
+  {
+    name: 'cronjob-lost-jobs',
+    covers: ['cronjob'],
+    run: async (session) => {
+      await session.create(cronJob({ failedJobsHistoryLimit: 0 }));
+      await makeDue(session, 1);
+      await endPod(session, 1);
+      await count(session, 'jobs', 0);
+      await session.snapshot('a failed Job is removed');
+      await makeDue(session, 2);
+      await jobsAreReady(session);
+      await session.kubectl('delete jobs --all');
+      await count(session, 'pods', 0);
+      await session.snapshot('an active Job is missing');
+    },
+  },
+  {
+    name: 'cronjob-manual',
+    covers: ['cronjob'],
+    run: async (session) => {
+      await session.create(cronJob());
+      await session.kubectl('create job manual --from=cronjob/web');
+      await jobsAreReady(session);
+      await session.snapshot('unexpected');
+      await endPod(session, 0);
+      await condition(session, 'jobs/manual', 'Complete');
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'cronjob-missed',
+    covers: ['cronjob'],
+    run: async (session) => {
+      await session.create(
+        cronJob({ startingDeadlineSeconds: 1 }),
+        cronJob({ schedule: '0 0 31 2 *' }, { name: 'never' }),
+      );
+      await makeDue(session, 1, 1900);
+      await session.snapshot('too late');
+      await setSpec(session, web, { startingDeadlineSeconds: null });
+      await jobsAreReady(session);
+      await session.snapshot('too many missed runs');
+    },
+  },
+];

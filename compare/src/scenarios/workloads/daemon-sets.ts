@@ -1,0 +1,127 @@
+import type { Scenario, Session } from '../../contract.js';
+import { daemonSet, labels, template } from './manifests.js';
+import { count, endPod, makeReady, reach, setImage } from './steps.js';
+
+const web = 'daemonsets/web';
+
+async function start(session: Session, spec: object = {}, nodes = 1): Promise<void> {
+  await session.create(daemonSet(spec));
+  await reach(session, web, { numberAvailable: nodes });
+}
+
+export const daemonSetScenarios: readonly Scenario[] = [
+  {
+    name: 'daemonset-create',
+    covers: ['daemonset'],
+    run: async (session) => {
+      const tolerations = [
+        {
+          key: 'node.kubernetes.io/not-ready',
+          operator: 'Exists',
+          effect: 'NoExecute',
+          tolerationSeconds: 9,
+        },
+      ];
+      const nodeSelectorTerms = [{ matchExpressions: [{ key: 'absent', operator: 'DoesNotExist' }] }];
+      const affinity = {
+        nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
+      };
+      await start(session, { template: template('web:1', { hostNetwork: true, tolerations, affinity }) });
+      await session.snapshot('ready');
+      await session.kubectl('get daemonsets,controllerrevisions -o wide');
+      await session.kubectl('describe daemonset web');
+    },
+  },
+  {
+    name: 'daemonset-update',
+    covers: ['daemonset'],
+    run: async (session) => {
+      await session.kubectl('apply -f -', JSON.stringify(daemonSet({ revisionHistoryLimit: 1 })));
+      await reach(session, web, { numberAvailable: 1 });
+      await session.kubelet.holdTermination(true);
+      await setImage(session, web, 'web:2');
+      await session.snapshot('the old pod terminates');
+      await session.kubelet.holdTermination(false);
+      await setImage(session, web, 'unready');
+      await session.snapshot('stuck');
+      await session.kubectl('rollout undo daemonset/web');
+      await reach(session, web, { numberAvailable: 1 });
+      await session.snapshot('undone');
+      await session.kubectl('rollout history daemonset/web');
+    },
+  },
+  {
+    name: 'daemonset-surge',
+    covers: ['daemonset'],
+    run: async (session) => {
+      await start(session, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } });
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('two pods');
+      await setImage(session, web, 'unready:3');
+      await session.snapshot('the new pod is replaced');
+      await makeReady(session);
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'daemonset-on-delete',
+    covers: ['daemonset'],
+    run: async (session) => {
+      await start(session, { updateStrategy: { type: 'OnDelete' } });
+      await setImage(session, web, 'web:2');
+      await session.snapshot('waiting');
+      await endPod(session, 1);
+      await reach(session, web, { updatedNumberScheduled: 1, numberAvailable: 1 });
+      await session.snapshot('a failed pod is replaced');
+      await endPod(session, 0);
+      await session.snapshot('a succeeded pod is replaced');
+    },
+  },
+  {
+    name: 'daemonset-adoption',
+    covers: ['daemonset'],
+    run: async (session) => {
+      await start(session);
+      await session.delete(web, { propagationPolicy: 'Orphan' });
+      await count(session, 'daemonsets', 0);
+      await start(session);
+      await session.snapshot('adopted without a rollout');
+      await session.kubectl('delete controllerrevisions --all --wait=false');
+      await session.snapshot('the revision is restored');
+    },
+  },
+  {
+    name: 'daemonset-nodes',
+    covers: ['daemonset'],
+    alone: true,
+    run: async (session) => {
+      const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', effect }] } });
+      await session.kubelet.addNode('a', { metadata: { labels } });
+      await session.kubelet.addNode('b');
+      await start(session, { template: template('web:1', { nodeSelector: labels }) });
+      await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
+      await reach(session, web, { numberAvailable: 2 });
+      await session.patch('nodes/a', taint('NoSchedule'));
+      await session.snapshot('misscheduled');
+      await session.patch('nodes/a', { metadata: { labels: { app: null } } });
+      await count(session, 'pods', 1);
+      await session.snapshot('removed');
+    },
+  },
+  {
+    name: 'daemonset-unavailable',
+    covers: ['daemonset'],
+    alone: true,
+    run: async (session) => {
+      for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
+      await start(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
+      await setImage(session, web, 'unready');
+      // The order of the nodes is random.
+      for (const step of [1, 2, 3]) {
+        session.record(`step ${step}`, (await session.get(web))?.status);
+        await makeReady(session);
+      }
+      await session.snapshot('complete');
+    },
+  },
+];

@@ -1,0 +1,267 @@
+import type { Scenario, Session } from '../../contract.js';
+import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
+import { condition, count, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+
+const web = 'deployments/web';
+const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
+  strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
+});
+
+async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
+  await session.create(deployment({ replicas, template: template('unready:1'), ...spec }));
+  await makeReady(session, replicas);
+  await reach(session, web, { availableReplicas: replicas });
+}
+
+export const deploymentScenarios: readonly Scenario[] = [
+  {
+    name: 'deployment-create',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(deployment({ replicas: 2, template: template('unready') }));
+      await reach(session, web, { replicas: 2 });
+      await session.snapshot('unready');
+      await makeReady(session, 2);
+      await session.snapshot('ready');
+      await session.kubectl('get deployments,replicasets -o wide');
+      await session.kubectl('describe deployment web');
+      await session.kubectl('rollout status deployment/web');
+    },
+  },
+  {
+    name: 'deployment-scale',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 1);
+      await session.kubectl('scale deployment web --replicas=3');
+      await session.snapshot('scaled up');
+      await makeReady(session, 2);
+      await session.snapshot('ready');
+      await setSpec(session, web, { replicas: 0 });
+      await session.snapshot('empty');
+      await setImage(session, web, 'web:2');
+      await session.snapshot('a new revision without pods');
+    },
+  },
+  {
+    name: 'deployment-rollout',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 3);
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('begun');
+      await makeReady(session);
+      await session.snapshot('one replaced');
+      await session.kubectl('rollout status deployment/web --watch=false');
+      await makeReady(session, 2);
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'deployment-no-surge',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 2, rolling(0, 1));
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('begun');
+      await makeReady(session, 2);
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'deployment-percentages',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 4, rolling('30%', '30%'));
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('begun');
+      await setSpec(session, web, rolling('100%', 0));
+      await session.snapshot('more surge');
+      await makeReady(session, 4);
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'deployment-rollover',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 2);
+      await setImage(session, web, 'pending');
+      await setImage(session, web, 'unready:3');
+      await session.snapshot('three sets');
+      await makeReady(session, 2);
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'deployment-recreate',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 2, { strategy: { type: 'Recreate' } });
+      await session.kubelet.holdTermination(true);
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('old pods terminate');
+      await session.kubelet.holdTermination(false);
+      await makeReady(session, 2);
+      await session.snapshot('complete');
+      await session.kubectl('rollout undo deployment/web');
+      await makeReady(session, 2);
+      await session.snapshot('undone');
+    },
+  },
+  {
+    name: 'deployment-pause',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 1);
+      await session.kubectl('rollout pause deployment/web');
+      await setImage(session, web, 'unready:2');
+      await session.snapshot('paused');
+      await setSpec(session, web, { replicas: 2 });
+      await makeReady(session);
+      await session.snapshot('scaled');
+      await session.kubectl('rollout resume deployment/web');
+      await session.snapshot('resumed');
+    },
+  },
+  {
+    name: 'deployment-born-paused',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(deployment({ paused: true, template: template('unready') }));
+      await session.snapshot('paused');
+      await setSpec(session, web, { paused: false });
+      await session.snapshot('resumed');
+      await setSpec(session, web, { paused: true });
+      await setSpec(session, web, { paused: false });
+      await session.snapshot('resumed without progress');
+    },
+  },
+  {
+    name: 'deployment-undo',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 1);
+      await session.kubectl('annotate deployment web kubernetes.io/change-cause=first');
+      await session.snapshot('annotated');
+      await setImage(session, web, 'unready:2');
+      await makeReady(session);
+      await session.kubectl('annotate deployment web kubernetes.io/change-cause=second');
+      await session.settle();
+      await session.kubectl('rollout undo deployment/web');
+      await session.snapshot('undoing');
+      await makeReady(session);
+      await session.kubectl('rollout history deployment/web');
+      await session.kubectl('rollout history deployment/web --revision=2');
+      await session.snapshot('undone');
+    },
+  },
+  {
+    name: 'deployment-proportional',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 5, rolling(2, 1));
+      await setImage(session, web, 'pending');
+      await session.snapshot('stuck');
+      await setSpec(session, web, { replicas: 8 });
+      await session.snapshot('scaled up');
+      await setSpec(session, web, { replicas: 3 });
+      await session.snapshot('scaled down');
+    },
+  },
+  {
+    name: 'deployment-deadline',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(deployment({ progressDeadlineSeconds: 3, template: template('unready') }));
+      await condition(session, web, 'ProgressDeadlineExceeded');
+      await session.snapshot('late');
+      await session.kubectl('rollout status deployment/web');
+      await setSpec(session, web, { paused: true });
+      await session.snapshot('paused');
+      await setSpec(session, web, { paused: false });
+      await makeReady(session);
+      await session.snapshot('complete');
+      await setSpec(session, web, { progressDeadlineSeconds: 2 ** 31 - 1 });
+      await session.snapshot('without a deadline');
+    },
+  },
+  {
+    name: 'deployment-history',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 0, { revisionHistoryLimit: 1 });
+      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, web, image);
+      await session.snapshot('one old set');
+      await setSpec(session, web, { paused: true, revisionHistoryLimit: 0 });
+      await session.snapshot('none');
+    },
+  },
+  {
+    name: 'deployment-min-ready',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 1);
+      await setSpec(session, web, { minReadySeconds: 500 });
+      await session.snapshot('ready, but not available');
+      await setSpec(session, web, { minReadySeconds: 2 });
+      await reach(session, web, { availableReplicas: 1 });
+      await session.snapshot('available');
+    },
+  },
+  {
+    name: 'deployment-no-account',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(deployment({ template: template('unready', { serviceAccountName: 'late' }) }));
+      await condition(session, web, 'ReplicaFailure');
+      await session.snapshot('refused');
+      await session.create(serviceAccount('late'));
+      await makeReady(session);
+      await session.snapshot('created');
+    },
+  },
+  {
+    name: 'deployment-adoption',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(replicaSet({}, { name: 'manual', labels }));
+      await reach(session, 'replicasets/manual', { availableReplicas: 1 });
+      await session.create(deployment());
+      await session.snapshot('adopted as the current set');
+      await session.create(
+        replicaSet({ replicas: 0, template: template('web:0') }, { name: 'older', labels }),
+      );
+      await session.snapshot('adopted as an old set');
+      await session.patch('replicasets/older', { metadata: { labels: null } });
+      await session.snapshot('released');
+    },
+  },
+  {
+    name: 'deployment-set-changed',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await start(session, 1);
+      const set = `replicasets/${(await session.list('replicasets'))[0]?.metadata.name}`;
+      await session.kubelet.setPod(await runningPod(session), 'unready');
+      await session.snapshot('a pod is unready');
+      await session.delete(set);
+      await makeReady(session);
+      await session.snapshot('the set was deleted');
+    },
+  },
+  {
+    name: 'deployment-long-name',
+    covers: ['deployment', 'replicaset'],
+    run: async (session) => {
+      await session.create(deployment({ replicas: 0 }, { name: 'w'.repeat(250) }));
+      await count(session, 'replicasets', 1);
+      await session.settle();
+      session.record('Events', (await session.list('events')).length);
+      session.record(
+        'prefix',
+        (await session.list('replicasets'))[0]?.metadata.name.startsWith('w'.repeat(242)),
+      );
+    },
+  },
+];

@@ -1,0 +1,130 @@
+import type { Scenario, Session } from '../../contract.js';
+import { configMap, deployment, template } from './manifests.js';
+import { count, makeReady, referenceTo } from './steps.js';
+
+const keep = { finalizers: ['example.com/keep'] };
+const blocking = { blockOwnerDeletion: true };
+const foreground = { propagationPolicy: 'Foreground' };
+
+async function ownedBy(session: Session, names: readonly string[], more: object = {}): Promise<object> {
+  return {
+    ownerReferences: await Promise.all(names.map((name) => referenceTo(session, `configmaps/${name}`, more))),
+  };
+}
+
+export const garbageScenarios: readonly Scenario[] = [
+  {
+    name: 'garbage-foreground',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(deployment({ template: template('unready') }));
+      await makeReady(session);
+      await session.kubelet.holdTermination(true);
+      await session.delete('deployments/web', foreground);
+      await session.snapshot('the owners wait');
+      await session.kubelet.holdTermination(false);
+      await count(session, 'deployments', 0);
+      await session.snapshot('gone');
+    },
+  },
+  {
+    name: 'garbage-orphan',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(deployment({ template: template('unready') }));
+      await makeReady(session);
+      await session.kubectl('delete deployment web --cascade=orphan');
+      await session.snapshot('orphaned');
+      await session.create(deployment({ template: template('unready') }));
+      await session.snapshot('adopted');
+      await session.kubectl('delete deployment web');
+      await count(session, 'pods', 0);
+      await session.snapshot('gone');
+    },
+  },
+  {
+    name: 'garbage-two-owners',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('a'), configMap('b'), configMap('c'));
+      await session.create(configMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocking)));
+      await session.settle();
+      await session.delete('configmaps/a');
+      await session.delete('configmaps/b', foreground);
+      await session.snapshot('one owner is left');
+      await session.delete('configmaps/c');
+      await session.snapshot('gone');
+    },
+  },
+  {
+    name: 'garbage-blocking',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('owner'));
+      await session.create(
+        configMap('blocks', { ...keep, ...(await ownedBy(session, ['owner'], blocking)) }),
+      );
+      await session.create(configMap('free', { ...keep, ...(await ownedBy(session, ['owner'])) }));
+      await session.settle();
+      await session.delete('configmaps/owner', foreground);
+      await session.snapshot('blocked');
+      await session.patch('configmaps/blocks', { metadata: await ownedBy(session, ['owner']) });
+      await session.snapshot('unblocked');
+    },
+  },
+  {
+    name: 'garbage-own-policy',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('top'));
+      for (const [name, finalizer] of [
+        ['keeps', 'orphan'],
+        ['waits', 'foregroundDeletion'],
+      ] as const) {
+        await session.create(
+          configMap(name, { finalizers: [finalizer], ...(await ownedBy(session, ['top'])) }),
+        );
+        await session.create(
+          configMap(`below-${name}`, { ...keep, ...(await ownedBy(session, [name], blocking)) }),
+        );
+      }
+      await session.settle();
+      await session.delete('configmaps/top');
+      await session.snapshot('finalizers select the policy');
+    },
+  },
+  {
+    name: 'garbage-odd-owners',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('a'));
+      await session.create(configMap('wrong-uid', await ownedBy(session, ['a'], { uid: 'other' })));
+      await session.create(configMap('wrong-name', await ownedBy(session, ['a'], { name: 'other' })));
+      await session.create(
+        configMap('unknown-kind', await ownedBy(session, ['a'], { uid: 'thing', kind: 'Thing' })),
+      );
+      await session.create(configMap('b', await ownedBy(session, ['a'], blocking)));
+      await session.patch('configmaps/a', { metadata: await ownedBy(session, ['b'], blocking) });
+      await session.snapshot('a circle stays');
+      await session.delete('configmaps/a', foreground);
+      await session.snapshot('and can be deleted');
+    },
+  },
+  {
+    name: 'garbage-cluster-wide',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('a'));
+      const metadata = { name: `role:${session.namespace}`, ...(await ownedBy(session, ['a'])) };
+      await session.create({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata });
+      await session.create(
+        configMap('b', { ownerReferences: [await referenceTo(session, `clusterroles/${metadata.name}`)] }),
+      );
+      await session.settle();
+      await session.delete('configmaps/a');
+      await session.snapshot('an owner in a namespace is invalid');
+      await session.delete(`clusterroles/${metadata.name}`);
+      await session.snapshot('gone');
+    },
+  },
+];

@@ -1,0 +1,268 @@
+import type { Scenario, Session } from '../../contract.js';
+import { job, jobTemplate, labels, pod } from './manifests.js';
+import { condition, count, endPod, reach, runningPod, setSpec } from './steps.js';
+
+const web = 'jobs/web';
+const indexed = (pods: number) => ({ completionMode: 'Indexed', completions: pods, parallelism: pods });
+const onExit = (code: number, action: string) => ({
+  action,
+  onExitCodes: { operator: 'In', values: [code] },
+});
+
+async function start(session: Session, ready: number, spec: object = {}): Promise<void> {
+  await session.create(job(spec));
+  await reach(session, web, { ready });
+}
+
+export const jobScenarios: readonly Scenario[] = [
+  {
+    name: 'job-completions',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 2, { completions: 3, parallelism: 2 });
+      await session.snapshot('running');
+      await endPod(session, 0);
+      await reach(session, web, { succeeded: 1, ready: 2 });
+      await session.snapshot('one done');
+      await endPod(session, 0);
+      await endPod(session, 0);
+      await condition(session, web, 'Complete');
+      await session.snapshot('complete');
+      await session.kubectl('get jobs -o wide');
+    },
+  },
+  {
+    name: 'job-work-queue',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 2, { parallelism: 2 });
+      await endPod(session, 0);
+      await reach(session, web, { succeeded: 1 });
+      await setSpec(session, web, { parallelism: 0 });
+      await session.snapshot('the other pod runs on');
+      await endPod(session, 1);
+      await condition(session, web, 'Complete');
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'job-backoff',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1, { backoffLimit: 1 });
+      await endPod(session, 1);
+      await reach(session, web, { failed: 1 });
+      await session.snapshot('waiting');
+      await endPod(session, 1);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-restarts',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1, {
+        backoffLimit: 2,
+        template: jobTemplate('web:1', { restartPolicy: 'OnFailure' }),
+      });
+      await session.kubelet.holdTermination(true);
+      await session.kubelet.setPod(await runningPod(session), 'unready', { restarts: 2 });
+      await reach(session, web, { failed: 1, terminating: 1 });
+      await session.snapshot('failing');
+      await session.kubelet.holdTermination(false);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-deadline',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 2, { parallelism: 2, podReplacementPolicy: 'Failed' });
+      await session.kubelet.holdTermination(true);
+      await setSpec(session, web, { activeDeadlineSeconds: 1 });
+      await condition(session, web, 'FailureTarget');
+      await session.snapshot('failing');
+      await session.kubelet.holdTermination(false);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-indexed',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 4, indexed(4));
+      await endPod(session, 0, 0);
+      await endPod(session, 0, 3);
+      await reach(session, web, { succeeded: 2 });
+      await session.snapshot('two done');
+      await setSpec(session, web, indexed(2));
+      await reach(session, web, { active: 1, terminating: 0 });
+      await session.snapshot('shrunk');
+      await endPod(session, 0, 1);
+      await condition(session, web, 'Complete');
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'job-per-index',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 2, {
+        ...indexed(2),
+        backoffLimitPerIndex: 1,
+        podFailurePolicy: { rules: [onExit(7, 'Ignore')] },
+      });
+      await endPod(session, 1, 0);
+      await endPod(session, 7, 1);
+      await reach(session, web, { ready: 0 });
+      await session.snapshot('failed pods keep their finalizers');
+      await reach(session, web, { ready: 2, failed: 1 });
+      await session.snapshot('replaced');
+      await endPod(session, 1, 0);
+      await endPod(session, 0, 1);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-failed-indexes',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 3, {
+        ...indexed(3),
+        backoffLimitPerIndex: 5,
+        maxFailedIndexes: 1,
+        podFailurePolicy: { rules: [onExit(3, 'FailIndex')] },
+      });
+      await endPod(session, 3, 1);
+      await reach(session, web, { failed: 1 });
+      await session.snapshot('one index has failed');
+      await endPod(session, 3, 2);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-failure-policy',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1, {
+        backoffLimit: 0,
+        podFailurePolicy: { rules: [onExit(7, 'Ignore'), onExit(42, 'FailJob')] },
+      });
+      await endPod(session, 7);
+      await reach(session, web, { ready: 0 });
+      await session.snapshot('an ignored failure delays the next pod');
+      await endPod(session, 42);
+      await condition(session, web, 'Failed');
+      await session.snapshot('failed');
+    },
+  },
+  {
+    name: 'job-success-policy',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 3, {
+        ...indexed(3),
+        successPolicy: { rules: [{ succeededCount: 2 }, { succeededIndexes: '1' }] },
+      });
+      await session.kubelet.holdTermination(true);
+      await endPod(session, 0, 1);
+      await condition(session, web, 'SuccessCriteriaMet');
+      await session.snapshot('the others terminate');
+      await session.kubelet.holdTermination(false);
+      await condition(session, web, 'Complete');
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'job-suspend',
+    covers: ['job'],
+    run: async (session) => {
+      await session.create(job({ suspend: true, parallelism: 2 }));
+      await condition(session, web, 'Suspended');
+      await session.snapshot('born suspended');
+      await session.kubectl('describe job web');
+      await setSpec(session, web, { suspend: false });
+      await reach(session, web, { ready: 2 });
+      await session.snapshot('resumed');
+      await setSpec(session, web, { suspend: true });
+      await reach(session, web, { active: 0, terminating: 0 });
+      await session.snapshot('suspended');
+    },
+  },
+  {
+    name: 'job-pod-deleted',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1);
+      await session.kubelet.holdTermination(true);
+      await session.delete(`pods/${await runningPod(session)}`);
+      await reach(session, web, { terminating: 1, failed: 1 });
+      await session.snapshot('counted as failed');
+      await reach(session, web, { ready: 1 });
+      await session.snapshot('replaced while it terminates');
+    },
+  },
+  {
+    name: 'job-replace-failed',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1, { podReplacementPolicy: 'Failed' });
+      await session.kubelet.holdTermination(true);
+      const name = await runningPod(session);
+      await session.delete(`pods/${name}`);
+      await reach(session, web, { terminating: 1 });
+      await session.snapshot('not counted yet');
+      await session.kubelet.setPod(name, 'succeeded');
+      await condition(session, web, 'Complete');
+      await session.snapshot('it has succeeded after all');
+    },
+  },
+  {
+    name: 'job-finalizers',
+    covers: ['job'],
+    run: async (session) => {
+      await session.create(pod('stray'));
+      await start(session, 1, { manualSelector: true, selector: { matchLabels: labels } });
+      await session.snapshot('an adopted pod is tracked');
+      await session.patch('pods/stray', { metadata: { labels: null } });
+      await count(session, 'pods', 2);
+      await reach(session, web, { ready: 1 });
+      await session.delete(web);
+      await count(session, 'jobs', 0);
+      await session.snapshot('released pods and orphans are not');
+    },
+  },
+  {
+    name: 'job-without-pods',
+    covers: ['job'],
+    run: async (session) => {
+      await session.create(job({ completions: 0 }), job({ parallelism: 0 }, { name: 'idle' }));
+      await session.create(job({ managedBy: 'example.com/other' }, { name: 'foreign' }));
+      await session.create(
+        job({ template: jobTemplate('web:1', { serviceAccountName: 'none' }) }, { name: 'refused' }),
+      );
+      await condition(session, web, 'Complete');
+      await session.snapshot('no pods');
+    },
+  },
+  {
+    name: 'job-ttl',
+    covers: ['ttl-after-finished'],
+    run: async (session) => {
+      await start(session, 1, { ttlSecondsAfterFinished: 500 });
+      await endPod(session, 0);
+      await condition(session, web, 'Complete');
+      await session.patch(web, {
+        metadata: { finalizers: ['example.com/keep'] },
+        spec: { ttlSecondsAfterFinished: 1 },
+      });
+      await count(session, 'pods', 0);
+      await session.snapshot('expired');
+    },
+  },
+];

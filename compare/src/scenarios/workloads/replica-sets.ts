@@ -1,0 +1,100 @@
+import type { Scenario } from '../../contract.js';
+import { pod, replicaSet, replicationController, template } from './manifests.js';
+import { condition, count, endPod, reach, runningPod, setSpec } from './steps.js';
+
+const web = 'replicasets/web';
+
+export const replicaSetScenarios: readonly Scenario[] = [
+  {
+    name: 'replicaset-replace',
+    covers: ['replicaset'],
+    run: async (session) => {
+      await session.create(replicaSet());
+      await endPod(session, 1);
+      await count(session, 'pods', 2);
+      await session.snapshot('a failed pod stays');
+      await session.kubelet.holdTermination(true);
+      await session.delete(`pods/${await runningPod(session)}`);
+      await session.snapshot('a terminating pod is replaced');
+      await session.kubectl('describe replicaset web');
+    },
+  },
+  {
+    name: 'replicaset-adoption',
+    covers: ['replicaset'],
+    run: async (session) => {
+      await session.create(pod('stray'), pod('ended', 'succeeded'));
+      await session.settle();
+      await session.create(
+        replicaSet({ template: { ...template(), metadata: { labels: { ...labels, tier: 'a' } } } }),
+      );
+      await session.snapshot('adopted');
+      await session.patch('pods/stray', { metadata: { labels: { app: 'debug' } } });
+      await session.snapshot('released');
+      await endPod(session, 0);
+      await session.snapshot('ended');
+    },
+  },
+  {
+    name: 'replicaset-deletion-order',
+    covers: ['replicaset'],
+    run: async (session) => {
+      const cost = (value: string) => ({
+        annotations: { 'controller.kubernetes.io/pod-deletion-cost': value },
+      });
+      await session.create(pod('dear', 'web:1', cost('5')), pod('cheap', 'web:1', cost('-5')), pod('plain'));
+      await session.create(
+        pod('waiting', 'pending', cost('9')),
+        pod('unready', 'unready'),
+        pod('crashing', 'unready'),
+      );
+      await session.settle();
+      await session.kubelet.setPod('crashing', 'unready', { restarts: 3 });
+      await session.create(replicaSet({ replicas: 6 }));
+      for (const replicas of [5, 4, 3, 2, 1]) {
+        await setSpec(session, web, { replicas });
+        await count(session, 'pods', replicas);
+        session.record(
+          `${replicas} left`,
+          (await session.list('pods')).map(({ metadata }) => metadata.name),
+        );
+      }
+      await session.snapshot('one left');
+    },
+  },
+  {
+    name: 'replicaset-many-events',
+    covers: ['replicaset'],
+    run: async (session) => {
+      await session.create(
+        replicaSet({ replicas: 28, template: template('web:1', { schedulerName: 'none' }) }),
+      );
+      await reach(session, web, { replicas: 28 });
+      await session.snapshot('combined and limited');
+      await setSpec(session, web, {
+        replicas: 29,
+        template: template('web:1', { serviceAccountName: 'none' }),
+      });
+      await condition(session, web, 'ReplicaFailure');
+      await session.snapshot('a warning after the limit');
+    },
+  },
+  {
+    name: 'rc-life',
+    covers: ['replicationcontroller'],
+    run: async (session) => {
+      await session.create(replicationController({ replicas: 2 }));
+      await reach(session, 'replicationcontrollers/web', { availableReplicas: 2 });
+      await session.snapshot('ready');
+      await session.kubectl('get rc -o wide');
+      await session.kubectl('scale rc web --replicas=3');
+      await session.snapshot('scaled');
+      await session.delete('replicationcontrollers/web');
+      await count(session, 'replicationcontrollers', 0);
+      await session.snapshot('the pods are orphans');
+      await session.create(replicationController({ replicas: 0 }));
+      await count(session, 'pods', 0);
+      await session.snapshot('adopted and deleted');
+    },
+  },
+];

@@ -1,0 +1,191 @@
+import type { Scenario, Session } from '../../contract.js';
+import { pod, serviceAccount, statefulSet, template } from './manifests.js';
+import { count, makeReady, reach, setImage, setSpec } from './steps.js';
+
+const web = 'statefulsets/web';
+const parallel = { podManagementPolicy: 'Parallel' };
+/** The pods name their node, so that they run although their claims have no volumes. */
+const withClaims = {
+  template: template('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
+  volumeClaimTemplates: [
+    {
+      metadata: { name: 'data', labels: { tier: 'a' } },
+      spec: {
+        storageClassName: '',
+        accessModes: ['ReadWriteOnce'],
+        resources: { requests: { storage: '1Gi' } },
+      },
+    },
+  ],
+};
+
+async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
+  await session.create(statefulSet({ replicas, ...spec }));
+  await reach(session, web, { availableReplicas: replicas });
+}
+
+export const statefulSetScenarios: readonly Scenario[] = [
+  {
+    name: 'statefulset-order',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await session.create(statefulSet({ replicas: 3, template: template('unready') }));
+      await session.snapshot('the first pod');
+      await makeReady(session, 3);
+      await session.snapshot('ready');
+      await session.kubectl('describe statefulset web');
+      await session.kubelet.setPod('web-0', 'unready');
+      await session.settle();
+      await setSpec(session, web, { replicas: 1 });
+      await session.snapshot('an unready pod stops the scaling');
+      await session.kubelet.holdTermination(true);
+      await makeReady(session);
+      await session.snapshot('the last pod terminates');
+    },
+  },
+  {
+    name: 'statefulset-parallel',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 3, { ...parallel, ordinals: { start: 5 } });
+      await setSpec(session, web, { ordinals: { start: 6 } });
+      await session.snapshot('shifted');
+      await setImage(session, web, 'unready');
+      await session.snapshot('updates are still ordered');
+      await setImage(session, web, 'web:3');
+      await reach(session, web, { updatedReplicas: 3, readyReplicas: 3 });
+      await session.snapshot('repaired');
+    },
+  },
+  {
+    name: 'statefulset-partition',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 3, { updateStrategy: { rollingUpdate: { partition: 2 } } });
+      await setImage(session, web, 'web:2');
+      await session.delete('pods/web-0');
+      await session.snapshot('a canary');
+      await session.kubectl('rollout status statefulset/web');
+      await setSpec(session, web, { updateStrategy: { rollingUpdate: { partition: 0 } } });
+      await reach(session, web, { currentReplicas: 3 });
+      await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'statefulset-stuck',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 2, { updateStrategy: { type: 'RollingUpdate' } });
+      await setImage(session, web, 'unready');
+      await session.snapshot('stuck');
+      await session.kubectl('rollout undo statefulset/web');
+      await session.snapshot('an undo does not replace the pod');
+      await session.delete('pods/web-1');
+      await reach(session, web, { readyReplicas: 2 });
+      await session.snapshot('repaired');
+      await session.kubectl('rollout history statefulset/web');
+    },
+  },
+  {
+    name: 'statefulset-on-delete',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 1, { updateStrategy: { type: 'OnDelete' } });
+      await setImage(session, web, 'web:2');
+      await session.snapshot('waiting');
+      await session.delete('pods/web-0');
+      await reach(session, web, { updatedReplicas: 1, readyReplicas: 1 });
+      await session.snapshot('replaced');
+    },
+  },
+  {
+    name: 'statefulset-history',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await session.kubectl(
+        'apply -f -',
+        JSON.stringify(statefulSet({ replicas: 0, revisionHistoryLimit: 1 })),
+      );
+      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, web, image);
+      await session.snapshot('two revisions');
+      await session.kubectl('rollout history statefulset/web --revision=3');
+    },
+  },
+  {
+    name: 'statefulset-pod-changed',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 2);
+      await session.kubelet.setPod('web-0', 'failed');
+      await session.snapshot('a failed pod is replaced');
+      await session.patch('pods/web-1', {
+        metadata: { labels: { 'statefulset.kubernetes.io/pod-name': null } },
+      });
+      await session.snapshot('its label is restored');
+    },
+  },
+  {
+    name: 'statefulset-adoption',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 2);
+      await session.delete(web, { propagationPolicy: 'Orphan' });
+      await count(session, 'statefulsets', 0);
+      await session.create(pod('stranger'));
+      await session.snapshot('orphans');
+      await start(session, 2);
+      await session.snapshot('adopted without a rollout');
+      await session.kubelet.holdTermination(true);
+      await session.delete(web, { propagationPolicy: 'Foreground' });
+      await count(session, 'controllerrevisions', 1);
+      await reach(session, web, { replicas: 2, updatedReplicas: 0 });
+    },
+  },
+  {
+    name: 'statefulset-claims',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 2, withClaims);
+      await setSpec(session, web, { replicas: 1 });
+      await session.snapshot('retained');
+      await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+      await session.snapshot('owned by the set');
+      await session.delete(web);
+      await count(session, 'persistentvolumeclaims', 1);
+      await session.snapshot('deleted');
+    },
+  },
+  {
+    name: 'statefulset-claims-scaled',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await start(session, 2, {
+        ...withClaims,
+        persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
+      });
+      await session.kubelet.holdTermination(true);
+      await setSpec(session, web, { replicas: 1 });
+      await session.snapshot('owned by the pod');
+      await session.kubelet.holdTermination(false);
+      await count(session, 'persistentvolumeclaims', 1);
+      await session.snapshot('deleted');
+    },
+  },
+  {
+    name: 'statefulset-refused',
+    covers: ['statefulset'],
+    run: async (session) => {
+      await session.create(
+        statefulSet({
+          replicas: 2,
+          minReadySeconds: 500,
+          template: template('web:1', { serviceAccountName: 'late' }),
+        }),
+      );
+      await session.snapshot('refused');
+      await session.create(serviceAccount('late'));
+      await reach(session, web, { readyReplicas: 1 });
+      await session.snapshot('not available yet');
+    },
+  },
+];

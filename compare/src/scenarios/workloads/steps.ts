@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isObject, type Job, type OwnerReference, type Pod } from '@kubelab/api';
+import type { PodState, Session } from '../../contract.js';
+
+/** Waits until the controller has seen the spec, and the status has these values. An absent one is 0. */
+export async function reach(
+  session: Session,
+  target: string,
+  wanted: Readonly<Record<string, number | string>>,
+): Promise<void> {
+  await session.until(`${target} has ${JSON.stringify(wanted)}`, async () => {
+    const { metadata, status } = (await session.get(target)) ?? {};
+    if (!isObject(status) || (status.observedGeneration ?? metadata?.generation) !== metadata?.generation)
+      return false;
+    return Object.entries(wanted).every(([field, value]) => (status[field] ?? 0) === value);
+  });
+  await session.settle();
+}
+
+/** Waits for a condition with this type or reason. */
+export function condition(session: Session, target: string, name: string): Promise<void> {
+  return session.until(`${target} is ${name}`, async () =>
+    (await session.get<Job>(target))?.status?.conditions?.some(
+      ({ type, reason }) => type === name || reason === name,
+    ),
+  );
+}
+
+export function count(session: Session, resource: string, wanted: number): Promise<void> {
+  return session.until(`${wanted} ${resource}`, async () => (await session.list(resource)).length === wanted);
+}
+
+export async function setSpec(session: Session, target: string, spec: object): Promise<void> {
+  await session.patch(target, { spec });
+  await session.settle();
+}
+
+export async function setImage(session: Session, target: string, image: string): Promise<void> {
+  // Controllers order revisions by their creation times, which are whole seconds.
+  await sleep(1_000);
+  await session.patch(
+    target,
+    { spec: { template: { spec: { containers: [{ name: 'main', image }] } } } },
+    'strategic',
+  );
+  await session.settle();
+}
+
+async function runningPods(session: Session, selector?: string): Promise<Pod[]> {
+  const pods = await session.list<Pod>('pods', selector);
+  return pods.filter(
+    ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === 'Running',
+  );
+}
+
+/** Waits for a running pod, and returns the name of the oldest. */
+export async function runningPod(session: Session, selector?: string): Promise<string> {
+  await session.until('a pod runs', async () => (await runningPods(session, selector)).length > 0);
+  return (await runningPods(session, selector))[0]?.metadata.name ?? 'none';
+}
+
+export async function endPod(session: Session, exitCode: number, index?: number): Promise<void> {
+  const selector = index === undefined ? undefined : `batch.kubernetes.io/job-completion-index=${index}`;
+  const state: PodState = exitCode === 0 ? 'succeeded' : 'failed';
+  await session.kubelet.setPod(await runningPod(session, selector), state, { exitCode });
+}
+
+/** Makes unready pods ready, one at a time, so that a rollout has the same steps in every run. */
+export async function makeReady(session: Session, pods = 1): Promise<void> {
+  const unready = async () =>
+    (await runningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
+  for (let done = 0; done < pods; done += 1) {
+    await session.until('a pod is unready', unready);
+    await session.settle();
+    await session.kubelet.setPod((await unready())?.metadata.name ?? 'none', 'ready');
+  }
+  await session.settle();
+}
+
+export async function referenceTo(
+  session: Session,
+  target: string,
+  more: object = {},
+): Promise<OwnerReference> {
+  const { apiVersion = '', kind = '', metadata } = (await session.get(target)) ?? {};
+  return { apiVersion, kind, name: metadata?.name ?? '', uid: metadata?.uid ?? '', ...more };
+}

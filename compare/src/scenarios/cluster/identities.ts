@@ -1,0 +1,151 @@
+import type { CertificateSigningRequest, Secret } from '@kubelab/api';
+import type { Scenario } from '../../contract.js';
+import { manifest, withLabel } from './objects.js';
+
+/** O=system:nodes, CN=system:node:new */
+const nodeRequest = `-----BEGIN CERTIFICATE REQUEST-----
+MIHsMIGTAgEAMDExFTATBgNVBAoMDHN5c3RlbTpub2RlczEYMBYGA1UEAwwPc3lz
+dGVtOm5vZGU6bmV3MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE3EO/h3xsRiJw
+rA8+PvPfop+e2LNRtYx7Ui7Ydo3twdSZP5u2lPZOaibV11X6054MF/16rJ6cMeTU
+U0v0JddD86AAMAoGCCqGSM49BAMCA0gAMEUCIQCNVh0jC7QUoYSZBlZ7yQt5D3rs
+9h09G8PKjYIt4VZwDAIgK53hYfOsl9rlVQEGHUJDkqTxZRvFybv8B+NcCw9Ot3U=
+-----END CERTIFICATE REQUEST-----
+`;
+/** CN=alice */
+const userRequest = `-----BEGIN CERTIFICATE REQUEST-----
+MIHKMHICAQAwEDEOMAwGA1UEAwwFYWxpY2UwWTATBgcqhkjOPQIBBggqhkjOPQMB
+BwNCAATX7yqDhkk9vCXrkJ4jnWGWPR+VWA+FHnJ7S6evSaBX2YaTbAmk0WmzekY4
+vuWzLMDVIAgfAZZVgKvXZ8azaG1XoAAwCgYIKoZIzj0EAwIDSAAwRQIgX+rmrRB1
+CEeR7zcXIDP4HvKup4xWYd68lFZq9HWU15wCIQCZkoGFFjpTpQZJkwNUI87AX+Ug
+iq62OxbTGz1HMilghw==
+-----END CERTIFICATE REQUEST-----
+`;
+
+const role = (identity: { name: string; labels?: object }, fields: object) =>
+  manifest('rbac.authorization.k8s.io/v1', 'ClusterRole', identity, fields);
+const reading = (...resources: string[]) => ({
+  rules: resources.map((resource) => ({ apiGroups: [''], resources: [resource], verbs: ['get'] })),
+});
+
+export const identityScenarios: readonly Scenario[] = [
+  {
+    name: 'token-secrets',
+    covers: ['serviceaccount-token'],
+    async run(session) {
+      const tokenOf = (name: string) =>
+        manifest(
+          'v1',
+          'Secret',
+          { name, annotations: { 'kubernetes.io/service-account.name': name } },
+          { type: 'kubernetes.io/service-account-token' },
+        );
+      await session.create(
+        ...['robot', 'listed'].map((name) => manifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
+        ...['robot', 'listed', 'nobody'].map(tokenOf),
+      );
+      await session.snapshot('filled', { random: ['Secret.data'] });
+      session.record('keys', Object.keys((await session.get<Secret>('secrets/robot'))?.data ?? {}).sort());
+      await session.delete('serviceaccounts/robot');
+      await session.delete('secrets/listed');
+      await session.snapshot('removed');
+    },
+  },
+  {
+    name: 'role-aggregation',
+    covers: ['clusterrole-aggregation'],
+    async run(session) {
+      const name = session.namespace;
+      const part = (suffix: string, label: string, ...resources: string[]) =>
+        role({ name: `${name}-${suffix}`, labels: { [name]: label } }, reading(...resources));
+      await session.create(
+        part('a', 'second', 'secrets', 'pods'),
+        part('b', 'first', 'pods', 'services'),
+        role(
+          { name },
+          {
+            ...reading('nodes'),
+            aggregationRule: { clusterRoleSelectors: [withLabel(name, 'first'), withLabel(name, 'second')] },
+          },
+        ),
+      );
+      await session.snapshot('joined');
+      await session.delete(`clusterroles/${name}-b`);
+      await session.snapshot('one part');
+      await session.delete(`clusterroles/${name}-a`);
+      await session.snapshot('no part');
+    },
+  },
+  {
+    name: 'certificate-requests',
+    covers: ['csrapproving', 'csrsigning', 'csrcleaner'],
+    async run(session) {
+      const client = ['digital signature', 'client auth'];
+      const server = ['digital signature', 'server auth'];
+      const rows = [
+        ['user', userRequest, 'kube-apiserver-client', ['client auth'], 'approve'],
+        ['denied', userRequest, 'kube-apiserver-client', client, 'deny'],
+        ['server', userRequest, 'kube-apiserver-client', server, 'approve'],
+        ['no-auth', userRequest, 'kube-apiserver-client', ['digital signature'], 'approve'],
+        ['node', nodeRequest, 'kube-apiserver-client-kubelet', client, undefined],
+        ['no-node', userRequest, 'kube-apiserver-client-kubelet', server, 'approve'],
+        ['usages', nodeRequest, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
+        ['nameless', nodeRequest, 'kubelet-serving', server, 'approve'],
+      ] as const;
+      for (const [suffix, pem, signer, usages, decision] of rows) {
+        const name = `${session.namespace}-${suffix}`;
+        const spec = { request: btoa(pem), signerName: `kubernetes.io/${signer}`, usages };
+        await session.create(manifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }));
+        if (decision !== undefined) await session.kubectl(['certificate', decision, name]);
+      }
+      for (const suffix of ['user', 'node'])
+        await session.until(
+          'a certificate',
+          async () =>
+            (
+              await session.get<CertificateSigningRequest>(
+                `certificatesigningrequests/${session.namespace}-${suffix}`,
+              )
+            )?.status?.certificate,
+        );
+      await session.snapshot('decided', {
+        random: ['CertificateSigningRequest.status.certificate', 'CertificateSigningRequest.spec.extra'],
+      });
+    },
+  },
+  {
+    name: 'bootstrap-tokens',
+    covers: ['bootstrap-signer', 'token-cleaner'],
+    alone: true,
+    async run(session) {
+      const maps = '/api/v1/namespaces/kube-public/configmaps';
+      const secrets = '/api/v1/namespaces/kube-system/secrets';
+      await session.request({
+        method: 'POST',
+        path: maps,
+        body: manifest('v1', 'ConfigMap', 'cluster-info', { data: { kubeconfig: 'kind: Config' } }),
+      });
+      const expirations = { future: '2999-01-01T00:00:00Z', passed: '2001-01-01T00:00:00Z', broken: 'soon' };
+      for (const [id, expiration] of Object.entries(expirations)) {
+        const stringData = {
+          'token-id': id,
+          'token-secret': '0123456789abcdef',
+          'usage-bootstrap-signing': 'true',
+          expiration,
+        };
+        await session.request({
+          method: 'POST',
+          path: secrets,
+          body: manifest('v1', 'Secret', `bootstrap-token-${id}`, {
+            type: 'bootstrap.kubernetes.io/token',
+            stringData,
+          }),
+        });
+      }
+      await session.settle();
+      await session.kubectl('get secrets -n kube-system --field-selector type=bootstrap.kubernetes.io/token');
+      await session.request({ path: `${maps}/cluster-info` });
+      for (const path of [`${secrets}/bootstrap-token-future`, `${maps}/cluster-info`])
+        await session.request({ method: 'DELETE', path });
+    },
+  },
+];

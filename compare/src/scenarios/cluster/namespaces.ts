@@ -1,0 +1,204 @@
+import type { Namespace, ResourceQuota } from '@kubelab/api';
+import type { Scenario, Session } from '../../contract.js';
+import { manifest, pod, requesting, service, storageOf } from './objects.js';
+import { prepare, remove, schedule, untilGone } from './steps.js';
+
+const quota = (name: string, hard: object, spec: object = {}) =>
+  manifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
+const held = { name: 'held', finalizers: ['example.com/hold'] };
+
+function untilConditions(session: Session): Promise<void> {
+  return session.until(
+    'conditions',
+    async () => (await session.get<Namespace>(`namespaces/${session.namespace}`))?.status?.conditions,
+  );
+}
+
+export const namespaceScenarios: readonly Scenario[] = [
+  {
+    name: 'namespace-defaults',
+    covers: ['serviceaccount', 'root-ca-publisher'],
+    async run(session) {
+      const read = async () => {
+        await session.settle();
+        for (const target of ['serviceaccounts/default', 'configmaps/kube-root-ca.crt'])
+          await session.request({
+            path: `/api/v1/namespaces/${session.namespace}/${target}`,
+            select: ({ body }) => Object(body).metadata,
+          });
+      };
+      await read();
+      await session.delete('serviceaccounts/default');
+      await session.patch('configmaps/kube-root-ca.crt', {
+        metadata: { annotations: null },
+        data: { more: 'x' },
+      });
+      await read();
+      await session.delete('configmaps/kube-root-ca.crt');
+      await read();
+    },
+  },
+  {
+    name: 'namespace-held',
+    covers: ['namespace'],
+    async run(session) {
+      await session.create(
+        manifest('v1', 'ConfigMap', held),
+        manifest('v1', 'Secret', 'plain'),
+        manifest('rbac.authorization.k8s.io/v1', 'Role', held),
+      );
+      await session.delete(`namespaces/${session.namespace}`);
+      await untilConditions(session);
+      await session.snapshot('finalizers remain');
+      await session.kubectl('create configmap late');
+      for (const resource of ['configmaps', 'roles'])
+        await session.patch(`${resource}/held`, { metadata: { finalizers: null } });
+      await untilGone(session, `namespaces/${session.namespace}`);
+    },
+  },
+  {
+    name: 'namespace-pods-first',
+    covers: ['namespace'],
+    async run(session) {
+      await schedule(session, pod('web', { terminationGracePeriodSeconds: 2 }));
+      await session.create(manifest('v1', 'ConfigMap', 'settings'));
+      await session.kubelet.holdTermination(true);
+      await session.delete(`namespaces/${session.namespace}`);
+      await untilConditions(session);
+      await session.snapshot('a pod remains');
+      await session.kubelet.holdTermination(false);
+      await untilGone(session, `namespaces/${session.namespace}`);
+    },
+  },
+  {
+    name: 'namespace-finalizer',
+    covers: ['namespace'],
+    async run(session) {
+      const target = `namespaces/${session.namespace}`;
+      await session.patch(target, { metadata: { finalizers: held.finalizers } });
+      await session.delete(target);
+      await untilConditions(session);
+      await session.snapshot('empty');
+      await session.patch(target, { metadata: { finalizers: null } });
+      await untilGone(session, target);
+    },
+  },
+  {
+    name: 'quota-compute',
+    covers: ['resourcequota'],
+    async run(session) {
+      await schedule(session, pod('before', requesting({ cpu: '300m', memory: '100Mi' })));
+      await session.create(
+        quota('compute', {
+          pods: 3,
+          'count/pods': 5,
+          'requests.cpu': 1,
+          memory: '1Gi',
+          'requests.example.com/gpu': 1,
+        }),
+      );
+      await session.snapshot('counted');
+      await session.create(pod('unspecified'), pod('large', requesting({ cpu: 1, memory: '1Gi' })));
+      await schedule(session, pod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
+      await session.snapshot('admitted');
+      await session.kubelet.setPod('before', 'succeeded');
+      await remove(session, 'pods/whole');
+      await session.snapshot('released');
+      await session.kubectl('get quota');
+      await session.patch('resourcequotas/compute', { spec: { hard: { pods: 0, memory: null } } });
+      await session.snapshot('changed');
+      await session.kubectl('describe quota');
+    },
+  },
+  {
+    name: 'quota-objects',
+    covers: ['resourcequota'],
+    async run(session) {
+      const { claim } = storageOf(session.namespace);
+      const repeats = { random: ['Event.count'] };
+      await prepare(
+        session,
+        quota('objects', {
+          configmaps: 2,
+          services: 2,
+          'services.nodeports': 1,
+          'requests.storage': '3Gi',
+          [`${session.namespace}.storageclass.storage.k8s.io/persistentvolumeclaims`]: 1,
+          'count/roles.rbac.authorization.k8s.io': 1,
+          'count/unknowns.example.com': 1,
+          'example.com/thing': 1,
+        }),
+        quota('empty', {}),
+      );
+      for (const name of ['a', 'b'])
+        await session.create(
+          manifest('v1', 'ConfigMap', name),
+          service(name, { type: 'NodePort', selector: undefined }),
+          claim(name),
+          manifest('rbac.authorization.k8s.io/v1', 'Role', name),
+        );
+      await session.snapshot('full', repeats);
+      await session.patch('services/a', { spec: { type: 'ClusterIP' } });
+      await session.kubectl('delete configmap,pvc,role a');
+      await session.snapshot('released', repeats);
+    },
+  },
+  {
+    name: 'quota-scopes',
+    covers: ['resourcequota'],
+    async run(session) {
+      const scoped = (scopeName: string, operator: string, values?: string[]) => ({
+        scopeSelector: { matchExpressions: [{ scopeName, operator, values }] },
+      });
+      const { claim } = storageOf(session.namespace);
+      await schedule(
+        session,
+        pod('plain'),
+        pod('timed', { activeDeadlineSeconds: 600, ...requesting({ cpu: '1m' }) }),
+      );
+      await prepare(session, claim('gold', { volumeAttributesClassName: 'gold' }), claim('plain'));
+      await prepare(
+        session,
+        ...['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].map(
+          (scope) => quota(scope.toLowerCase(), { pods: 2 }, { scopes: [scope] }),
+        ),
+        quota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
+        quota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
+      );
+      await session.create(pod('third'), claim('second', { volumeAttributesClassName: 'gold' }));
+      await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });
+      await session.snapshot('counted', { random: ['Event.count'] });
+    },
+  },
+  {
+    name: 'quota-custom',
+    covers: ['resourcequota'],
+    slow: true,
+    async run(session) {
+      const group = `${session.namespace}.example.com`;
+      const versions = [
+        { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
+      ];
+      await prepare(
+        session,
+        manifest('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `bolts.${group}`, {
+          spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
+        }),
+      );
+      const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
+      const counted = `count/bolts.${group}`;
+      const untilUsed = (count: string) =>
+        session.until(
+          `${count} used`,
+          async () =>
+            (await session.get<ResourceQuota>('resourcequotas/bolts'))?.status?.used?.[counted] === count,
+          60_000,
+        );
+      await session.create(bolt('a'), quota('bolts', { [counted]: 1 }));
+      await untilUsed('1');
+      await session.create(bolt('b'));
+      await session.delete(`bolts.${group}/a`);
+      await untilUsed('0');
+    },
+  },
+];

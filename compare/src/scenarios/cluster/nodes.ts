@@ -1,0 +1,136 @@
+import type { Node } from '@kubelab/api';
+import type { Scenario, Session } from '../../contract.js';
+import { ofApp, pod, service } from './objects.js';
+import { schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+
+const tolerant = { tolerations: [{ operator: 'Exists' }] };
+
+function untilTaints(session: Session, count: number): Promise<void> {
+  const hasThem = async () => ((await session.get<Node>('nodes/a'))?.spec?.taints ?? []).length === count;
+  return session.until(`${count} taints`, hasThem, 90_000);
+}
+
+export const nodeScenarios: readonly Scenario[] = [
+  {
+    name: 'node-conditions',
+    covers: ['node-lifecycle', 'ttl'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', {
+        metadata: { labels: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'arm64' } },
+      });
+      const report = (status: string, ...types: string[]) =>
+        session.patch(
+          'nodes/a/status',
+          { status: { conditions: types.map((type) => ({ type, status })) } },
+          'strategic',
+        );
+      await report('True', 'PIDPressure');
+      await untilTaints(session, 1);
+      await session.kubectl('taint node a own:NoSchedule');
+      await report('True', 'MemoryPressure', 'DiskPressure', 'NetworkUnavailable');
+      await session.snapshot('under pressure');
+      await report('False', 'PIDPressure', 'DiskPressure');
+      await session.snapshot('relieved');
+    },
+  },
+  {
+    name: 'node-not-ready',
+    covers: ['node-lifecycle'],
+    alone: true,
+    slow: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name);
+      await schedule(session, pod(ofApp('web'), { nodeName: 'a', ...tolerant }));
+      await session.create(service('web'));
+      const seenMs = Date.now() + 6_000;
+      await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);
+      await session.kubelet.setNode('a', 'unready');
+      await untilTaints(session, 2);
+      await session.snapshot('not ready');
+      await session.kubelet.setNode('a', 'ready');
+      await untilTaints(session, 0);
+      await session.snapshot('ready again');
+    },
+  },
+  {
+    name: 'node-lost',
+    covers: ['node-lifecycle', 'taint-eviction', 'pod-garbage-collector'],
+    alone: true,
+    slow: true,
+    async run(session) {
+      for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
+      await schedule(
+        session,
+        pod('stays', { nodeName: 'a', ...tolerant }),
+        pod('leaves', {
+          nodeName: 'a',
+          tolerations: [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }],
+        }),
+        pod({ name: 'orphan', finalizers: ['example.com/hold'] }, { nodeName: 'c' }),
+      );
+      for (const name of ['a', 'c']) await session.kubelet.setNode(name, 'silent');
+      await session.delete('nodes/c');
+      await untilTaints(session, 2);
+      await untilEvent(session, 'TaintManagerEviction');
+      await session.until(
+        'the orphan is deleted',
+        async () => (await session.get('pods/orphan'))?.metadata.deletionTimestamp,
+        90_000,
+      );
+      await session.snapshot('unreachable');
+      await session.kubectl('get nodes,pods');
+      await session.kubectl('taint node a node.kubernetes.io/out-of-service:NoSchedule');
+      await untilGone(session, 'pods/leaves');
+      await session.patch('pods/orphan', { metadata: { finalizers: null } });
+    },
+  },
+  {
+    name: 'taint-eviction',
+    covers: ['taint-eviction'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      const tolerating = (name: string, ...seconds: (number | undefined)[]) =>
+        pod(name, {
+          tolerations: seconds.map((tolerationSeconds) => ({
+            key: 'repair',
+            operator: 'Exists',
+            effect: 'NoExecute',
+            tolerationSeconds,
+          })),
+        });
+      await schedule(
+        session,
+        pod('at-once'),
+        tolerating('soon', 1),
+        tolerating('late', 600),
+        tolerating('never', undefined, 1),
+      );
+      await session.kubelet.holdTermination(true);
+      await session.kubectl('taint node a repair:NoExecute');
+      await session.until(
+        'the toleration ends',
+        async () => (await session.get('pods/soon'))?.metadata.deletionTimestamp,
+      );
+      await session.snapshot('evicted');
+      await session.kubectl('taint node a repair-');
+      await session.snapshot('cancelled');
+      await session.kubelet.holdTermination(false);
+    },
+  },
+  {
+    name: 'unscheduled-terminating',
+    covers: ['pod-garbage-collector'],
+    slow: true,
+    async run(session) {
+      await session.create(
+        pod({ name: 'web', finalizers: ['example.com/hold'] }, { schedulerName: 'other' }),
+      );
+      await session.delete('pods/web');
+      await untilPhase(session, 'pods/web', 'Failed');
+      await session.snapshot('failed');
+      await session.patch('pods/web', { metadata: { finalizers: null } });
+    },
+  },
+];

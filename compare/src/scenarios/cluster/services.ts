@@ -1,0 +1,181 @@
+import type { Scenario } from '../../contract.js';
+import { container, inZone, manifest, ofApp, pod, service } from './objects.js';
+import { prepare, remove, schedule } from './steps.js';
+
+const serving = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
+  pod(
+    ofApp(name),
+    container({
+      image,
+      ports: Object.entries(ports).map(([port, containerPort]) => ({ name: port, containerPort })),
+    }),
+  );
+const unready = container({ image: 'unready' });
+
+export const serviceScenarios: readonly Scenario[] = [
+  {
+    name: 'endpoints-lifecycle',
+    covers: ['endpoints', 'endpointslice'],
+    async run(session) {
+      await session.create(service(ofApp('web')));
+      await session.snapshot('no pods');
+      await schedule(session, pod(ofApp('a'), unready));
+      await session.snapshot('not ready');
+      await session.kubelet.setPod('a', 'ready');
+      await session.snapshot('ready');
+      await session.kubectl('get endpoints,endpointslices');
+      await session.kubectl('describe service web');
+      await session.kubelet.holdTermination(true);
+      await session.delete('pods/a');
+      await session.snapshot('terminating');
+      await session.kubelet.holdTermination(false);
+      await session.snapshot('gone');
+      await session.delete('services/web');
+      await session.snapshot('no Service');
+    },
+  },
+  {
+    name: 'endpoints-ports',
+    covers: ['endpoints', 'endpointslice'],
+    async run(session) {
+      await schedule(
+        session,
+        serving('a', { http: 80, admin: 90 }),
+        serving('b', { http: 80 }),
+        serving('c', { http: 81, admin: 90 }, 'unready'),
+      );
+      await session.create(
+        service('named', {
+          ports: [
+            { name: 'http', port: 80, targetPort: 'http', appProtocol: 'http' },
+            { name: 'admin', port: 90, targetPort: 'admin' },
+          ],
+        }),
+        service('mistyped', { ports: [{ port: 80, targetPort: 'htpp' }] }),
+      );
+      await session.snapshot('resolved');
+      await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
+      await session.snapshot('corrected');
+    },
+  },
+  {
+    name: 'endpoints-headless',
+    covers: ['endpoints', 'endpointslice'],
+    async run(session) {
+      await schedule(
+        session,
+        pod(ofApp('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
+        pod(ofApp('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
+      );
+      await session.create(
+        service('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),
+        service('portless', { clusterIP: 'None', ports: [] }),
+        service('external', { type: 'ExternalName', externalName: 'example.com' }),
+      );
+      await session.snapshot('published');
+      await session.kubelet.holdTermination(true);
+      await session.delete('pods/a');
+      await session.snapshot('terminating');
+      await session.kubelet.holdTermination(false);
+    },
+  },
+  {
+    name: 'endpoints-service-changes',
+    covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
+    async run(session) {
+      await schedule(session, pod(ofApp('a')), pod(ofApp('b', 'db')));
+      await prepare(session, service('web'), service('alias'));
+      await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
+      await session.snapshot('labelled');
+      await session.patch('services/web', { spec: { selector: { app: 'db' } } });
+      await session.snapshot('another selector');
+      await session.patch('services/web', { spec: { selector: null } });
+      await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
+      await session.snapshot('no selector');
+      await session.patch('services/web', { spec: { selector: { app: 'web' } } });
+      await session.snapshot('a selector again');
+    },
+  },
+  {
+    name: 'endpoints-repair',
+    covers: ['endpoints', 'endpointslice'],
+    async run(session) {
+      await schedule(session, pod(ofApp('a')));
+      await prepare(session, service('web'));
+      await session.delete('endpoints/web');
+      await session.kubectl('delete endpointslices --all --wait=false');
+      await session.until('a new slice', async () => (await session.list('endpointslices')).length);
+      await session.snapshot('made again');
+      await session.kubectl('label pod a app-');
+      await session.snapshot('left');
+    },
+  },
+  {
+    name: 'endpoints-mirroring',
+    covers: ['endpointslicemirroring'],
+    async run(session) {
+      const ports = [{ name: 'sql', port: 5432, appProtocol: 'postgresql' }];
+      const subsets = [
+        {
+          addresses: [{ ip: '192.0.2.1', hostname: 'db' }],
+          notReadyAddresses: [{ ip: '2001:db8::1' }],
+          ports,
+        },
+      ];
+      await session.create(
+        service('db', { selector: undefined, ports }),
+        manifest('v1', 'Endpoints', { ...ofApp('db'), annotations: { note: 'kept' } }, { subsets }),
+      );
+      await session.snapshot('mirrored');
+      await session.patch('endpoints/db', {
+        subsets: ['192.0.2.2', '192.0.2.3'].map((ip) => ({ addresses: [{ ip }], ports: [{ port: 1 }] })),
+      });
+      await session.snapshot('two subsets with one port');
+      await session.kubectl('label endpoints db endpointslice.kubernetes.io/skip-mirror=true');
+      await session.snapshot('skipped');
+      await session.delete('services/db');
+      await session.snapshot('no Service');
+    },
+  },
+  {
+    name: 'traffic-distribution',
+    covers: ['endpointslice'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', inZone('a'));
+      await session.kubelet.addNode('b');
+      await schedule(
+        session,
+        pod(ofApp('a'), { nodeName: 'a' }),
+        pod(ofApp('b'), { nodeName: 'b' }),
+        pod(ofApp('c'), { nodeName: 'a', ...unready }),
+      );
+      for (const trafficDistribution of ['PreferClose', 'PreferSameZone', 'PreferSameNode'])
+        await session.create(service(trafficDistribution.toLowerCase(), { trafficDistribution }));
+      await session.snapshot('hints');
+      await session.patch('services/preferclose', { spec: { trafficDistribution: null } });
+      await session.snapshot('no hints');
+    },
+  },
+  {
+    name: 'topology-mode',
+    covers: ['endpointslice'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+      await schedule(session, pod(ofApp('a'), { nodeName: 'a' }));
+      const repeats = { random: ['Event.count'] };
+      await session.create(
+        service({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
+      );
+      await session.snapshot('too few endpoints', repeats);
+      await schedule(session, pod(ofApp('b'), { nodeName: 'b' }));
+      await session.snapshot('hints', repeats);
+      await schedule(session, pod(ofApp('c'), { nodeName: 'b' }));
+      await session.snapshot('uneven', repeats);
+      await remove(session, 'pods/c');
+      await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
+      await session.snapshot('disabled', repeats);
+    },
+  },
+];

@@ -1,0 +1,44 @@
+import type { Event, Pod } from '@kubelab/api';
+import type { Session } from '../../contract.js';
+
+/** Creates the pods one by one, each after the scheduler has decided about the one before. */
+export async function schedule(session: Session, ...pods: { metadata: { name: string } }[]): Promise<void> {
+  for (const pod of pods) {
+    const { name } = pod.metadata;
+    await session.create(pod);
+    await session.until(`a decision about ${name}`, async () => {
+      const { spec, status } = (await session.get<Pod>(`pods/${name}`)) ?? {};
+      return spec?.nodeName ? status?.startTime : status?.conditions?.length;
+    });
+  }
+}
+
+/** Creates objects, and lets the components see them. */
+export async function prepare(session: Session, ...objects: object[]): Promise<void> {
+  await session.create(...objects);
+  await session.settle();
+}
+
+export function untilPhase(session: Session, target: string, phase: string): Promise<void> {
+  return session.until(
+    `${target} is ${phase}`,
+    async () => Object((await session.get(target))?.status).phase === phase,
+  );
+}
+
+export const untilRunning = (session: Session, pod: string) => untilPhase(session, `pods/${pod}`, 'Running');
+
+export function untilGone(session: Session, target: string, limitMs?: number): Promise<void> {
+  return session.until(`${target} is gone`, async () => (await session.get(target)) === undefined, limitMs);
+}
+
+export function untilEvent(session: Session, reason: string): Promise<void> {
+  return session.until(`an Event ${reason}`, async () =>
+    (await session.list<Event>('events')).some((event) => event.reason === reason),
+  );
+}
+
+export async function remove(session: Session, target: string): Promise<void> {
+  await session.delete(target);
+  await untilGone(session, target);
+}

@@ -1,0 +1,238 @@
+import type { Scenario } from '../../contract.js';
+import { manifest, mounting, pod, sized, storageOf, withLabel } from './objects.js';
+import { prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+
+/** The binder repeats its Events every 15 s, counted from its start. */
+const repeats = { random: ['Event.count'] };
+const dataClaim = 'persistentvolumeclaims/data';
+
+export const volumeScenarios: readonly Scenario[] = [
+  {
+    name: 'volume-matching',
+    covers: ['persistentvolume-binder'],
+    async run(session) {
+      const { claim, volume } = storageOf(session.namespace);
+      const of = (storage: string) => ({ capacity: { storage } });
+      await prepare(
+        session,
+        volume('tiny', of('1Mi')),
+        volume('small', of('2Gi')),
+        volume('large', of('9Gi')),
+        volume('many', { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] }),
+        volume('block', { volumeMode: 'Block' }),
+        volume('gold', of('20Gi'), { labels: { tier: 'gold' } }),
+      );
+      await session.create(
+        claim('data'),
+        claim('block', { volumeMode: 'Block' }),
+        claim('gold', { selector: withLabel('tier', 'gold') }),
+        claim('huge', sized('1Ti')),
+        claim('classless', { storageClassName: '', ...sized('1Pi') }),
+      );
+      await session.snapshot('bound', repeats);
+      await session.kubectl('get pvc');
+      await session.kubectl(`describe pv ${session.namespace}-small`);
+    },
+  },
+  {
+    name: 'volume-by-name',
+    covers: ['persistentvolume-binder'],
+    async run(session) {
+      const { namespace } = session;
+      const { claim, volume } = storageOf(namespace);
+      await prepare(
+        session,
+        volume('free'),
+        volume('wanted'),
+        volume('reserved', { claimRef: { namespace, name: 'owner' } }),
+      );
+      const naming = (name: string) => ({ volumeName: `${namespace}-${name}` });
+      const free = naming('free');
+      await session.create(
+        claim('large', { ...free, ...sized('2Gi') }),
+        claim('class', { ...free, storageClassName: 'other' }),
+        claim('mode', { ...free, volumeMode: 'Block' }),
+        claim('access', { ...free, accessModes: ['ReadWriteMany'] }),
+        claim('data', naming('wanted')),
+        claim('thief', naming('reserved')),
+        claim('early', naming('missing')),
+      );
+      await session.snapshot('named', repeats);
+      await session.create(claim('owner', { storageClassName: 'other' }));
+      await session.snapshot('reserved', repeats);
+    },
+  },
+  {
+    name: 'volume-reclaim',
+    covers: ['persistentvolume-binder'],
+    async run(session) {
+      const { namespace } = session;
+      const { claim, volume, driver } = storageOf(namespace);
+      const deletes = { persistentVolumeReclaimPolicy: 'Delete' };
+      const volumes = [
+        volume('kept'),
+        volume('csi', deletes),
+        volume('made', deletes, { annotations: { 'pv.kubernetes.io/provisioned-by': driver } }),
+        volume('nfs', { ...deletes, csi: undefined, nfs: { server: 'nfs', path: '/' } }),
+        volume('host', { ...deletes, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
+        volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
+      ];
+      await prepare(session, ...volumes);
+      await prepare(session, ...volumes.map(({ metadata: { name } }) => claim(name, { volumeName: name })));
+      await session.kubectl('delete pvc --all');
+      await session.snapshot('released', repeats);
+      await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });
+      await session.snapshot('available again', repeats);
+    },
+  },
+  {
+    name: 'volume-protection',
+    covers: ['persistentvolumeclaim-protection', 'persistentvolume-protection'],
+    async run(session) {
+      const { claim, volume } = storageOf(session.namespace);
+      const dataVolume = `persistentvolumes/${session.namespace}-data`;
+      await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
+      await prepare(session, claim('data'));
+      await schedule(session, pod('web', mounting('data')));
+      await session.patch(dataClaim, { metadata: { finalizers: null } });
+      await session.patch(dataVolume, { metadata: { finalizers: null } });
+      await session.snapshot('protected again');
+      await session.delete(dataClaim);
+      await session.delete(dataVolume);
+      await session.kubelet.setPod('web', 'succeeded');
+      await session.snapshot('held by a pod that has ended');
+      await session.kubectl('get pvc');
+      await session.delete('pods/web');
+      await untilGone(session, dataVolume);
+      await session.snapshot('gone');
+    },
+  },
+  {
+    name: 'volume-lost',
+    covers: ['persistentvolume-binder'],
+    async run(session) {
+      const { claim, volume } = storageOf(session.namespace);
+      const dataVolume = `persistentvolumes/${session.namespace}-data`;
+      await prepare(session, volume('data'));
+      await prepare(session, claim('data'));
+      const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
+      await session.create(
+        claim({ name: 'copy', annotations }, { volumeName: `${session.namespace}-data` }),
+        claim({ name: 'nameless', annotations }),
+      );
+      await session.snapshot('copies of a bound claim');
+      await session.delete(dataVolume);
+      await session.patch(dataVolume, { metadata: { finalizers: null } });
+      await untilPhase(session, dataClaim, 'Lost');
+      await session.snapshot('lost');
+    },
+  },
+  {
+    name: 'volume-provisioners',
+    covers: ['persistentvolume-binder'],
+    async run(session) {
+      const classes = {
+        external: {},
+        none: { provisioner: 'kubernetes.io/no-provisioner' },
+        migrated: { provisioner: 'kubernetes.io/aws-ebs' },
+        late: { volumeBindingMode: 'WaitForFirstConsumer' },
+      };
+      for (const [name, fields] of Object.entries(classes)) {
+        const { claim, storageClass } = storageOf(`${session.namespace}-${name}`);
+        await prepare(session, storageClass(fields));
+        await session.create(claim(name));
+      }
+      await session.snapshot('waiting', repeats);
+      await prepare(session, pod('web', { ...mounting('late'), schedulerName: 'other' }));
+      await session.kubectl('label pvc late seen=again');
+      await session.snapshot('a pod waits', repeats);
+    },
+  },
+  {
+    name: 'volume-expansion',
+    covers: ['persistentvolume-expander'],
+    async run(session) {
+      const { claim, volume, storageClass } = storageOf(session.namespace);
+      await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
+      await prepare(session, claim('data'));
+      await session.patch(dataClaim, { spec: sized('2Gi') });
+      await session.snapshot('requested');
+      await session.patch(`persistentvolumes/${session.namespace}-data`, {
+        spec: { capacity: { storage: '2Gi' } },
+      });
+      await session.snapshot('the volume has grown');
+    },
+  },
+  {
+    name: 'volume-attributes',
+    covers: ['volumeattributesclass-protection', 'persistentvolume-binder'],
+    async run(session) {
+      const { claim, volume, driver } = storageOf(session.namespace);
+      const ofClass = { volumeAttributesClassName: session.namespace };
+      const target = `volumeattributesclasses/${session.namespace}`;
+      await prepare(
+        session,
+        manifest('storage.k8s.io/v1', 'VolumeAttributesClass', session.namespace, {
+          driverName: driver,
+          parameters: { iops: '100' },
+        }),
+        volume('plain'),
+        volume('tuned', { ...ofClass, capacity: { storage: '2Gi' } }),
+      );
+      await prepare(session, claim('data', ofClass));
+      await session.delete(target);
+      await session.snapshot('in use');
+      await remove(session, dataClaim);
+      await remove(session, `persistentvolumes/${session.namespace}-tuned`);
+      await untilGone(session, target);
+    },
+  },
+  {
+    name: 'ephemeral-claims',
+    covers: ['ephemeral-volume'],
+    async run(session) {
+      const { claim } = storageOf(session.namespace);
+      const volumeClaimTemplate = {
+        metadata: { labels: { app: 'web' } },
+        spec: { storageClassName: session.namespace, accessModes: ['ReadWriteOnce'], ...sized('1Gi') },
+      };
+      const spec = {
+        schedulerName: 'other',
+        volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate } }],
+      };
+      await prepare(session, claim('late-data'));
+      await session.create(pod('web', spec), pod('late', spec));
+      await session.snapshot('one name is taken', repeats);
+      await session.delete('persistentvolumeclaims/late-data');
+      await session.delete('pods/web');
+      await untilGone(session, 'persistentvolumeclaims/web-data');
+      await session.snapshot('the name is free', repeats);
+    },
+  },
+  {
+    name: 'attachments',
+    covers: ['attachdetach'],
+    alone: true,
+    async run(session) {
+      const { claim, volume } = storageOf(session.namespace);
+      const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
+      await prepare(session, volume('data'));
+      await prepare(session, claim('data'));
+      await schedule(session, pod('first', { ...mounting('data'), nodeName: 'a' }));
+      const attachmentOn = async (node: string) =>
+        (await session.list('volumeattachments')).find(({ spec }) => Object(spec).nodeName === node);
+      await session.until('an attachment', () => attachmentOn('a'));
+      await session.patch(`volumeattachments/${(await attachmentOn('a'))?.metadata.name}/status`, {
+        status: { attached: true },
+      });
+      await untilEvent(session, 'SuccessfulAttachVolume');
+      await schedule(session, pod('second', { ...mounting('data'), nodeName: 'b' }));
+      await untilEvent(session, 'FailedAttachVolume');
+      await session.snapshot('attached to one node');
+      await remove(session, 'pods/first');
+      await session.until('another attachment', () => attachmentOn('b'));
+      await session.snapshot('moved');
+    },
+  },
+];

@@ -1,0 +1,146 @@
+import type { Scenario } from '../../contract.js';
+import { hostLabel, inZone, manifest, pod, withLabel, zoneLabel } from '../cluster/objects.js';
+import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
+
+const version = 'resource.k8s.io/v1';
+const driver = 'gpu.example.com';
+const selecting = (expression: string) => ({ selectors: [{ cel: { expression } }] });
+const request = (name: string, fields: object = {}) => ({
+  name,
+  exactly: { deviceClassName: 'gpu', ...fields },
+});
+const oneDevice = { requests: [request('gpu')] };
+const claim = (name: string, devices: object = oneDevice) =>
+  manifest(version, 'ResourceClaim', name, { spec: { devices } });
+const using = (name: string, resourceClaimName = name, spec: object = {}) =>
+  pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
+const opaque = { driver, parameters: { sharing: 'none' } };
+const deviceClass = manifest(version, 'DeviceClass', 'gpu', {
+  spec: { ...selecting(`device.driver == "${driver}"`), config: [{ opaque }] },
+});
+const attempts = { random: ['Event:FailedScheduling'] };
+
+/** Device N has N + 1 GiB, and is on the bus N modulo 2. */
+function slice(name: string, count: number, place: object = { nodeName: name }) {
+  const devices = Array.from({ length: count }, (_, at) => ({
+    name: `gpu-${at}`,
+    attributes: { bus: { int: at % 2 }, firmware: { version: `1.${at}.0` } },
+    capacity: { memory: { value: `${at + 1}Gi` } },
+  }));
+  const pool = { name, generation: 1, resourceSliceCount: 1 };
+  return manifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...place } });
+}
+
+export const deviceScenarios: readonly Scenario[] = [
+  {
+    name: 'waiting-for-devices',
+    covers: ['DynamicResources'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      await session.create(using('web'));
+      await session.snapshot('no claim');
+      await session.create(claim('web'));
+      await session.snapshot('no class');
+      await session.create(deviceClass);
+      await session.snapshot('no device');
+      await session.create(slice('a', 1));
+      await untilRunning(session, 'web');
+      await session.snapshot('allocated');
+      await session.kubectl('get resourceclaims');
+    },
+  },
+  {
+    name: 'shared-devices',
+    covers: ['DynamicResources', 'resourceclaim'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name);
+      await prepare(session, deviceClass, slice('b', 1), claim('shared'), claim('next'));
+      await schedule(
+        session,
+        using('first', 'shared'),
+        using('second', 'shared'),
+        using('placed', 'shared', { nodeName: 'b' }),
+        using('far', 'shared', { nodeSelector: { [hostLabel]: 'a' } }),
+        using('next'),
+      );
+      await session.snapshot('shared', attempts);
+      for (const name of ['far', 'first', 'second', 'placed']) await remove(session, `pods/${name}`);
+      await untilRunning(session, 'next');
+      await session.delete('resourceclaims/next');
+      await session.snapshot('handed over', attempts);
+      await remove(session, 'pods/next');
+      await untilGone(session, 'resourceclaims/next');
+    },
+  },
+  {
+    name: 'claim-templates',
+    covers: ['DynamicResources', 'resourceclaim'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', inZone('a'));
+      await prepare(
+        session,
+        deviceClass,
+        slice('rack', 1, { nodeSelector: { nodeSelectorTerms: [withLabel(zoneLabel, 'a')] } }),
+      );
+      await session.create(
+        pod('web', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }),
+      );
+      await untilEvent(session, 'FailedResourceClaimCreation');
+      await session.create(
+        manifest(version, 'ResourceClaimTemplate', 'gpu', {
+          spec: { metadata: { labels: { app: 'web' } }, spec: { devices: oneDevice } },
+        }),
+      );
+      await untilRunning(session, 'web');
+      await session.snapshot('made', { random: ['Event.count'] });
+      await session.kubelet.setPod('web', 'succeeded');
+      await session.snapshot('removed', { random: ['Event.count'] });
+    },
+  },
+  {
+    name: 'device-selection',
+    covers: ['DynamicResources'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      const attributes = `device.attributes["${driver}"]`;
+      const alternative = (name: string, count: number) => ({ name, count, deviceClassName: 'gpu' });
+      const claims = [
+        claim('nothing', {}),
+        claim('newest', {
+          requests: [
+            request('gpu', {
+              allocationMode: 'All',
+              ...selecting(`${attributes}.firmware.isGreaterThan(semver("1.5.0"))`),
+            }),
+          ],
+        }),
+        claim('same-bus', {
+          requests: [
+            request('any'),
+            request('large', selecting(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
+          ],
+          constraints: [{ matchAttribute: `${driver}/bus` }],
+          config: [{ requests: ['any'], opaque }],
+        }),
+        claim('fallback', {
+          requests: [{ name: 'gpu', firstAvailable: [alternative('many', 5), alternative('few', 2)] }],
+          config: [{ requests: ['gpu/many'], opaque }, { requests: ['gpu/few'], opaque }, { opaque }],
+        }),
+        claim('admin', { requests: [request('gpu', { adminAccess: true })] }),
+        claim('all', { requests: [request('gpu', { allocationMode: 'All' })] }),
+        claim('too-many', { requests: [request('gpu', { count: 33 })] }),
+        claim('mistyped', { requests: [request('gpu', selecting(`${attributes}.buss == 1`))] }),
+      ];
+      await session.patch(`namespaces/${session.namespace}`, {
+        metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
+      });
+      await prepare(session, deviceClass, slice('network', 8, { allNodes: true }), ...claims);
+      await schedule(session, ...claims.map(({ metadata }) => using(metadata.name)));
+      await session.snapshot('decided', attempts);
+    },
+  },
+];

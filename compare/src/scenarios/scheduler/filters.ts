@@ -1,0 +1,303 @@
+import type { Scenario } from '../../contract.js';
+import {
+  container,
+  inZone,
+  manifest,
+  ofApp,
+  offering,
+  pod,
+  requesting,
+  withLabel,
+  zoneLabel,
+} from '../cluster/objects.js';
+import { prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+
+const requiring = (...nodeSelectorTerms: object[]) => ({
+  affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+});
+const named = (...names: string[]) => ({
+  matchFields: names.map((name) => ({ key: 'metadata.name', operator: 'In', values: [name] })),
+});
+const relatedTo = (relation: string, app: string, topologyKey = zoneLabel) => {
+  const term = { topologyKey, labelSelector: { matchLabels: { app } } };
+  return { affinity: { [relation]: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
+};
+const spreading = (fields: object = {}) => ({
+  topologySpreadConstraints: [
+    {
+      maxSkew: 1,
+      topologyKey: zoneLabel,
+      whenUnsatisfiable: 'DoNotSchedule',
+      labelSelector: { matchLabels: { app: 'web' } },
+      ...fields,
+    },
+  ],
+});
+
+export const filterScenarios: readonly Scenario[] = [
+  {
+    name: 'binding',
+    covers: ['DefaultBinder', 'NodeName'],
+    async run(session) {
+      await schedule(session, pod('web'), pod('placed', { nodeName: 'node-0' }));
+      await session.create(pod('foreign', { schedulerName: 'other' }));
+      await session.snapshot('bound');
+      await session.kubectl('describe pod web');
+      await session.kubectl('events');
+      await session.kubectl('get events --field-selector source=default-scheduler');
+    },
+  },
+  {
+    name: 'scheduling-gates',
+    covers: ['SchedulingGates'],
+    async run(session) {
+      await session.create(pod('web', { schedulingGates: [{ name: 'a' }, { name: 'b' }] }));
+      await session.snapshot('two gates');
+      await session.kubectl('get pods');
+      await session.patch('pods/web', { spec: { schedulingGates: [{ name: 'b' }] } });
+      await session.snapshot('one gate');
+      await session.patch('pods/web', { spec: { schedulingGates: null } });
+      await untilRunning(session, 'web');
+      await session.snapshot('no gate');
+    },
+  },
+  {
+    name: 'no-nodes',
+    covers: [],
+    alone: true,
+    async run(session) {
+      await schedule(session, pod('web'));
+      await session.snapshot('waits', { random: ['Event.series'] });
+      await session.kubelet.addNode('a');
+      await untilRunning(session, 'web');
+      await session.snapshot('runs', { random: ['Event:FailedScheduling'] });
+    },
+  },
+  {
+    name: 'cordon',
+    covers: ['NodeUnschedulable', 'node-lifecycle'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      await session.kubectl('cordon a');
+      await session.settle();
+      await schedule(session, pod('tolerant', { tolerations: [{ operator: 'Exists' }] }), pod('web'));
+      await session.snapshot('cordoned');
+      await session.kubectl('uncordon a');
+      await untilRunning(session, 'web');
+      await session.snapshot('open', { random: ['Event:FailedScheduling'] });
+    },
+  },
+  {
+    name: 'untolerated-taints',
+    covers: ['TaintToleration'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name);
+      await session.kubectl('taint node a team=red:NoSchedule');
+      await session.kubectl('taint node b gpu:NoSchedule');
+      await session.settle();
+      const ofTeam = (value: string) => pod(value, { tolerations: [{ key: 'team', value }] });
+      await schedule(session, ofTeam('red'), ofTeam('blue'), pod('plain'));
+      await session.snapshot('tainted');
+      await session.patch(
+        'pods/plain',
+        [{ op: 'add', path: '/spec/tolerations/-', value: { key: 'gpu', operator: 'Exists' } }],
+        'json',
+      );
+      await untilRunning(session, 'plain');
+      await session.kubectl('taint node a team-');
+      await untilRunning(session, 'blue');
+      await session.snapshot('all run');
+    },
+  },
+  {
+    name: 'node-affinity',
+    covers: ['NodeAffinity'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', { metadata: { labels: { cores: '4' } } });
+      await session.kubelet.addNode('b', { metadata: { labels: { cores: '16' } } });
+      await schedule(
+        session,
+        pod('greater', requiring({ matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['8'] }] })),
+        pod('either', requiring(withLabel('cores', '1'), withLabel('cores', '4'))),
+        pod('empty-term', requiring({})),
+        pod('by-name', requiring(named('a'))),
+        pod('unknown-name', requiring(named('c'))),
+        pod('two-names', requiring(named('a', 'b'))),
+        pod('too-large', { ...requiring(named('a')), ...requesting({ cpu: '100k' }) }),
+        pod('ssd', { nodeSelector: { disk: 'ssd' } }),
+      );
+      await session.snapshot('decided');
+      await session.kubectl('label node b disk=ssd');
+      await untilRunning(session, 'ssd');
+      await session.snapshot('labelled');
+    },
+  },
+  {
+    name: 'host-ports',
+    covers: ['NodePorts'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      const listening = (name: string, port: object) =>
+        pod(name, container({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
+      await schedule(
+        session,
+        listening('first', { hostIP: '10.0.0.1' }),
+        listening('second', { hostIP: '10.0.0.2' }),
+        listening('udp', { protocol: 'UDP' }),
+        listening('any', {}),
+      );
+      await session.snapshot('taken');
+      await remove(session, 'pods/first');
+      await session.snapshot('still taken');
+      await session.kubelet.setPod('second', 'succeeded');
+      await untilRunning(session, 'any');
+      await session.snapshot('free');
+    },
+  },
+  {
+    name: 'insufficient-resources',
+    covers: ['NodeResourcesFit'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode(
+        'a',
+        offering({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
+      );
+      const gpu = container({ resources: { limits: { 'example.com/gpu': '1' } } });
+      const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
+      await schedule(
+        session,
+        pod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Ei' })),
+        pod('whole', { resources: { requests: { memory: '3Gi' } } }),
+        pod('sidecar', {
+          ...requesting({ cpu: '1' }),
+          initContainers: [{ ...init, restartPolicy: 'Always' }],
+        }),
+        pod('init', { ...requesting({ cpu: '1' }), initContainers: [init] }),
+        pod('gpu-1', gpu),
+        pod('gpu-2', gpu),
+        pod('small'),
+      );
+      await session.snapshot('full');
+      await session.patch('nodes/a/status', offering({ pods: '3' }));
+      await untilRunning(session, 'small');
+      await session.snapshot('one more place');
+    },
+  },
+  {
+    name: 'repeated-failures',
+    covers: ['NodeResourcesFit'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', offering({ cpu: '4' }));
+      const small = ['p', 'q', 'r', 't'];
+      await schedule(
+        session,
+        ...small.map((name) => pod(name, requesting({ cpu: '1' }))),
+        pod('large', requesting({ cpu: '4' })),
+      );
+      for (const name of small) {
+        await session.snapshot(`with ${name}`);
+        await session.delete(`pods/${name}`, { gracePeriodSeconds: 0 });
+      }
+      await session.snapshot('placed without a backoff');
+      await session.kubectl('describe pod large');
+    },
+  },
+  {
+    name: 'pod-affinity',
+    covers: ['InterPodAffinity'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+      await schedule(
+        session,
+        pod('near', relatedTo('podAffinity', 'db')),
+        pod(ofApp('no-key', 'own'), relatedTo('podAffinity', 'own', 'rack')),
+        pod(ofApp('first', 'group'), {
+          ...relatedTo('podAffinity', 'group'),
+          nodeSelector: { [zoneLabel]: 'a' },
+        }),
+        pod(ofApp('second', 'group'), relatedTo('podAffinity', 'group')),
+      );
+      await session.snapshot('waits');
+      await session.create(pod(ofApp('db', 'db'), { nodeName: 'b' }));
+      await untilRunning(session, 'near');
+      await session.kubectl('label node a unrelated=yes');
+      await session.snapshot('follows');
+    },
+  },
+  {
+    name: 'pod-anti-affinity',
+    covers: ['InterPodAffinity'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+      const apart = relatedTo('podAntiAffinity', 'web');
+      await schedule(
+        session,
+        pod(ofApp('first'), { ...apart, nodeName: 'a' }),
+        pod(ofApp('second'), apart),
+        pod(ofApp('third'), apart),
+        pod(ofApp('plain')),
+      );
+      await session.kubectl('label pod second unrelated=yes');
+      await session.snapshot('two wait');
+      await remove(session, 'pods/plain');
+      await remove(session, 'pods/first');
+      await untilRunning(session, 'third');
+      await session.snapshot('replaced');
+    },
+  },
+  {
+    name: 'topology-spread',
+    covers: ['PodTopologySpread'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+      await session.kubelet.addNode('c');
+      await schedule(
+        session,
+        pod(ofApp('first'), { nodeName: 'a' }),
+        pod(ofApp('second'), spreading({ matchLabelKeys: ['version'] })),
+        pod(ofApp('third'), spreading({ minDomains: 3 })),
+      );
+      await session.kubectl('label node a unrelated=yes');
+      await session.kubectl('label pod first unrelated=yes');
+      await session.snapshot('too few zones');
+      await session.patch('nodes/c', inZone('c'));
+      await untilRunning(session, 'third');
+      const onA = { nodeSelector: { [zoneLabel]: 'a' } };
+      await schedule(
+        session,
+        pod(ofApp('fourth'), { ...onA, ...spreading() }),
+        pod(ofApp('fifth'), { ...onA, ...spreading() }),
+        pod(ofApp('sixth'), { ...onA, ...spreading({ nodeAffinityPolicy: 'Ignore' }) }),
+      );
+      await session.snapshot('three zones');
+    },
+  },
+  {
+    name: 'queue-order',
+    covers: ['PrioritySort'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', offering({ pods: '1' }));
+      await prepare(
+        session,
+        manifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
+      );
+      await schedule(session, pod('holder'), pod('low'), pod('high', { priorityClassName: 'polite' }));
+      await session.snapshot('both wait');
+      const backoffEndsMs = Date.now() + 2_000;
+      await session.until('both backoffs have ended', async () => Date.now() > backoffEndsMs);
+      await remove(session, 'pods/holder');
+      await untilRunning(session, 'high');
+      await session.snapshot('the higher one runs');
+    },
+  },
+];

@@ -1,0 +1,104 @@
+import type { Scenario } from '../../contract.js';
+import {
+  container,
+  hostLabel,
+  inZone,
+  ofApp,
+  offering,
+  pod,
+  requesting,
+  service,
+  withLabel,
+  zoneLabel,
+} from '../cluster/objects.js';
+import { prepare, schedule } from '../cluster/steps.js';
+
+const preferring = (relation: string, ...terms: object[]) => ({
+  affinity: { [relation]: { preferredDuringSchedulingIgnoredDuringExecution: terms } },
+});
+const labelSelector = { matchLabels: { app: 'web' } };
+
+export const scoreScenarios: readonly Scenario[] = [
+  {
+    name: 'score-resources',
+    covers: ['NodeResourcesFit', 'NodeResourcesBalancedAllocation'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', offering({ cpu: '4', memory: '19Gi' }));
+      await session.kubelet.addNode('b', offering({ cpu: '13', memory: '5Gi' }));
+      await session.kubelet.addNode('c', offering({ cpu: '7', memory: '8Gi' }));
+      const requests = [
+        [1, 4],
+        [3, 1],
+        [2, 2],
+        [1, 1],
+        [1, 3],
+        [4, 1],
+        [1, 2],
+        [2, 1],
+      ];
+      await schedule(
+        session,
+        ...requests.map(([cpu, gibibytes], at) =>
+          pod(`web-${at}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
+        ),
+      );
+      await session.snapshot('placed');
+    },
+  },
+  {
+    name: 'score-nodes',
+    covers: ['NodeAffinity', 'TaintToleration', 'ImageLocality'],
+    alone: true,
+    async run(session) {
+      for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+      await session.kubelet.addNode('c', {
+        status: { images: [{ names: ['large:latest'], sizeBytes: 2e9 }] },
+      });
+      await session.kubectl('taint node a busy:PreferNoSchedule');
+      await session.settle();
+      const zones = preferring(
+        'nodeAffinity',
+        { weight: 80, preference: withLabel(zoneLabel, 'a') },
+        { weight: 20, preference: withLabel(zoneLabel, 'b') },
+      );
+      const large = container({ image: 'large' });
+      await schedule(
+        session,
+        pod('avoids', zones),
+        pod('tolerates', { ...zones, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
+        pod('image', large),
+        pod('image-and-zones', { ...large, ...zones }),
+      );
+      await session.snapshot('placed');
+    },
+  },
+  {
+    name: 'score-pods',
+    covers: ['InterPodAffinity', 'PodTopologySpread'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a', { ...inZone('a'), ...offering({ cpu: '64' }) });
+      await session.kubelet.addNode('b', { ...inZone('b'), ...offering({ cpu: '2' }) });
+      const term = { weight: 10, podAffinityTerm: { topologyKey: hostLabel, labelSelector } };
+      const constraint = {
+        maxSkew: 1,
+        topologyKey: zoneLabel,
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector,
+      };
+      await prepare(session, service('cache', { selector: { app: 'cache' } }));
+      await schedule(
+        session,
+        pod(ofApp('web')),
+        pod('near', preferring('podAffinity', term)),
+        pod('far', preferring('podAntiAffinity', term)),
+        pod('spread', { topologySpreadConstraints: [constraint] }),
+        pod(ofApp('attracted')),
+        pod(ofApp('cache-1', 'cache')),
+        pod(ofApp('cache-2', 'cache')),
+      );
+      await session.snapshot('placed');
+    },
+  },
+];

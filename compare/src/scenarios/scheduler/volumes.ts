@@ -1,0 +1,202 @@
+import type { PersistentVolumeClaim } from '@kubelab/api';
+import type { Scenario, Session } from '../../contract.js';
+import {
+  inZone,
+  manifest,
+  mounting,
+  pod,
+  sized,
+  storageOf,
+  withLabel,
+  zoneLabel,
+} from '../cluster/objects.js';
+import { prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+
+const { driver, storageClass, claim, volume } = storageOf('fast');
+const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
+const selectedNode = 'volume.kubernetes.io/selected-node';
+const onlyIn = (zone: string) => ({
+  nodeAffinity: { required: { nodeSelectorTerms: [withLabel(zoneLabel, zone)] } },
+});
+/** The binder repeats its Events every 15 s, and each of its writes may cause another attempt. */
+const repeats = { random: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'] };
+
+async function setUp(session: Session, driverSpec: object = {}): Promise<void> {
+  await session.create(
+    manifest('storage.k8s.io/v1', 'CSIDriver', driver, { spec: { attachRequired: false, ...driverSpec } }),
+  );
+  for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
+}
+
+function untilSelected(session: Session): Promise<void> {
+  return session.until(
+    'a node is selected',
+    async () => (await session.get('persistentvolumeclaims/data'))?.metadata.annotations?.[selectedNode],
+  );
+}
+
+export const volumeScenarios: readonly Scenario[] = [
+  {
+    name: 'unusable-claims',
+    covers: ['VolumeBinding', 'VolumeRestrictions'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      await session.create(claim('unbound'), claim({ name: 'leaving', finalizers: ['example.com/hold'] }));
+      await session.delete('persistentvolumeclaims/leaving');
+      await session.settle();
+      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => pod(name, mounting(name))));
+      await session.snapshot('all wait', { random: ['Event.count'] });
+      await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
+    },
+  },
+  {
+    name: 'local-volumes',
+    covers: ['VolumeBinding', 'persistentvolume-binder'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      await prepare(
+        session,
+        storageClass({ ...delayed, provisioner: 'kubernetes.io/no-provisioner' }),
+        volume('small', onlyIn('a')),
+        volume('large', { ...onlyIn('b'), capacity: { storage: '5Gi' } }),
+      );
+      await prepare(session, claim('data', sized('2Gi')), claim('huge', sized('1Ti')));
+      await schedule(
+        session,
+        pod('web', mounting('data')),
+        pod('elsewhere', { ...mounting('data'), nodeSelector: { [zoneLabel]: 'a' } }),
+        pod('both', mounting('data', 'huge')),
+      );
+      await session.snapshot('decided', repeats);
+    },
+  },
+  {
+    name: 'delayed-provisioning',
+    covers: ['VolumeBinding', 'persistentvolume-binder'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      await prepare(
+        session,
+        storageClass({
+          ...delayed,
+          allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
+        }),
+      );
+      await prepare(session, claim('data'));
+      await session.create(pod('web', mounting('data')));
+      await untilSelected(session);
+      await session.snapshot('selected', repeats);
+      await session.patch('persistentvolumeclaims/data', {
+        metadata: { annotations: { [selectedNode]: null } },
+      });
+      await untilSelected(session);
+      await session.snapshot('the provisioner gave up once', repeats);
+      const { name, namespace, uid } =
+        (await session.get<PersistentVolumeClaim>('persistentvolumeclaims/data'))?.metadata ?? {};
+      await session.create(volume('made', { ...onlyIn('b'), claimRef: { name, namespace, uid } }));
+      await untilRunning(session, 'web');
+      await session.snapshot('provisioned', repeats);
+    },
+  },
+  {
+    name: 'storage-capacity',
+    covers: ['VolumeBinding'],
+    alone: true,
+    async run(session) {
+      await setUp(session, { storageCapacity: true });
+      const capacityIn = (zone: string, sizes: object) =>
+        manifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
+          storageClassName: 'fast',
+          nodeTopology: withLabel(zoneLabel, zone),
+          ...sizes,
+        });
+      await prepare(
+        session,
+        storageClass(delayed),
+        capacityIn('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
+      );
+      await prepare(session, claim('data', sized('2Gi')));
+      await schedule(session, pod('web', mounting('data')));
+      await session.snapshot('no room', repeats);
+      await session.create(capacityIn('b', { capacity: '2Gi' }));
+      await untilSelected(session);
+      await session.snapshot('room', repeats);
+    },
+  },
+  {
+    name: 'volume-zones',
+    covers: ['VolumeZone'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      const labelsByName = {
+        several: { [zoneLabel]: 'b__c' },
+        far: { [zoneLabel]: 'c' },
+        old: { 'failure-domain.beta.kubernetes.io/zone': 'a' },
+      };
+      for (const [name, labels] of Object.entries(labelsByName))
+        await session.create(volume(name, {}, { labels }));
+      await session.settle();
+      const names = Object.keys(labelsByName);
+      await prepare(session, ...names.map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await schedule(session, ...names.map((name) => pod(name, mounting(name))));
+      await session.snapshot('decided');
+    },
+  },
+  {
+    name: 'exclusive-volumes',
+    covers: ['VolumeRestrictions', 'DefaultPreemption'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      const exclusive = { accessModes: ['ReadWriteOncePod'] };
+      await prepare(session, volume('data', { ...exclusive, ...onlyIn('a') }));
+      await prepare(session, claim('data', exclusive));
+      const disk = {
+        nodeSelector: { [zoneLabel]: 'b' },
+        volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
+      };
+      await schedule(
+        session,
+        pod('first', mounting('data')),
+        pod('second', mounting('data')),
+        pod('disk-1', disk),
+        pod('disk-2', disk),
+      );
+      await session.snapshot('in use');
+      await remove(session, 'pods/first');
+      await untilRunning(session, 'second');
+      await session.snapshot('handed over');
+    },
+  },
+  {
+    name: 'volume-limits',
+    covers: ['NodeVolumeLimits'],
+    alone: true,
+    async run(session) {
+      await setUp(session);
+      const drivers = [{ name: driver, nodeID: 'a', allocatable: { count: 2 } }];
+      const attachment = { attacher: driver, nodeName: 'a', source: { persistentVolumeName: 'fast-left' } };
+      await prepare(
+        session,
+        manifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
+        manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
+        ...['x', 'y', 'left'].map((name) => volume(name, onlyIn('a'))),
+      );
+      await prepare(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await schedule(
+        session,
+        pod('first', mounting('x')),
+        pod('shares', mounting('x')),
+        pod('second', mounting('y')),
+      );
+      await session.snapshot('at the limit');
+      await session.delete('volumeattachments/left');
+      await untilRunning(session, 'second');
+      await session.snapshot('detached');
+    },
+  },
+];

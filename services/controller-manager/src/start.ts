@@ -31,6 +31,7 @@ import { namespaceController } from './controllers/namespaces/namespace.js';
 import { rootCaPublisher, serviceAccountController } from './controllers/namespaces/namespace-defaults.js';
 import { nodeIpamController } from './controllers/nodes/node-ipam.js';
 import { nodeLifecycleController } from './controllers/nodes/node-lifecycle.js';
+import { nodeTtlController } from './controllers/nodes/node-ttl.js';
 import { podGarbageCollector } from './controllers/nodes/pod-garbage-collector.js';
 import { taintEvictionController } from './controllers/nodes/taint-eviction.js';
 import { resourceQuotaController } from './controllers/resource-quota.js';
@@ -69,6 +70,7 @@ export const controllers: readonly Controller[] = [
   nodeIpamController,
   nodeLifecycleController,
   taintEvictionController,
+  nodeTtlController,
   namespaceController,
   garbageCollector,
   podGarbageCollector,

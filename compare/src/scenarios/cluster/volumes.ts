@@ -210,7 +210,7 @@ export const volumeScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'attachments',
+    name: 'volume-attachments',
     covers: ['attachdetach'],
     alone: true,
     async run(session) {

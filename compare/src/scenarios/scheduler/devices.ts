@@ -95,9 +95,9 @@ export const deviceScenarios: readonly Scenario[] = [
         }),
       );
       await untilRunning(session, 'web');
-      await session.snapshot('made', { random: ['Event.count'] });
+      await session.snapshot('made');
       await session.kubelet.setPod('web', 'succeeded');
-      await session.snapshot('removed', { random: ['Event.count'] });
+      await session.snapshot('removed');
     },
   },
   {

@@ -36,7 +36,7 @@ const spreading = (fields: object = {}) => ({
 
 export const filterScenarios: readonly Scenario[] = [
   {
-    name: 'binding',
+    name: 'default-binder',
     covers: ['DefaultBinder', 'NodeName'],
     async run(session) {
       await schedule(session, pod('web'), pod('placed', { nodeName: 'node-0' }));
@@ -67,14 +67,14 @@ export const filterScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await schedule(session, pod('web'));
-      await session.snapshot('waits', { random: ['Event.series'] });
+      await session.snapshot('waits');
       await session.kubelet.addNode('a');
       await untilRunning(session, 'web');
       await session.snapshot('runs', { random: ['Event:FailedScheduling'] });
     },
   },
   {
-    name: 'cordon',
+    name: 'cordoned-node',
     covers: ['NodeUnschedulable', 'node-lifecycle'],
     alone: true,
     async run(session) {

@@ -20,7 +20,7 @@ async function finish(session: Session, preemptor: string): Promise<void> {
 
 export const preemptionScenarios: readonly Scenario[] = [
   {
-    name: 'preemption',
+    name: 'preemption-victims',
     covers: ['DefaultPreemption'],
     alone: true,
     async run(session) {

@@ -2,6 +2,7 @@ import {
   ApiError,
   type ConfigMap,
   configMapKind,
+  deepEqual,
   type Namespace,
   namespaceKind,
   type ServiceAccount,
@@ -10,6 +11,11 @@ import {
 import type { Controller, ControllerContext } from '../../controller.js';
 
 const rootCaName = 'kube-root-ca.crt';
+const descriptionAnnotation = 'kubernetes.io/description';
+const rootCaDescription =
+  'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as ' +
+  'the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of ' +
+  'Kubernetes clusters.';
 
 async function createQuietly(create: Promise<unknown>): Promise<undefined> {
   try {
@@ -72,14 +78,12 @@ export const rootCaPublisher: Controller = {
       const data = { 'ca.crt': context.options.caPem };
       const known = maps.get(`${namespace}/${rootCaName}`);
       const client = context.client.for<ConfigMap>(configMapKind);
+      const annotations = { ...known?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
+      const metadata = { ...known?.metadata, name: rootCaName, namespace, annotations };
       if (known === undefined)
-        return createQuietly(
-          client.create(
-            { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: rootCaName, namespace }, data },
-            call,
-          ),
-        );
-      if (known.data?.['ca.crt'] !== data['ca.crt']) await client.update({ ...known, data }, call);
+        return createQuietly(client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, call));
+      if (!deepEqual(known.data, data) || !known.metadata.annotations?.[descriptionAnnotation])
+        await client.update({ ...known, metadata, data }, call);
       return undefined;
     };
   },

@@ -1,0 +1,41 @@
+import { type Node, nodeKind } from '@kubelab/api';
+import { unlessGone } from '../../common/claim.js';
+import type { Controller } from '../../controller.js';
+
+const ttlAnnotation = 'node.alpha.kubernetes.io/ttl';
+
+/** The ranges overlap, so that a cluster near a limit does not rewrite its nodes again and again. */
+const ranges = [
+  { nodesMin: 0, nodesMax: 100, seconds: '0' },
+  { nodesMin: 90, nodesMax: 500, seconds: '15' },
+  { nodesMin: 450, nodesMax: 1_000, seconds: '30' },
+  { nodesMin: 900, nodesMax: 2_000, seconds: '60' },
+  { nodesMin: 1_800, nodesMax: Number.POSITIVE_INFINITY, seconds: '300' },
+];
+
+/** Tells Kubernetes' kubelets how long they may cache ConfigMaps and Secrets, by the size of the cluster. */
+export const nodeTtlController: Controller = {
+  name: 'ttl',
+  workers: 1,
+  start: (context, queue) => {
+    const nodes = context.informer<Node>(nodeKind);
+    nodes.handle({ changed: (node, _old, trace) => wanted(node) && queue.add(node.metadata.name, trace) });
+    return async (name, call) => {
+      const node = nodes.get(name);
+      const seconds = node && wanted(node);
+      if (seconds === undefined) return undefined;
+      const patch = { metadata: { annotations: { [ttlAnnotation]: seconds } } };
+      await unlessGone(context.client.for(nodeKind).patch({ name }, 'merge', patch, call));
+      return undefined;
+    };
+
+    /** Returns undefined if the node's value can stay. */
+    function wanted({ metadata }: Node): string | undefined {
+      const fitting = ranges.filter(
+        ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
+      );
+      const isRight = fitting.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
+      return isRight ? undefined : fitting[0]?.seconds;
+    }
+  },
+};

@@ -106,7 +106,7 @@ export interface ExerciseCaller {
     readonly body: string;
   }): Promise<unknown>;
   /** Saves the cluster to a file. Absent on the page. */
-  backup?(file: string): Promise<unknown>;
+  readonly backup?: ((file: string) => Promise<unknown>) | undefined;
   onStep(step: number, steps: number): void;
 }
 

@@ -1,2 +1,3 @@
 export { readScenarioFile } from './scenario/file.js';
 export { type ChaosConfig, startChaos } from './start.js';
+export { listExercises, readExerciseFile } from './exercise/catalogue.js';

@@ -10,13 +10,17 @@ import {
   type WireService,
   type WireStream,
 } from '@kubelab/wire';
-import { type Address, type TlsMaterial, UserFileError } from '@kubelab/world';
+import { type Address, type TlsMaterial } from '@kubelab/world';
 import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { ChaosEngine } from './engine.js';
 import { Labs } from './scenario/labs.js';
 import { missingFor } from './scenario/needs.js';
 import { parseScenario } from './scenario/parse.js';
-import { type ScenarioParts, ScenarioRun } from './scenario/run.js';
+import { ScenarioRun } from './scenario/run.js';
+import type { ScenarioParts } from './scenario/steps.js';
+import { filesOfRequest, refuseWrongFile } from './scenario/request.js';
+import { exerciseService } from './exercise/service.js';
+import type { ProcessControl } from './process-control.js';
 import type { Scenario } from './scenario/scenario.js';
 import { httpFailure } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
@@ -25,7 +29,6 @@ const encoder = new TextEncoder();
 const probeKey = '/kubelab-verdict/probe';
 const probeDeadlineMs = 1_000;
 const requestDeadlineMs = 2_000;
-const scenarioBytesMax = 2 ** 20;
 
 export interface LiveParts {
   readonly context: WireContext;
@@ -34,13 +37,15 @@ export interface LiveParts {
   readonly engine: ChaosEngine;
   readonly calls: ComponentCalls;
   readonly apiservers: MayChange<readonly Address[]>;
+  readonly processes: ProcessControl;
   readonly labsDirectory: string;
+  readonly dataDirectory: string;
 }
 
 /**
  * Starts the parts that run together with the engine: the verdict, the reports of faults, and the scenarios.
  */
-export function startLive(parts: LiveParts): { readonly service: WireService; stop(): Promise<void> } {
+export function startLive(parts: LiveParts): { readonly services: WireService[]; stop(): Promise<void> } {
   const { context, tls, calls, apiservers } = parts;
   const verdict = new LiveVerdict({ context, tls, apiservers, components: calls.addresses });
   const stopFollowing = reportFaults(parts, verdict);
@@ -101,7 +106,7 @@ export function startLive(parts: LiveParts): { readonly service: WireService; st
     },
   };
   return {
-    service,
+    services: [service, exerciseService({ ...parts, world: context.world, surroundings: () => openSurroundings(parts, verdict) })],
     stop: async () => {
       stopFollowing();
       await verdict.close();
@@ -196,24 +201,10 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
         'invalidArgument',
         'expected { scenario: text, files?: { NAME: text } } or { lab: name }',
       );
-    const texts = Object.entries(isRecord(files) ? files : {}).map(
-      ([name, text]) => [name, String(text)] as const,
-    );
-    const size = scenario.length + texts.reduce((sum, [, text]) => sum + text.length, 0);
-    if (size > scenarioBytesMax)
-      throw new WireError(
-        'invalidArgument',
-        `a scenario with its files has at most ${scenarioBytesMax} characters`,
-      );
-    return parseScenario(scenario, Object.fromEntries(texts));
+    return parseScenario(scenario, filesOfRequest(scenario, files));
   } catch (error) {
     return refuseWrongFile(error);
   }
-}
-
-function refuseWrongFile(error: unknown): never {
-  if (!(error instanceof UserFileError)) throw error;
-  throw new WireError('invalidArgument', error.message, { cause: error });
 }
 
 function clientsOf(head: unknown): number | undefined {

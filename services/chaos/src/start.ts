@@ -25,7 +25,7 @@ export interface ChaosConfig extends ComponentConfig {
   /** The supervisor, which starts and ends processes. Undefined: components do it themselves. */
   readonly supervisor: Address | undefined;
   readonly dataDirectory: string;
-  /** The folder of the failure labs (examples/labs). */
+  /** The folder of the failure labs (examples/labs). The folder `exercises` is beside it. */
   readonly labsDirectory: string;
 }
 
@@ -60,12 +60,12 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   });
   engine.follow(faultSteps(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
-  const live = startLive({ context, tls, client, engine, calls, apiservers, labsDirectory });
+  const live = startLive({ context, tls, client, engine, calls, apiservers, processes, labsDirectory, dataDirectory });
   const controller = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {
     address: config.listen,
     tls,
-    services: [config.debug, chaosService(engine), live.service],
+    services: [config.debug, chaosService(engine), ...live.services],
   });
   controller.start();
   return {

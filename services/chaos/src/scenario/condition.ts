@@ -1,3 +1,4 @@
+import { findResourceByName } from '@kubelab/api';
 import { formatDuration, parseDuration } from '@kubelab/chaos';
 import { type Comparison, type Condition, type Metric, metrics } from './scenario.js';
 
@@ -13,12 +14,16 @@ export const conditionForms = [
   'node NAME Ready | node NAME NotReady',
   'component NAME answers | component NAME fails',
   'service [NAMESPACE/]NAME answers | service [NAMESPACE/]NAME fails',
+  'deployment [NAMESPACE/]NAME runs N',
+  'policies allow | deny [NAMESPACE/]SELECTOR to [NAMESPACE/]SELECTOR:PORT',
+  'account [NAMESPACE/]NAME may | may not VERB RESOURCE',
   'verdict clean | verdict violated | verdict watching',
   'hits >= NUMBER',
   `${metrics.join(' | ')} <= NUMBER or TIME`,
 ] as const;
 
-type Reader = (match: readonly string[]) => Condition | undefined;
+/** `home` is the namespace for a condition that names none. */
+type Reader = (match: readonly string[], home: string) => Condition | undefined;
 
 const forms: readonly (readonly [RegExp, Reader])[] = [
   [/^ready$/, () => ({ is: 'ready' })],
@@ -29,11 +34,10 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^pods (?:([a-z0-9-]+)\/)?(\S+) (ready|count) (\d+)(?: on (\S+))?$/,
-    ([, namespace, selector = '', what, count, node]) => ({
+    ([, namespace, selector = '', what, count, node], home) => ({
       is: 'pods',
-      namespace: namespace ?? 'default',
-      // `web` is short for the label that is commonly used, `app=web`.
-      selector: /[=!()]/.test(selector) ? selector : `app=${selector}`,
+      namespace: namespace ?? home,
+      selector: selectorOf(selector),
       what: what === 'count' ? 'count' : 'ready',
       node,
       count: Number(count),
@@ -49,12 +53,35 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^service (?:([a-z0-9-]+)\/)?([a-z0-9-]+) (answers|fails)$/,
-    ([, namespace = 'default', name = '', what]) => ({
+    ([, namespace, name = '', what], home) => ({
       is: 'service',
-      namespace,
+      namespace: namespace ?? home,
       name,
       answers: what === 'answers',
     }),
+  ],
+  [
+    /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) runs (\d+)$/,
+    ([, namespace, name = '', count], home) => ({ is: 'deployment', namespace: namespace ?? home, name, count: Number(count) }),
+  ],
+  [
+    /^policies (allow|deny) (?:([a-z0-9-]+)\/)?(\S+) to (?:([a-z0-9-]+)\/)?(\S+):(\d{1,5})$/,
+    ([, what, fromNamespace, from = '', toNamespace, to = '', port], home) => ({
+      is: 'policies',
+      allow: what === 'allow',
+      from: { namespace: fromNamespace ?? home, selector: selectorOf(from) },
+      to: { namespace: toNamespace ?? home, selector: selectorOf(to) },
+      port: Number(port),
+    }),
+  ],
+  [
+    /^account (?:([a-z0-9-]+)\/)?([a-z0-9.-]+) (may|may not) ([a-z]+) ([a-z0-9.]+)$/,
+    ([, namespace, name = '', what, verb = '', word = ''], home) => {
+      const kind = findResourceByName(word);
+      if (kind === undefined) return undefined;
+      const request = { namespace: namespace ?? home, verb, group: kind.group, resource: kind.resource };
+      return { is: 'account', name, may: what === 'may', request };
+    },
   ],
   [/^verdict (clean|violated|watching|undecided)$/, ([, state = '']) => ({ is: 'verdict', state })],
   [
@@ -76,6 +103,11 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
 ];
 
+/** `web` is short for the label that is commonly used, `app=web`. */
+function selectorOf(text: string): string {
+  return /[=!()]/.test(text) ? text : `app=${text}`;
+}
+
 function leader(what: string | undefined): Condition | undefined {
   const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === what);
   return known === undefined ? undefined : { is: 'leader', what: known };
@@ -96,7 +128,7 @@ export interface ParsedCondition {
  * Parses a condition such as `leader changes within 2s` or `writes go on for 3s`.
  * Returns undefined if no form matches.
  */
-export function parseCondition(text: string): ParsedCondition | undefined {
+export function parseCondition(text: string, home = 'default'): ParsedCondition | undefined {
   const [, rest = '', within, during] =
     /^(.*?)(?:\s+within\s+(\S+))?(?:\s+for\s+(\S+))?$/.exec(text.trim().replaceAll(/\s+/g, ' ')) ?? [];
   const withinMs = within === undefined ? undefined : parseDuration(within);
@@ -105,7 +137,7 @@ export function parseCondition(text: string): ParsedCondition | undefined {
     return undefined;
   for (const [form, read] of forms) {
     const match = form.exec(rest);
-    const condition = match === null ? undefined : read(match);
+    const condition = match === null ? undefined : read(match, home);
     if (condition !== undefined) return { condition, withinMs, forMs };
   }
   return undefined;

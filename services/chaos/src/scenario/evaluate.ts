@@ -1,5 +1,7 @@
 import {
   ApiError,
+  type Deployment,
+  deploymentKind,
   findKind,
   type KubeObject,
   type Node,
@@ -14,7 +16,8 @@ import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos'
 import { type Client, isNotFound } from '@kubelab/client';
 import { isReady, ownerOf } from '../verdict/convergence.js';
 import { compare, describeMetric } from './condition.js';
-import type { Condition, FieldTest, Metric, ObjectName } from './scenario.js';
+import type { Condition, FieldTest, Metric, ObjectName, Seen } from './scenario.js';
+import { accountMeets, policiesMeet } from './access.js';
 
 /** The sources of information for conditions. Times are monotonic. */
 export interface Surroundings {
@@ -42,13 +45,6 @@ export interface Surroundings {
    */
   readonly leaderBefore: string | undefined;
   readonly sinceMs: number;
-}
-
-export interface Seen {
-  readonly holds: boolean;
-  readonly saw: string;
-  /** The result will not change anymore. */
-  readonly isFinal?: boolean;
 }
 
 /** Writes count as working if one was acknowledged within this time, and as stopped if none was. */
@@ -80,6 +76,12 @@ function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen 
       return component(condition, around);
     case 'service':
       return service(condition, around);
+    case 'deployment':
+      return deployment(condition, around.client);
+    case 'policies':
+      return policiesMeet(condition, around.client);
+    case 'account':
+      return accountMeets(condition, around.client);
     case 'verdict':
       return verdict(condition.state, around.verdict());
     case 'hits':
@@ -162,6 +164,19 @@ function podText(pod: Pod): string {
     pod.metadata.deletionTimestamp !== undefined ? 'leaving' : isReady(pod) ? 'ready' : 'not ready';
   const owner = ownerOf(pod.metadata) === undefined ? ' without owner' : '';
   return `${pod.metadata.name} on ${pod.spec?.nodeName ?? 'no node'} ${state}${owner}`;
+}
+
+async function deployment({ namespace, name, count }: Condition & { is: 'deployment' }, client: Client): Promise<Seen> {
+  const { metadata, spec, status } = await client.for<Deployment>(deploymentKind).get(namespace, name);
+  const wanted = spec?.replicas ?? 1;
+  const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
+  if (wanted < count) return { holds: false, saw: `${name} asks for ${wanted} of ${count} pods` };
+  if (observedGeneration !== metadata.generation)
+    return { holds: false, saw: `the status of ${name} is older than its last change` };
+  return {
+    holds: [replicas, updatedReplicas, availableReplicas].every((number) => number === wanted),
+    saw: `pods of ${name}: ${wanted} wanted, ${replicas} present, ${updatedReplicas} up to date, ${availableReplicas} available`,
+  };
 }
 
 async function node(name: string, wanted: boolean, client: Client): Promise<Seen> {

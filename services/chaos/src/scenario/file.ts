@@ -3,18 +3,22 @@ import { type Disk, readUserFile, withFileName } from '@kubelab/world';
 import { filesOf, type ParseOptions, parseScenario, type ScenarioFiles } from './parse.js';
 import type { Scenario } from './scenario.js';
 
-export interface ScenarioFile {
+export interface ScenarioFile<T = Scenario> {
   readonly text: string;
   readonly files: ScenarioFiles;
-  readonly scenario: Scenario;
+  readonly scenario: T;
 }
 
 /** Reads a scenario and the files that it applies. Rejects with DiskError or UserFileError. */
-export async function readScenarioFile(
+export function readScenarioFile(
   disk: Disk,
   path: string,
   options?: ParseOptions,
 ): Promise<ScenarioFile> {
+  return readWithFiles(disk, path, (text, files) => parseScenario(text, files, options));
+}
+
+export async function readWithFiles<T>(disk: Disk, path: string, parse: (text: string, files: ScenarioFiles) => T): Promise<ScenarioFile<T>> {
   const text = await readUserFile(disk, path);
   try {
     const files: Record<string, string> = {};
@@ -23,7 +27,7 @@ export async function readScenarioFile(
       // The parser reports a missing file, with the line of its step.
       if (await disk.exists(applied)) files[name] = await readUserFile(disk, applied);
     }
-    return { text, files, scenario: parseScenario(text, files, options) };
+    return { text, files, scenario: parse(text, files) };
   } catch (error) {
     throw withFileName(path, error);
   }

@@ -3,12 +3,16 @@ import type { Scenario, Step } from './scenario.js';
 
 /** Returns the instances and kinds that a scenario breaks or looks at, and that `names` lacks. Pure. */
 export function missingFor({ steps }: Scenario, names: readonly string[]): string[] {
-  const wanted = steps.flatMap(targetsOf).map((target) => roleOf(target)?.kind ?? target);
+  return missingTargets(steps.flatMap(targetsOf), names);
+}
+
+export function missingTargets(targets: readonly string[], names: readonly string[]): string[] {
+  const wanted = targets.map((target) => roleOf(target)?.kind ?? target);
   const exists = (target: string) => names.some((name) => name === target || kindOf(name) === target);
   return [...new Set(wanted)].filter((target) => target !== '*' && !exists(target));
 }
 
-function targetsOf(step: Step): readonly string[] {
+export function targetsOf(step: Step): readonly string[] {
   if (step.do === 'expect') {
     const { condition } = step.expectation;
     return condition.is === 'component' ? [condition.name] : [];

@@ -22,9 +22,10 @@ import {
   ScenarioError,
   type Step,
 } from './scenario.js';
+import { errorAt, fieldOf, itemsOf, onlyFields, textOf, textsOf } from './fields.js';
 import { faultOf, objectOf, plainValue } from './values.js';
 
-const stepsMax = 500;
+export const stepsMax = 500;
 /** 24 days: the timers of Node.js end at 2^31 ms, and fire at once for longer times. */
 const timeMsMax = 24 * 24 * 3_600_000;
 const waitMsDefault = 60_000;
@@ -58,11 +59,22 @@ export type ScenarioFiles = Readonly<Record<string, string>>;
 export interface ParseOptions {
   /** Accepts names of kinds that are not built in. The caller looks them up when the step runs. */
   readonly customKinds?: boolean;
+  /** For objects and conditions that name no namespace. Default: `default`. */
+  readonly namespace?: string;
 }
 
 /** Parses a scenario. Throws ScenarioError with the line. */
 export function parseScenario(text: string, files: ScenarioFiles = {}, options: ParseOptions = {}): Scenario {
-  return new Parser(files, options).scenario(topOf(text));
+  const top = topOf(text);
+  if (top.fields.has('symptom')) throw errorAt(top, "this is an exercise; 'kubelab exercise start' runs it");
+  onlyFields(top, scenarioFields, 'a scenario');
+  const parser = new StepParser(files, options);
+  return {
+    title: textOf(top, 'title') ?? 'a scenario',
+    goal: textOf(top, 'goal') ?? '',
+    look: textsOf(top, 'look'),
+    steps: itemsOf(top, 'steps', stepsMax).map((step) => parser.step(step)),
+  };
 }
 
 /**
@@ -81,11 +93,7 @@ function isFileName(value: unknown): value is `${string}.${string}` {
   return typeof value === 'string' && !value.includes('\n') && /\.(ya?ml|json)$/i.test(value);
 }
 
-function fieldOf(node: YamlNode, name: string): YamlNode | undefined {
-  return node.is === 'map' ? node.fields.get(name)?.node : undefined;
-}
-
-function topOf(text: string): YamlMap {
+export function topOf(text: string): YamlMap {
   const [top, second] = documentsOf(text);
   if (second !== undefined)
     throw new ScenarioError(second.line, 'a scenario is one YAML document, and a second one begins here');
@@ -105,41 +113,29 @@ function documentsOf(text: string): YamlNode[] {
   }
 }
 
-class Parser {
+/** Parses the steps of one file, in their order. */
+export class StepParser {
   readonly #files: ScenarioFiles;
   readonly #options: ParseOptions;
+  readonly #namespace: string;
   readonly #faultNames = new Set<string>();
 
   constructor(files: ScenarioFiles, options: ParseOptions) {
     this.#options = options;
     this.#files = files;
+    this.#namespace = options.namespace ?? 'default';
   }
 
-  scenario(top: YamlMap): Scenario {
-    this.#onlyFields(top, scenarioFields, 'a scenario');
-    const steps = fieldOf(top, 'steps');
-    if (steps?.is !== 'list' || steps.items.length === 0)
-      throw this.#error(steps ?? top, 'steps must be a list');
-    if (steps.items.length > stepsMax)
-      throw this.#error(steps, `steps: at most ${stepsMax}, not ${steps.items.length}`);
-    return {
-      title: this.#text(top, 'title') ?? 'a scenario',
-      goal: this.#text(top, 'goal') ?? '',
-      look: this.#texts(top, 'look'),
-      steps: steps.items.map((step) => this.#step(step)),
-    };
-  }
-
-  #step(node: YamlNode): Step {
-    if (node.is !== 'map') throw this.#error(node, `a step is one of ${stepKinds.join(', ')}`);
+  step(node: YamlNode): Step {
+    if (node.is !== 'map') throw errorAt(node, `a step is one of ${stepKinds.join(', ')}`);
     const given = stepKinds.filter((kind) => node.fields.has(kind));
     const [kind] = given;
     if (kind === undefined) {
       const names = [...node.fields.keys()].join(', ');
-      throw this.#error(node, `a step is one of ${stepKinds.join(', ')}; this has ${names || 'nothing'}`);
+      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this has ${names || 'nothing'}`);
     }
-    if (given.length > 1) throw this.#error(node, `a step does one thing, not ${given.join(' and ')}`);
-    this.#onlyFields(node, [kind, ...(furtherFields[kind] ?? []), 'lesson'], `a step '${kind}'`);
+    if (given.length > 1) throw errorAt(node, `a step does one thing, not ${given.join(' and ')}`);
+    onlyFields(node, [kind, ...(furtherFields[kind] ?? []), 'lesson'], `a step '${kind}'`);
     const at = fieldOf(node, kind) ?? node;
     return { line: node.line, ...this.#stepOf(kind, node, at), ...this.#lesson(node) };
   }
@@ -147,10 +143,10 @@ class Parser {
   #lesson(step: YamlMap): { readonly lesson?: Lesson } {
     const node = fieldOf(step, 'lesson');
     if (node === undefined) return {};
-    if (node.is !== 'map') throw this.#error(step, 'lesson must be a map with explain, ask and answer');
-    this.#onlyFields(node, ['explain', 'ask', 'answer'], 'a lesson');
-    const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => this.#text(node, field));
-    if (explain === undefined) throw this.#error(node, 'lesson: the text explain is missing');
+    if (node.is !== 'map') throw errorAt(step, 'lesson must be a map with explain, ask and answer');
+    onlyFields(node, ['explain', 'ask', 'answer'], 'a lesson');
+    const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => textOf(node, field));
+    if (explain === undefined) throw errorAt(node, 'lesson: the text explain is missing');
     return {
       lesson: { explain, ...(ask === undefined ? {} : { ask }), ...(answer === undefined ? {} : { answer }) },
     };
@@ -167,7 +163,7 @@ class Parser {
       case 'patch':
         return this.#patch(value, at);
       case 'delete': {
-        const namespace = this.#text(node, 'namespace');
+        const namespace = textOf(node, 'namespace');
         const targets = this.#list(value).map((name) => this.#objectName(name, namespace, at));
         return { do: kind, targets, text: `delete ${this.#list(value).join(', ')}` };
       }
@@ -176,7 +172,7 @@ class Parser {
       case 'heal': {
         const as = value === 'all' || value === null ? undefined : String(value);
         if (as !== undefined && !this.#faultNames.has(as))
-          throw this.#error(
+          throw errorAt(
             at,
             `heal: no fault before this one is called '${as}' (as: ${as}); or 'heal: all'`,
           );
@@ -185,20 +181,20 @@ class Parser {
       case 'sleep': {
         const ms = parseDuration(String(value));
         if (ms === undefined || ms < 0)
-          throw this.#error(at, `sleep must be a time like 2s, not '${String(value)}'`);
+          throw errorAt(at, `sleep must be a time like 2s, not '${String(value)}'`);
         this.#limitTimes(at, ms);
         return { do: kind, ms, text: `sleep ${formatDuration(ms)}` };
       }
       case 'outOfService':
       case 'inService': {
         if (typeof value !== 'string' || !/^[a-z0-9][-a-z0-9.]*$/.test(value))
-          throw this.#error(at, `${kind} needs the name of a node, such as node-2`);
+          throw errorAt(at, `${kind} needs the name of a node, such as node-2`);
         const text = `declare ${value} ${kind === 'inService' ? 'in' : 'out of'} service`;
         return { do: kind, node: value, text };
       }
       case 'wait':
       case 'expect': {
-        const { expectation, text } = this.#expectation(kind, value, at);
+        const { expectation, text } = this.expectation(kind, value, at);
         this.#limitTimes(at, expectation.withinMs, expectation.forMs);
         return { do: 'expect' as const, expectation, text: `${kind} ${text}` };
       }
@@ -210,18 +206,18 @@ class Parser {
   /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
   #patch(value: unknown, at: YamlNode) {
     if (at.is !== 'map' || !isObject(value) || !isObject(value.merge))
-      throw this.#error(
+      throw errorAt(
         at,
         'patch is a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
       );
-    this.#onlyFields(at, ['object', 'namespace', 'merge'], 'a patch');
+    onlyFields(at, ['object', 'namespace', 'merge'], 'a patch');
     const target = this.#objectName(value.object, value.namespace, at);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
     return { do: 'patch' as const, target, merge: value.merge, text };
   }
 
   #fault(node: YamlMap, at: YamlNode) {
-    const as = this.#text(node, 'as');
+    const as = textOf(node, 'as');
     if (as !== undefined) this.#faultNames.add(as);
     try {
       const fault = faultOf(at);
@@ -229,20 +225,20 @@ class Parser {
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const field = /^fault\.(\w+)/.exec(error.path)?.[1];
-      throw this.#error(fieldOf(at, field ?? '') ?? at, error.message);
+      throw errorAt(fieldOf(at, field ?? '') ?? at, error.message);
     }
   }
 
-  #expectation(
+  expectation(
     kind: 'wait' | 'expect',
     value: unknown,
     at: YamlNode,
   ): { expectation: Expectation; text: string } {
     const withinDefault = kind === 'wait' ? waitMsDefault : 0;
     if (typeof value === 'string') {
-      const parsed = parseCondition(value);
+      const parsed = parseCondition(value, this.#namespace);
       if (parsed === undefined)
-        throw this.#error(
+        throw errorAt(
           at,
           `'${value}' is no condition; there are: ${conditionForms.join('; ')}; each with 'within TIME' or 'for TIME'`,
         );
@@ -251,22 +247,22 @@ class Parser {
       const withinMs = parsed.withinMs ?? otherwise;
       return { expectation: { condition, withinMs, forMs }, text: value };
     }
-    if (at.is !== 'map' || !isObject(value)) throw this.#error(at, `${kind} needs a condition`);
+    if (at.is !== 'map' || !isObject(value)) throw errorAt(at, `${kind} needs a condition`);
     return this.#field(kind, value, at, withinDefault);
   }
 
   /** Parses `{ object: deployment/web, path: ..., equals: 3, within: 5s }`. */
   #field(kind: string, value: Readonly<Record<string, unknown>>, at: YamlMap, withinDefault: number) {
     const tests = ['equals', 'matches', 'atLeast', 'atMost', 'absent'] as const;
-    this.#onlyFields(at, ['object', 'namespace', 'path', 'within', 'for', ...tests], `${kind} of a field`);
+    onlyFields(at, ['object', 'namespace', 'path', 'within', 'for', ...tests], `${kind} of a field`);
     const name = this.#objectName(value.object, value.namespace, at);
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
-      throw this.#error(at, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
+      throw errorAt(at, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
     const given = tests.filter((key) => value[key] !== undefined);
     const [testName] = given;
     if (testName === undefined || given.length > 1)
-      throw this.#error(at, `the condition needs exactly one of ${tests.join(', ')}`);
+      throw errorAt(at, `the condition needs exactly one of ${tests.join(', ')}`);
     const test = this.#fieldTest(testName, value[testName], at);
     const condition = { is: 'object' as const, name, path, test };
     const withinMs = this.#time(value.within, withinDefault, at);
@@ -288,31 +284,31 @@ class Parser {
       try {
         return { is, pattern: new RegExp(String(value)).source };
       } catch {
-        throw this.#error(at, `matches: '${String(value)}' is no regular expression`);
+        throw errorAt(at, `matches: '${String(value)}' is no regular expression`);
       }
     }
-    if (typeof value !== 'number') throw this.#error(at, `${is} must be a number`);
+    if (typeof value !== 'number') throw errorAt(at, `${is} must be a number`);
     return { is, value };
   }
 
   #limitTimes(at: YamlNode, ...timesMs: readonly number[]): void {
     if (timesMs.some((ms) => ms > timeMsMax))
-      throw this.#error(at, `a time is at most ${formatDuration(timeMsMax)}`);
+      throw errorAt(at, `a time is at most ${formatDuration(timeMsMax)}`);
   }
 
   #time(value: unknown, otherwise: number, at: YamlNode): number {
     if (value === undefined) return otherwise;
     const ms = parseDuration(String(value));
-    if (ms === undefined || ms < 0) throw this.#error(at, `'${String(value)}' is not a time like 5s`);
+    if (ms === undefined || ms < 0) throw errorAt(at, `'${String(value)}' is not a time like 5s`);
     return ms;
   }
 
   /** `value` is the name of a file, or the text of manifests. */
   #manifests(value: string, at: YamlNode): readonly KubeObject[] {
     const text = isFileName(value) ? this.#files[value] : value;
-    if (text === undefined) throw this.#error(at, `apply: the file ${value} is not there`);
+    if (text === undefined) throw errorAt(at, `apply: the file ${value} is not there`);
     try {
-      return parseManifests(text).map(withNamespace);
+      return parseManifests(text).map((object) => withNamespace(object, this.#namespace));
     } catch (error) {
       if (!(error instanceof UserFileError)) throw error;
       // The text of a block begins on the line after its `|`.
@@ -321,7 +317,7 @@ class Parser {
           at.line + (value.includes('\n') ? (error.line ?? 0) : 0),
           `apply: ${error.reason}`,
         );
-      throw this.#error(
+      throw errorAt(
         at,
         `apply: ${new UserFileError({ file: value, line: error.line }, error.reason).message}`,
       );
@@ -331,8 +327,8 @@ class Parser {
   #objects(at: YamlNode): readonly KubeObject[] {
     return (at.is === 'list' ? at.items : [at]).map((node) => {
       const object = objectOf(node);
-      if (isKubeObject(object)) return withNamespace(object);
-      throw this.#error(
+      if (isKubeObject(object)) return withNamespace(object, this.#namespace);
+      throw errorAt(
         node,
         'apply needs an object with apiVersion, kind and metadata, or the name of a file',
       );
@@ -346,12 +342,12 @@ class Parser {
     const found =
       findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? custom : undefined);
     if (found === undefined || name === '')
-      throw this.#error(
+      throw errorAt(
         at,
         `an object must be named as KIND/NAME, such as deployment/web, not '${String(value)}'`,
       );
     const { group, version, kind } = found;
-    const inNamespace = typeof namespace === 'string' ? namespace : 'default';
+    const inNamespace = typeof namespace === 'string' ? namespace : this.#namespace;
     return { kind: { group, version, kind }, namespace: found.namespaced ? inNamespace : undefined, name };
   }
 
@@ -359,40 +355,12 @@ class Parser {
     return Array.isArray(value) ? value : [value];
   }
 
-  #text(map: YamlMap, field: string): string | undefined {
-    const node = fieldOf(map, field);
-    const value = node && plainValue(node);
-    if (value === undefined || value === null) return undefined;
-    if (typeof value === 'string') return value.trim();
-    throw this.#error(node ?? map, `${field} must be a text`);
-  }
-
-  #texts(map: YamlMap, field: string): string[] {
-    const node = fieldOf(map, field);
-    if (node === undefined) return [];
-    if (node.is !== 'list') throw this.#error(node, `${field} must be a list of texts`);
-    // A comment at the end of the line is part of the text.
-    return node.items.map((item) => {
-      if (item.is !== 'scalar') throw this.#error(item, `${field} must be a text`);
-      return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
-    });
-  }
-
-  #onlyFields(map: YamlMap, known: readonly string[], what: string): void {
-    for (const [name, field] of map.fields)
-      if (!known.includes(name))
-        throw this.#error(field, `${what} has no field '${name}'; it has ${known.join(', ')}`);
-  }
-
-  #error({ line }: { readonly line: number }, message: string): ScenarioError {
-    return new ScenarioError(line, message);
-  }
 }
 
 /** Sets the default namespace, like kubectl without -n. */
-function withNamespace(object: KubeObject): KubeObject {
+function withNamespace(object: KubeObject, namespace: string): KubeObject {
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const kind = findKind({ group, version, kind: object.kind });
   if (kind?.namespaced !== true || object.metadata.namespace !== undefined) return object;
-  return { ...object, metadata: { ...object.metadata, namespace: 'default' } };
+  return { ...object, metadata: { ...object.metadata, namespace } };
 }

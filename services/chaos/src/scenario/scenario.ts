@@ -66,6 +66,11 @@ export const metrics = [
 ] as const;
 export type Metric = (typeof metrics)[number];
 
+export interface PodSet {
+  readonly namespace: string;
+  readonly selector: string;
+}
+
 export type Condition =
   | { readonly is: 'ready' }
   | { readonly is: 'leader'; readonly what: 'changes' | 'stays' | 'is absent' }
@@ -86,6 +91,12 @@ export type Condition =
   | { readonly is: 'node'; readonly name: string; readonly ready: boolean }
   /** One GET through the Service's node port, each time from a new connection. */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
+  /** The rollout is complete, with at least `count` pods. */
+  | { readonly is: 'deployment'; readonly namespace: string; readonly name: string; readonly count: number }
+  /** The NetworkPolicies' decision about TCP between each pair of these pods. Both sets must have a pod. */
+  | { readonly is: 'policies'; readonly allow: boolean; readonly from: PodSet; readonly to: PodSet; readonly port: number }
+  /** The authorizers' decision about a request of a service account in its own namespace. */
+  | { readonly is: 'account'; readonly name: string; readonly may: boolean; readonly request: Readonly<Record<'namespace' | 'verb' | 'group' | 'resource', string>> }
   | { readonly is: 'verdict'; readonly state: string }
   /** The hits of the scenario's last fault, also while it is active. */
   | { readonly is: 'hits'; readonly comparison: Comparison; readonly value: number }
@@ -108,6 +119,14 @@ export type FieldTest =
   | { readonly is: 'matches'; readonly pattern: string }
   | { readonly is: 'atLeast' | 'atMost'; readonly value: number }
   | { readonly is: 'absent' };
+
+/** The result of a condition. */
+export interface Seen {
+  readonly holds: boolean;
+  readonly saw: string;
+  /** The result will not change anymore. */
+  readonly isFinal?: boolean;
+}
 
 /** An error in a scenario, with its line. */
 export class ScenarioError extends UserFileError {

@@ -1,0 +1,52 @@
+import type { ExerciseList, ExerciseSource, ExerciseSummary } from '@kubelab/chaos';
+import { type Disk, DiskError, UserFileError } from '@kubelab/world';
+import { readWithFiles, type ScenarioFile } from '../scenario/file.js';
+import type { Exercise } from './exercise.js';
+import { parseExercise } from './parse.js';
+
+const exercisesMax = 500;
+export const exerciseName = /^[a-z0-9][a-z0-9-]{0,62}$/;
+export const exerciseNameRule = 'the name of an exercise has at most 63 small letters, digits and hyphens';
+
+/** Reads an exercise and the files that it applies. Rejects with DiskError or UserFileError. */
+export function readExerciseFile(disk: Disk, path: string): Promise<ScenarioFile<Exercise>> {
+  return readWithFiles(disk, path, parseExercise);
+}
+
+/** Reads each NAME.yaml of the folders. A later folder replaces the exercises of the same name. */
+export async function listExercises(disk: Disk, folders: readonly string[]): Promise<Pick<ExerciseList, 'exercises' | 'invalid'>> {
+  const exercises: ExerciseSummary[] = [];
+  const invalid: string[] = [];
+  const paths = [...(await pathsByName(disk, folders))];
+  if (paths.length > exercisesMax) invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
+  for (const [name, path] of paths.slice(0, exercisesMax)) {
+    try {
+      if (!exerciseName.test(name)) throw new UserFileError({ file: path }, exerciseNameRule);
+      exercises.push({ name, ...(await readExerciseFile(disk, path)).scenario.summary });
+    } catch (error) {
+      if (error instanceof DiskError) invalid.push(`${error.path}: ${error.message}`);
+      else if (error instanceof UserFileError) invalid.push(error.message);
+      else throw error;
+    }
+  }
+  const keyOf = ({ level, topic, name }: ExerciseSummary) => `${level}\n${topic}\n${name}`;
+  return { exercises: exercises.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)), invalid };
+}
+
+export async function findExercise(disk: Disk, folders: readonly string[], name: string): Promise<Required<ExerciseSource> | undefined> {
+  const path = (await pathsByName(disk, folders)).get(name);
+  if (path === undefined) return undefined;
+  const { text, files } = await readExerciseFile(disk, path);
+  return { name, text, files };
+}
+
+async function pathsByName(disk: Disk, folders: readonly string[]): Promise<Map<string, string>> {
+  const paths = new Map<string, string>();
+  for (const folder of folders) {
+    for (const file of (await disk.exists(folder)) ? await disk.list(folder) : []) {
+      const name = /^([^.].*)\.ya?ml$/.exec(file)?.[1];
+      if (name !== undefined) paths.set(name, `${folder}/${file}`);
+    }
+  }
+  return paths;
+}

@@ -1,0 +1,33 @@
+import type { ExerciseCheck } from '@kubelab/chaos';
+import { Client } from '@kubelab/client';
+import { type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
+import { faultReason, type Goal } from './exercise.js';
+
+/** A check has to answer also while the cluster does not. */
+const requestMsMax = 3_000;
+
+/** Looks at all goals at the same time. It changes no object. */
+export async function checkGoals(parts: ScenarioParts, goals: readonly Goal[]): Promise<ExerciseCheck> {
+  const runner = new StepRunner({ ...parts, client: impatient(parts.client) }, faultReason);
+  const { signal } = new AbortController();
+  const results = await Promise.all(
+    goals.map(async ({ text, expectation, otherwise }) => {
+      try {
+        await runner.expect(expectation, signal);
+        return { text, met: true };
+      } catch (error) {
+        if (!(error instanceof StepFailure)) throw error;
+        return { text, met: false, saw: otherwise ?? error.saw };
+      }
+    }),
+  );
+  return { passed: results.every(({ met }) => met), goals: results };
+}
+
+export function impatient({ transport }: Client): Client {
+  return new Client({
+    request: (request) => transport.request({ ...request, deadlineMs: requestMsMax }),
+    stream: (request) => transport.stream(request),
+    close: () => transport.close(),
+  });
+}

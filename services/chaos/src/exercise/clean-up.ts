@@ -1,0 +1,53 @@
+import { namespaceKind } from '@kubelab/api';
+import { isConflict, isNotFound } from '@kubelab/client';
+import { patiently, type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
+import { impatient } from './check.js';
+import { type Exercise, type ExerciseParts, faultReason, isExerciseNamespace, namespaceLabel } from './exercise.js';
+import { type NodeSettings, restoreNode } from './nodes.js';
+import { stoppedBy } from './set-up.js';
+
+/** Pods of the learner may use their grace period of 30 s. */
+const deletionMsMax = 90_000;
+const lookEveryMs = 250;
+
+/** Undoes an exercise, however far its set-up and its repair have come. It can be repeated. */
+export async function cleanUp(
+  { world, engine, processes, calls }: ExerciseParts,
+  cluster: ScenarioParts,
+  exercise: Exercise,
+  nodes: readonly NodeSettings[],
+): Promise<void> {
+  const stopped = exercise.steps.flatMap((step) => stoppedBy(step, calls.names));
+  await Promise.all(stopped.map((request) => processes.running(request)));
+  const faults = engine.list().filter(({ reason }) => reason === faultReason);
+  const answers = await Promise.all(faults.map(({ id }) => engine.heal(id)));
+  const [stuck] = answers.flatMap(({ notHealed }) => notHealed);
+  if (stuck !== undefined) throw new StepFailure(`${stuck.id} is not healed: ${stuck.why}`);
+  const client = impatient(cluster.client);
+  for (const node of nodes) await patiently(world, () => restoreNode(client, node));
+  const runner = new StepRunner(cluster, faultReason);
+  for (const step of exercise.cleanUp) await runner.take(step, new AbortController().signal).catch(unlessGone);
+  await deleteNamespaces(cluster);
+}
+
+/** Deletes the namespaces that were created for exercises, and waits until they are gone. */
+export async function deleteNamespaces({ world, client }: ScenarioParts): Promise<void> {
+  const namespaces = impatient(client).for(namespaceKind);
+  const untilMs = world.clock.monotonicMs() + deletionMsMax;
+  for (;;) {
+    const { items } = await patiently(world, () => namespaces.list({ labelSelector: namespaceLabel }));
+    const left = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
+    const [first] = left;
+    if (first === undefined) return;
+    if (world.clock.monotonicMs() > untilMs)
+      throw new StepFailure(`the namespace ${first.name} is not deleted yet; 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml' show why`);
+    for (const { name, deletionTimestamp } of left)
+      if (deletionTimestamp === undefined) await patiently(world, () => namespaces.delete({ name })).catch(unlessGone);
+    await world.timers.sleep(lookEveryMs);
+  }
+}
+
+/** The API answers with a conflict for a namespace that is already being deleted. */
+function unlessGone(error: unknown): void {
+  if (!isNotFound(error) && !isConflict(error)) throw error;
+}

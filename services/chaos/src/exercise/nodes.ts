@@ -1,0 +1,49 @@
+import { deepEqual, type Node, nodeKind, type Taint } from '@kubelab/api';
+import { type Client, isConflict, isNotFound } from '@kubelab/client';
+
+const triesMax = 10;
+
+/** The fields of a Node that exercises and their repairs change. */
+export interface NodeSettings {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly taints: readonly Taint[];
+  readonly unschedulable: boolean;
+}
+
+export function settingsOf({ metadata, spec }: Node): NodeSettings {
+  return {
+    name: metadata.name,
+    labels: metadata.labels ?? {},
+    taints: (spec?.taints ?? []).filter((taint) => !isFromController(taint)),
+    unschedulable: spec?.unschedulable ?? false,
+  };
+}
+
+/** These taints follow from the node's state. */
+function isFromController({ key }: Taint): boolean {
+  return /^node\.(cloudprovider\.)?kubernetes\.io\/(?!out-of-service$)/.test(key);
+}
+
+/** Gives a node its earlier settings, if it still exists. Rejects with ApiError. */
+export async function restoreNode(client: Client, before: NodeSettings): Promise<void> {
+  const nodes = client.for<Node>(nodeKind);
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const node = await nodes.get(undefined, before.name);
+      if (!deepEqual(settingsOf(node), before)) await nodes.patch({ name: before.name }, 'merge', patchTowards(before, node));
+      return;
+    } catch (error) {
+      if (isNotFound(error)) return;
+      if (!isConflict(error) || attempt === triesMax) throw error;
+    }
+  }
+}
+
+function patchTowards({ labels, taints, unschedulable }: NodeSettings, { metadata, spec }: Node) {
+  const removed = Object.fromEntries(Object.keys(metadata.labels ?? {}).map((key) => [key, null]));
+  return {
+    metadata: { resourceVersion: metadata.resourceVersion, labels: { ...removed, ...labels } },
+    spec: { unschedulable: unschedulable || null, taints: [...(spec?.taints ?? []).filter(isFromController), ...taints] },
+  };
+}

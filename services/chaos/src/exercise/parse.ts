@@ -1,0 +1,132 @@
+import { findKind, isObject, type KubeObject, type YamlMap, type YamlNode } from '@kubelab/api';
+import { exerciseNamespace, formatDuration, isObserver, isTarget, roleOf } from '@kubelab/chaos';
+import { errorAt, fieldOf, itemsOf, onlyFields, textOf } from '../scenario/fields.js';
+import { type ScenarioFiles, StepParser, stepsMax, topOf } from '../scenario/parse.js';
+import type { Condition, Step } from '../scenario/scenario.js';
+import { plainValue } from '../scenario/values.js';
+import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';
+
+const fields = ['title', 'topic', 'level', 'tab', 'symptom', 'steps', 'check', 'hints', 'solution', 'explanation', 'cleanUp'];
+/** The limit of goals, and of hints. */
+const listMax = 20;
+/** A check is one call, and the page waits 30 s for a call. */
+const goalMsMax = 10_000;
+
+/** Parses an exercise (docs/course/teachers.md). Throws ScenarioError with the line. */
+export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise {
+  const top = topOf(text);
+  onlyFields(top, fields, 'an exercise');
+  const parser = new StepParser(files, { namespace: exerciseNamespace });
+  const steps = itemsOf(top, 'steps', stepsMax).map((node) => setUpStep(node, parser));
+  const needsCommandLine = steps.some((step) => step.do === 'backup');
+  const namespaces = steps.flatMap((step) =>
+    step.do === 'apply' ? step.objects.map((object) => namespaceOf(object, step)) : [],
+  );
+  const cleanUp = top.fields.has('cleanUp') ? itemsOf(top, 'cleanUp', stepsMax) : [];
+  return {
+    summary: {
+      title: requiredText(top, 'title'),
+      topic: textOf(top, 'topic') ?? 'Other',
+      level: choice(top, 'level', [1, 2, 3]),
+      symptom: prose(requiredText(top, 'symptom')),
+      runsInTab: choice(top, 'tab', [true, false]) && !needsCommandLine,
+      needsCommandLine,
+    },
+    steps,
+    namespaces: [...new Set([exerciseNamespace, ...namespaces])],
+    goals: itemsOf(top, 'check', listMax).map((node) => goalOf(node, parser)),
+    hints: itemsOf(top, 'hints', listMax).map(hintOf),
+    solution: requiredText(top, 'solution').split('\n'),
+    explanation: prose(requiredText(top, 'explanation')),
+    cleanUp: cleanUp.map((node) => cleanUpStep(node, parser)),
+  };
+}
+
+function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
+  const { line } = node;
+  if (node.is === 'scalar' && node.value === 'backup') return { line, do: 'backup' };
+  if (node.is === 'map' && node.fields.has('stop')) return stopStep(node);
+  const patch = fieldOf(node, 'patchNodes');
+  if (node.is === 'map' && patch !== undefined) {
+    onlyFields(node, ['patchNodes'], "a step 'patchNodes'");
+    const merge = plainValue(patch);
+    if (!isObject(merge)) throw errorAt(node, 'patchNodes is a map like { spec: { unschedulable: true } }');
+    return { line, do: 'patchNodes', merge };
+  }
+  const step = parser.step(node);
+  if (step.lesson !== undefined) throw errorAt(node, 'the steps of an exercise are hidden, so they have no lesson');
+  if (step.do === 'expect') refuseVerdict(step.expectation.condition, node);
+  return step;
+}
+
+function stopStep(node: YamlMap): SetUpStep {
+  onlyFields(node, ['stop', 'wholeNode'], "a step 'stop'");
+  const target = requiredText(node, 'stop');
+  if (!isTarget(target) || roleOf(target) !== undefined)
+    throw errorAt(node, `stop needs an instance (node-2) or a kind (scheduler), not '${target}'`);
+  if (isObserver(target) || isObserver(`${target}-0`))
+    throw errorAt(node, `an exercise cannot stop ${target}, which the learner needs`);
+  return { line: node.line, do: 'stop', target, wholeNode: choice(node, 'wholeNode', [false, true]) };
+}
+
+function cleanUpStep(node: YamlNode, parser: StepParser): Step {
+  const step = parser.step(node);
+  if (step.do === 'patch' || step.do === 'delete') return step;
+  throw errorAt(node, 'a step of cleanUp is a patch or a delete');
+}
+
+function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): string {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  const { name, namespace = '' } = metadata;
+  if (findKind({ group, version, kind })?.namespaced === true && isExerciseNamespace(namespace)) return namespace;
+  throw errorAt(
+    step,
+    `${kind} ${name}: an exercise applies only built-in kinds, in the namespaces exercise and exercise-NAME, which are created for it`,
+  );
+}
+
+function goalOf(node: YamlNode, parser: StepParser): Goal {
+  const expected = fieldOf(node, 'expect');
+  if (node.is !== 'map' || expected === undefined)
+    throw errorAt(node, 'an item of check is a map like { goal: The shop answers., expect: service web answers }');
+  onlyFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
+  const { expectation } = parser.expectation('expect', plainValue(expected), expected);
+  refuseVerdict(expectation.condition, expected);
+  if (expectation.withinMs + expectation.forMs > goalMsMax)
+    throw errorAt(expected, `in a check, 'within' and 'for' are at most ${formatDuration(goalMsMax)} together`);
+  return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
+}
+
+function refuseVerdict(condition: Condition, node: YamlNode): void {
+  const needsVerdict =
+    condition.is === 'writes'
+      ? condition.through === undefined || condition.through === 'former leader'
+      : ['leader', 'verdict', 'report'].includes(condition.is);
+  if (needsVerdict) throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');
+}
+
+function hintOf(node: YamlNode): string {
+  const value = plainValue(node);
+  if (typeof value === 'string') return prose(value.trim());
+  throw errorAt(node, "a hint must be a text; put it in quotes if it contains ': '");
+}
+
+function requiredText(map: YamlMap, field: string): string {
+  const text = textOf(map, field);
+  if (text === undefined || text === '') throw errorAt(map, `the text ${field} is missing`);
+  return text;
+}
+
+/** The first value is the default. */
+function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T {
+  const node = fieldOf(map, field);
+  if (node === undefined) return values[0];
+  const found = values.find((value) => node.is === 'scalar' && value === node.value);
+  if (found === undefined) throw errorAt(node, `${field} must be one of ${values.join(', ')}`);
+  return found;
+}
+
+/** Joins the lines of each paragraph, so that readers can wrap them at their own width. */
+function prose(text: string): string {
+  return text.split(/\n{2,}/).map((paragraph) => paragraph.replaceAll('\n', ' ')).join('\n\n');
+}

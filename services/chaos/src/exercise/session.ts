@@ -1,0 +1,161 @@
+import { type Node, nodeKind } from '@kubelab/api';
+import type { ExerciseProgress, ExerciseSource, OpenExercise } from '@kubelab/chaos';
+import { WireError } from '@kubelab/wire';
+import { isStepError, type ScenarioParts } from '../scenario/steps.js';
+import { checkGoals } from './check.js';
+import { cleanUp, deleteNamespaces } from './clean-up.js';
+import type { Exercise, ExerciseParts } from './exercise.js';
+import { settingsOf } from './nodes.js';
+import { parseExercise } from './parse.js';
+import { type Attempt, type Progress, ProgressFile } from './progress-file.js';
+import { missingComponents, type Starter, setUp } from './set-up.js';
+
+/** Beyond this number, the earliest solved exercises are forgotten. */
+const solvedMax = 1_000;
+/** Further calls are refused while so many wait for their turn. */
+const waitingMax = 20;
+
+/** The open exercise and the learner's progress. Changes happen one after the other. */
+export class ExerciseSession {
+  readonly #parts: ExerciseParts;
+  readonly #file: ProgressFile;
+  readonly #listeners = new Set<(progress: ExerciseProgress) => void>();
+  #turn: Promise<unknown> = Promise.resolve();
+  #waiting = 0;
+
+  constructor(parts: ExerciseParts) {
+    this.#parts = parts;
+    this.#file = new ProgressFile(parts.world.disk, parts.dataDirectory);
+  }
+
+  async progress(): Promise<ExerciseProgress> {
+    return publicPartOf(await this.#file.read());
+  }
+
+  /** Calls the listener after each change, until the returned function is called. */
+  follow(listener: (progress: ExerciseProgress) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Rejects with WireError, or with ScenarioError if the text is no exercise. */
+  async start(source: Required<ExerciseSource>, starter: Starter): Promise<OpenExercise> {
+    const exercise = exerciseOf(source);
+    const missing = missingComponents(exercise, this.#parts.calls.names).join(' and ');
+    if (missing !== '')
+      throw new WireError('failedPrecondition', `${source.name} needs ${missing}, which this cluster does not have; 'kubelab add' adds components`);
+    starter.onStep(0, exercise.steps.length);
+    return this.#inTurn(async (cluster) => {
+      await this.#end(cluster);
+      try {
+        // A restore can bring back the namespace of an earlier exercise.
+        await deleteNamespaces(cluster);
+        const { solved } = await this.#file.read();
+        const nodes = (await cluster.client.for<Node>(nodeKind).list()).items.map(settingsOf);
+        const attempt = { source, nodes, isOpen: false, hintsShown: 0, isSolutionShown: false };
+        await this.#save({ solved, attempt });
+        await setUp(this.#parts, cluster, exercise, starter);
+        await this.#save({ solved, attempt: { ...attempt, isOpen: true } });
+        return viewOf(attempt);
+      } catch (error) {
+        const left = await this.#end(cluster).then(() => '', (failure: unknown) => `; ${messageOf(failure)}`);
+        throw new WireError('failedPrecondition', `${source.name} could not be set up: ${messageOf(error)}${left}`);
+      }
+    });
+  }
+
+  check(): Promise<OpenExercise> {
+    return this.#change(async ({ source, isSolutionShown }, cluster) => {
+      const check = await checkGoals(cluster, exerciseOf(source).goals);
+      return { check, isSolutionShown: isSolutionShown || check.passed };
+    });
+  }
+
+  hint(): Promise<OpenExercise> {
+    return this.#change(async ({ source, hintsShown }) => ({ hintsShown: Math.min(hintsShown + 1, exerciseOf(source).hints.length) }));
+  }
+
+  solve(): Promise<OpenExercise> {
+    return this.#change(async () => ({ isSolutionShown: true }));
+  }
+
+  end(): Promise<void> {
+    return this.#inTurn((cluster) => this.#end(cluster));
+  }
+
+  async #end(cluster: ScenarioParts): Promise<void> {
+    const { solved, attempt } = await this.#file.read();
+    if (attempt === undefined) return;
+    await this.#save({ solved, attempt: { ...attempt, isOpen: false } });
+    try {
+      await cleanUp(this.#parts, cluster, exerciseOf(attempt.source), attempt.nodes);
+    } catch (error) {
+      throw new WireError('failedPrecondition', `${attempt.source.name} is not cleaned up: ${messageOf(error)}. 'kubelab exercise end' tries again`);
+    }
+    await this.#save({ solved });
+  }
+
+  async #change(changeOf: (attempt: Attempt, cluster: ScenarioParts) => Promise<Partial<Attempt>>): Promise<OpenExercise> {
+    // During a set-up, the caller would otherwise wait for a long time.
+    openAttemptOf(await this.#file.read());
+    return this.#inTurn(async (cluster) => {
+      const progress = await this.#file.read();
+      const before = openAttemptOf(progress);
+      const attempt = { ...before, ...(await changeOf(before, cluster)) };
+      const solved = new Set(progress.solved);
+      if (attempt.check?.passed === true) solved.add(attempt.source.name);
+      await this.#save({ solved: [...solved].slice(-solvedMax), attempt });
+      return viewOf(attempt);
+    });
+  }
+
+  #inTurn<T>(work: (cluster: ScenarioParts) => Promise<T>): Promise<T> {
+    if (this.#waiting >= waitingMax)
+      return Promise.reject(new WireError('resourceExhausted', `${waitingMax} calls about the exercise wait already`));
+    this.#waiting += 1;
+    const result = this.#turn.then(() => {
+      this.#waiting -= 1;
+      const { parts, close } = this.#parts.surroundings();
+      return work(parts).finally(close);
+    });
+    // The caller receives the error; the next call must run nevertheless.
+    this.#turn = result.catch(() => undefined);
+    return result;
+  }
+
+  async #save(progress: Progress): Promise<void> {
+    await this.#file.write(progress);
+    for (const listener of this.#listeners) listener(publicPartOf(progress));
+  }
+}
+
+function messageOf(error: unknown): string {
+  if (!isStepError(error)) throw error;
+  return error.message;
+}
+
+function exerciseOf({ text, files }: Required<ExerciseSource>): Exercise {
+  return parseExercise(text, files);
+}
+
+function openAttemptOf({ attempt }: Progress): Attempt {
+  if (attempt?.isOpen === true) return attempt;
+  throw new WireError('failedPrecondition', "no exercise is open; 'kubelab exercise start NAME' starts one");
+}
+
+function publicPartOf({ solved, attempt }: Progress): ExerciseProgress {
+  return attempt?.isOpen === true ? { solved, open: viewOf(attempt) } : { solved };
+}
+
+/** Leaves out the texts that the learner has not asked for. */
+function viewOf({ source, hintsShown, isSolutionShown, check }: Attempt): OpenExercise {
+  const { summary, hints, solution, explanation } = exerciseOf(source);
+  return {
+    name: source.name,
+    ...summary,
+    hints: hints.slice(0, hintsShown),
+    hintsLeft: hints.length - hintsShown,
+    ...(check === undefined ? {} : { check }),
+    ...(isSolutionShown ? { solution, explanation } : {}),
+  };
+}

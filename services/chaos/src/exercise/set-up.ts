@@ -1,0 +1,102 @@
+import { jsonText, type KubeObject, namespaceKind, type Node, nodeKind, objectPath } from '@kubelab/api';
+import type { Expectation } from '../scenario/scenario.js';
+import { type CallerTask, kindOf } from '@kubelab/chaos';
+import type { ProcessRequest } from '../process-control.js';
+import { missingTargets, targetsOf } from '../scenario/needs.js';
+import { builtInKindOf, isStepError, type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
+import { checkGoals } from './check.js';
+import { type Exercise, type ExerciseParts, faultReason, namespaceLabel, type SetUpStep } from './exercise.js';
+
+/** The page or the command that starts an exercise. */
+export interface Starter {
+  readonly signal: AbortSignal;
+  onStep(step: number, steps: number): void;
+  /** Rejects with StepFailure. */
+  perform(task: CallerTask): Promise<void>;
+}
+
+/** Returns the components that the steps name, and that the cluster lacks. */
+export function missingComponents({ steps }: Exercise, names: readonly string[]): string[] {
+  const targets = steps.flatMap((step) => {
+    if (step.do === 'stop') return [step.target];
+    if (step.do === 'patchNodes' || step.do === 'backup') return [];
+    const condition = step.do === 'expect' ? step.expectation.condition : undefined;
+    return condition?.is === 'node' && kindOf(condition.name) !== undefined ? [condition.name] : targetsOf(step);
+  });
+  return missingTargets(targets, names);
+}
+
+export function stoppedBy(step: SetUpStep, names: readonly string[]): ProcessRequest[] {
+  if (step.do !== 'stop') return [];
+  const { target, wholeNode } = step;
+  return names.filter((name) => name === target || kindOf(name) === target).map((name) => ({ name, wholeNode }));
+}
+
+/** Breaks the cluster. If it rejects, the caller has to clean up. */
+export async function setUp(parts: ExerciseParts, cluster: ScenarioParts, exercise: Exercise, starter: Starter): Promise<void> {
+  const { client } = cluster;
+  const runner = new StepRunner(cluster, faultReason);
+  const apply = async (objects: readonly KubeObject[]) => {
+    for (const object of objects) {
+      const path = objectPath(builtInKindOf(object), object.metadata.namespace, object.metadata.name);
+      await starter.perform({ do: 'apply', path, body: jsonText(object) });
+    }
+  };
+  const take = async (step: SetUpStep): Promise<unknown> => {
+    switch (step.do) {
+      case 'apply':
+        return apply(step.objects);
+      case 'backup':
+        return starter.perform({ do: 'backup' });
+      case 'stop':
+        return Promise.all(stoppedBy(step, parts.calls.names).map((request) => parts.processes.down({ ...request, killed: false })));
+      case 'patchNodes': {
+        const nodes = client.for<Node>(nodeKind);
+        const { items } = await nodes.list();
+        return Promise.all(items.map(({ metadata: { name } }) => nodes.patch({ name }, 'merge', step.merge)));
+      }
+      default:
+        return runner.take(step, starter.signal);
+    }
+  };
+  for (const name of exercise.namespaces) {
+    const metadata = { name, labels: { [namespaceLabel]: 'true' } };
+    await client.for<KubeObject>(namespaceKind).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
+    await runner.expect(defaultAccountOf(name), starter.signal);
+  }
+  await apply(reviewedNamespaces(exercise).flatMap(permissionToReview));
+  for (const [index, step] of exercise.steps.entries()) {
+    if (starter.signal.aborted) throw new StepFailure('interrupted');
+    starter.onStep(index + 1, exercise.steps.length);
+    await take(step).catch((error: unknown) => {
+      throw isStepError(error) ? new StepFailure(`line ${step.line}: ${error.message}`) : error;
+    });
+  }
+  if ((await checkGoals(cluster, exercise.goals)).passed)
+    throw new StepFailure('its check passes already, so there is nothing to repair');
+}
+
+/** A namespace accepts pods when a controller has created this account. */
+function defaultAccountOf(namespace: string): Expectation {
+  const name = { kind: { group: '', version: 'v1', kind: 'ServiceAccount' }, namespace, name: 'default' };
+  const test = { is: 'equals', value: 'default' } as const;
+  return { condition: { is: 'object', name, path: '.metadata.name', test }, withinMs: 30_000, forMs: 0 };
+}
+
+function reviewedNamespaces({ goals, namespaces }: Exercise): string[] {
+  const conditions = goals.map(({ expectation }) => expectation.condition);
+  return namespaces.filter((name) => conditions.some((condition) => condition.is === 'account' && condition.request.namespace === name));
+}
+
+/** The user lets chaos-0 ask what accounts may do in this namespace. That ends with the namespace. */
+function permissionToReview(namespace: string) {
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const name = 'kubelab-check';
+  const common = { apiVersion: `${apiGroup}/v1`, metadata: { name, namespace } };
+  const rule = { apiGroups: ['authorization.k8s.io'], resources: ['localsubjectaccessreviews'], verbs: ['create'] };
+  const subjects = [{ apiGroup, kind: 'User', name: 'kubelab:chaos-0' }];
+  return [
+    { ...common, kind: 'Role', rules: [rule] },
+    { ...common, kind: 'RoleBinding', roleRef: { apiGroup, kind: 'Role', name }, subjects },
+  ];
+}

@@ -1,0 +1,26 @@
+import { WireError } from '@kubelab/wire';
+import { UserFileError } from '@kubelab/world';
+import { isRecord } from '../component-calls.js';
+import type { ScenarioFiles } from './parse.js';
+
+const scenarioBytesMax = 2 ** 20;
+
+/** Returns the files that a caller has sent with a scenario. Throws WireError if all that is too long. */
+export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles {
+    const texts = Object.entries(isRecord(files) ? files : {}).map(
+      ([name, text]) => [name, String(text)] as const,
+    );
+    const size = scenario.length + texts.reduce((sum, [, text]) => sum + text.length, 0);
+    if (size > scenarioBytesMax)
+      throw new WireError(
+        'invalidArgument',
+        `a scenario with its files has at most ${scenarioBytesMax} characters`,
+      );
+  return Object.fromEntries(texts);
+}
+
+export function refuseWrongFile(error: unknown): never {
+  if (!(error instanceof UserFileError)) throw error;
+  throw new WireError('invalidArgument', error.message, { cause: error });
+}
+

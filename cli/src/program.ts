@@ -27,6 +27,7 @@ import {
   withOwnCommands,
 } from './data-directory.js';
 import { addEnvtest } from './envtest/command.js';
+import { addExercise } from './exercise/with-backup.js';
 import { examples, outputOption, pointToHelp, withPlainHelp } from './help.js';
 import { addJoin } from './join/command.js';
 import { duration, wholeNumber } from './option-values.js';
@@ -111,6 +112,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   addWhy(program, host, data, withCode);
   addCheck(program, host, data, withCode);
   addVerdict(program, host, data, withCode);
+  addExercise(program, host, data, withCode);
   addChaos(program, host, data, withCode);
   addShake(program, host, data, withCode);
   for (const add of [addReshape, addBackup, addAddons, addByHand, addJoin, addRoles, addTest, addEnvtest])

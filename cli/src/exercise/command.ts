@@ -2,8 +2,7 @@ import type { ExerciseCaller } from '@kubelab/chaos';
 import type { AddCommands } from '../command-host.js';
 import { examples, outputOption } from '../help.js';
 import { duration } from '../option-values.js';
-import { checkExercise, endExercise, listExercises, type OutputOptions, showHint, showSolution } from './exercise.js';
-import { openExercise } from './start.js';
+import type { OutputOptions } from './exercise.js';
 
 const startNote = `
 It ends the open exercise first. An exercise may stop components and change nodes, and its objects are
@@ -12,38 +11,63 @@ created with your permissions. To write your own: docs/course/teachers.md`;
 /** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
 export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands {
   return (program, host, data, withCode) => {
-    const exercise = program.command('exercise').description('break the cluster in a way that you have to find and repair');
+    const exercise = program
+      .command('exercise')
+      .description('break the cluster in a way that you have to find and repair');
     exercise
       .command('list')
       .description('list the exercises, and which of them you have solved')
       .addOption(outputOption('text'))
-      .action((options: OutputOptions) => listExercises(host, data(), options));
+      .action(async (options: OutputOptions) => {
+        const { listExercises } = await import('./exercise.js');
+        await listExercises(host, data(), options);
+      });
     exercise
       .command('start')
       .description('set up an exercise, and print its symptom')
       .argument('<name-or-file>', "name of an exercise ('kubelab exercise list'), or a file")
       .addHelpText('after', startNote)
-      .addHelpText('after', examples('kubelab exercise start no-answer', 'kubelab exercise start ./mine.yaml'))
-      .action((given: string) => openExercise(host, data(), { given, backup }));
+      .addHelpText(
+        'after',
+        examples('kubelab exercise start no-answer', 'kubelab exercise start ./mine.yaml'),
+      )
+      .action(async (given: string) => {
+        const { openExercise } = await import('./start.js');
+        await openExercise(host, data(), { given, backup });
+      });
     exercise
       .command('check')
       .description('check your repair; exits with 1 while a goal is not reached')
       .option('--wait <time>', 'repeat the check for this time, until it passes', duration)
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
-      .action((options: OutputOptions & { wait?: number }) => withCode(checkExercise(host, data(), options)));
+      .action(async (options: OutputOptions & { wait?: number }) => {
+        const { checkExercise } = await import('./exercise.js');
+        await withCode(checkExercise(host, data(), options));
+      });
     exercise
       .command('hint')
       .description('print the hints so far, and one more')
-      .action(() => showHint(host, data()));
+      .action(async () => {
+        const { showHint } = await import('./exercise.js');
+        await showHint(host, data());
+      });
     exercise
       .command('solve')
       .description('print the commands of a solution, and the explanation; it does not run them')
       .addOption(outputOption('text'))
-      .action((options: OutputOptions) => showSolution(host, data(), options));
+      .action(async (options: OutputOptions) => {
+        const { showSolution } = await import('./exercise.js');
+        await showSolution(host, data(), options);
+      });
     exercise
       .command('end')
-      .description("undo the exercise: delete its namespace, heal its faults, and reset the nodes' labels and taints")
-      .action(() => endExercise(host, data()));
+      .description(
+        "undo the exercise: delete its namespace, heal its faults, and reset the nodes' labels and taints",
+      )
+      .action(async () => {
+        const { endExercise } = await import('./exercise.js');
+        await endExercise(host, data());
+      });
   };
 }

@@ -16,11 +16,18 @@ function call<T>(host: CommandHost, dataDirectory: string, method: string): Prom
   return withEngine(host, dataDirectory, {}, (client) => ask<T>(client, method, {}));
 }
 
-export async function listExercises(host: CommandHost, dataDirectory: string, { output }: OutputOptions): Promise<void> {
+export async function listExercises(
+  host: CommandHost,
+  dataDirectory: string,
+  { output }: OutputOptions,
+): Promise<void> {
   const { terminal } = host;
   const list = await call<ExerciseList>(host, dataDirectory, exerciseMethods.list);
   if (output === 'json') return terminal.print(JSON.stringify(list, null, 2));
-  const symptom = list.open === undefined ? [] : ['', ...proseLines(terminal, `${list.open.name} is open: ${list.open.symptom}`)];
+  const symptom =
+    list.open === undefined
+      ? []
+      : ['', ...proseLines(terminal, `${list.open.name} is open: ${list.open.symptom}`)];
   for (const line of [...listLines(list), ...symptom]) terminal.print(line);
   for (const message of list.invalid) terminal.progress(`warning: ${message}`);
 }
@@ -34,7 +41,9 @@ export async function checkExercise(
   const { terminal } = host;
   const open = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
   const { passed = false, goals = [] } = open.check ?? {};
-  const ending = passed ? ['', styled(terminal, 'bold', 'Solved.'), ...proseLines(terminal, open.explanation ?? '')] : [];
+  const ending = passed
+    ? ['', styled(terminal, 'bold', 'Solved.'), ...proseLines(terminal, open.explanation ?? '')]
+    : [];
   if (output === 'json') terminal.print(JSON.stringify(open, null, 2));
   else {
     for (const line of [...checkLines(terminal, goals), ...ending, '']) terminal.print(line);
@@ -47,7 +56,11 @@ export async function checkExercise(
   return passed ? 0 : 1;
 }
 
-async function untilPassed({ world }: CommandHost, client: WireClient, waitMs: number): Promise<OpenExercise> {
+async function untilPassed(
+  { world }: CommandHost,
+  client: WireClient,
+  waitMs: number,
+): Promise<OpenExercise> {
   const untilMs = world.clock.monotonicMs() + waitMs;
   for (;;) {
     const open = await ask<OpenExercise>(client, exerciseMethods.check, {});
@@ -61,10 +74,15 @@ export async function showHint(host: CommandHost, dataDirectory: string): Promis
   const { hints, hintsLeft } = await call<OpenExercise>(host, dataDirectory, exerciseMethods.hint);
   const texts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
   for (const line of proseLines(terminal, texts.join('\n\n'))) terminal.print(line);
-  if (hintsLeft === 0) terminal.progress("That was the last hint. 'kubelab exercise solve' shows a solution.");
+  if (hintsLeft === 0)
+    terminal.progress("That was the last hint. 'kubelab exercise solve' shows a solution.");
 }
 
-export async function showSolution(host: CommandHost, dataDirectory: string, { output }: OutputOptions): Promise<void> {
+export async function showSolution(
+  host: CommandHost,
+  dataDirectory: string,
+  { output }: OutputOptions,
+): Promise<void> {
   const { terminal, env } = host;
   const open = await call<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
   if (output === 'json') return terminal.print(JSON.stringify(open, null, 2));

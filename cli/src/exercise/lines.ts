@@ -12,10 +12,18 @@ export function proseLines(terminal: Terminal, text: string): string[] {
 
 export function listLines({ exercises, solved, open }: ExerciseList): string[] {
   const isListed = open === undefined || exercises.some(({ name }) => name === open.name);
-  const rows = (isListed ? exercises : [...exercises, open]).map(({ name, level, topic, title, runsInTab }) => {
-    const states = [...(name === open?.name ? ['open'] : []), ...(solved.includes(name) ? ['solved'] : [])];
-    return [name, `${level}`, topic, states.join(',') || '-', runsInTab ? title : `${title} (not in a tab)`];
-  });
+  const rows = (isListed ? exercises : [...exercises, open]).map(
+    ({ name, level, topic, title, runsInTab }) => {
+      const states = [...(name === open?.name ? ['open'] : []), ...(solved.includes(name) ? ['solved'] : [])];
+      return [
+        name,
+        `${level}`,
+        topic,
+        states.join(',') || '-',
+        runsInTab ? title : `${title} (not in a tab)`,
+      ];
+    },
+  );
   return columns([['NAME', 'LEVEL', 'TOPIC', 'STATE', 'TITLE'], ...rows]);
 }
 

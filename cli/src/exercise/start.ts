@@ -1,5 +1,11 @@
 import { isObject } from '@kubelab/api';
-import { type ExerciseCaller, type ExerciseSource, exerciseNamespace, type SetUpEvent, startExercise } from '@kubelab/chaos';
+import {
+  type ExerciseCaller,
+  type ExerciseSource,
+  exerciseNamespace,
+  type SetUpEvent,
+  startExercise,
+} from '@kubelab/chaos';
 import { readExerciseFile } from '@kubelab/chaos-engine';
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import { noBytes, type WireClient } from '@kubelab/wire';
@@ -20,7 +26,10 @@ export async function openExercise(
   const { terminal } = host;
   const source = await readSource(host, given);
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
-  const api = connectApiserver(host.wireContext('kubelab'), { addresses: addressesOf(cluster, 'apiserver'), tls });
+  const api = connectApiserver(host.wireContext('kubelab'), {
+    addresses: addressesOf(cluster, 'apiserver'),
+    tls,
+  });
   const live = new LiveLine(terminal);
   const callerWith = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => ask(engine, method, head),
@@ -34,12 +43,17 @@ export async function openExercise(
         return backup(file);
       }),
   });
-  const { title, symptom } = await withEngine(host, dataDirectory, {}, (engine) => startExercise(callerWith(engine), source)).finally(() => {
+  const { title, symptom } = await withEngine(host, dataDirectory, {}, (engine) =>
+    startExercise(callerWith(engine), source),
+  ).finally(() => {
     live.clear();
     return api.close();
   });
-  for (const line of [styled(terminal, 'bold', title), ...proseLines(terminal, symptom), '']) terminal.print(line);
-  terminal.progress(`The objects are in the namespace '${exerciseNamespace}': add '-n ${exerciseNamespace}' to kubectl's commands.`);
+  for (const line of [styled(terminal, 'bold', title), ...proseLines(terminal, symptom), ''])
+    terminal.print(line);
+  terminal.progress(
+    `The objects are in the namespace '${exerciseNamespace}': add '-n ${exerciseNamespace}' to kubectl's commands.`,
+  );
   terminal.progress("'kubelab exercise check' shows the goals, and 'kubelab exercise hint' gives a hint.");
 }
 
@@ -48,7 +62,11 @@ async function readSource(host: CommandHost, given: string): Promise<ExerciseSou
   if (!/[./\\]/.test(given)) return { name: given };
   try {
     const { text, files } = await readExerciseFile(host.world.disk, host.resolvePath(given));
-    const words = given.replace(/^.*[/\\]/, '').replace(/\.\w+$/, '').toLowerCase().match(/[a-z0-9]+/g);
+    const words = given
+      .replace(/^.*[/\\]/, '')
+      .replace(/\.\w+$/, '')
+      .toLowerCase()
+      .match(/[a-z0-9]+/g);
     return { name: words?.join('-') ?? 'own', text, files };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
@@ -71,7 +89,13 @@ function isEvent(head: unknown): head is SetUpEvent {
 function patchThrough(api: ApiTransport): ExerciseCaller['patch'] {
   return async ({ path, query, contentType, body }) => {
     const headers = { 'content-type': contentType };
-    const response = await api.request({ method: 'PATCH', path, query, headers, body: new TextEncoder().encode(body) });
+    const response = await api.request({
+      method: 'PATCH',
+      path,
+      query,
+      headers,
+      body: new TextEncoder().encode(body),
+    });
     if (response.code < 300) return;
     const status: unknown = JSON.parse(new TextDecoder().decode(response.body));
     throw new Error(isObject(status) ? String(status.message) : `status ${response.code}`);

@@ -10,18 +10,18 @@ import {
   type WireService,
   type WireStream,
 } from '@kubelab/wire';
-import { type Address, type TlsMaterial } from '@kubelab/world';
+import type { Address, TlsMaterial } from '@kubelab/world';
 import { type ComponentCalls, isRecord } from './component-calls.js';
 import type { ChaosEngine } from './engine.js';
+import { exerciseService } from './exercise/service.js';
+import type { ProcessControl } from './process-control.js';
 import { Labs } from './scenario/labs.js';
 import { missingFor } from './scenario/needs.js';
 import { parseScenario } from './scenario/parse.js';
-import { ScenarioRun } from './scenario/run.js';
-import type { ScenarioParts } from './scenario/steps.js';
 import { filesOfRequest, refuseWrongFile } from './scenario/request.js';
-import { exerciseService } from './exercise/service.js';
-import type { ProcessControl } from './process-control.js';
+import { ScenarioRun } from './scenario/run.js';
 import type { Scenario } from './scenario/scenario.js';
+import type { ScenarioParts } from './scenario/steps.js';
 import { httpFailure } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
 
@@ -106,7 +106,14 @@ export function startLive(parts: LiveParts): { readonly services: WireService[];
     },
   };
   return {
-    services: [service, exerciseService({ ...parts, world: context.world, surroundings: () => openSurroundings(parts, verdict) })],
+    services: [
+      service,
+      exerciseService({
+        ...parts,
+        world: context.world,
+        surroundings: () => openSurroundings(parts, verdict),
+      }),
+    ],
     stop: async () => {
       stopFollowing();
       await verdict.close();

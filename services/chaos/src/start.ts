@@ -60,7 +60,17 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   });
   engine.follow(faultSteps(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
-  const live = startLive({ context, tls, client, engine, calls, apiservers, processes, labsDirectory, dataDirectory });
+  const live = startLive({
+    context,
+    tls,
+    client,
+    engine,
+    calls,
+    apiservers,
+    processes,
+    labsDirectory,
+    dataDirectory,
+  });
   const controller = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {
     address: config.listen,

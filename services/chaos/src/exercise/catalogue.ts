@@ -14,11 +14,15 @@ export function readExerciseFile(disk: Disk, path: string): Promise<ScenarioFile
 }
 
 /** Reads each NAME.yaml of the folders. A later folder replaces the exercises of the same name. */
-export async function listExercises(disk: Disk, folders: readonly string[]): Promise<Pick<ExerciseList, 'exercises' | 'invalid'>> {
+export async function listExercises(
+  disk: Disk,
+  folders: readonly string[],
+): Promise<Pick<ExerciseList, 'exercises' | 'invalid'>> {
   const exercises: ExerciseSummary[] = [];
   const invalid: string[] = [];
   const paths = [...(await pathsByName(disk, folders))];
-  if (paths.length > exercisesMax) invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
+  if (paths.length > exercisesMax)
+    invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
   for (const [name, path] of paths.slice(0, exercisesMax)) {
     try {
       if (!exerciseName.test(name)) throw new UserFileError({ file: path }, exerciseNameRule);
@@ -33,7 +37,11 @@ export async function listExercises(disk: Disk, folders: readonly string[]): Pro
   return { exercises: exercises.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)), invalid };
 }
 
-export async function findExercise(disk: Disk, folders: readonly string[], name: string): Promise<Required<ExerciseSource> | undefined> {
+export async function findExercise(
+  disk: Disk,
+  folders: readonly string[],
+  name: string,
+): Promise<Required<ExerciseSource> | undefined> {
   const path = (await pathsByName(disk, folders)).get(name);
   if (path === undefined) return undefined;
   const { text, files } = await readExerciseFile(disk, path);

@@ -2,7 +2,13 @@ import { namespaceKind } from '@kubelab/api';
 import { isConflict, isNotFound } from '@kubelab/client';
 import { patiently, type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
 import { impatient } from './check.js';
-import { type Exercise, type ExerciseParts, faultReason, isExerciseNamespace, namespaceLabel } from './exercise.js';
+import {
+  type Exercise,
+  type ExerciseParts,
+  faultReason,
+  isExerciseNamespace,
+  namespaceLabel,
+} from './exercise.js';
 import { type NodeSettings, restoreNode } from './nodes.js';
 import { stoppedBy } from './set-up.js';
 
@@ -26,7 +32,8 @@ export async function cleanUp(
   const client = impatient(cluster.client);
   for (const node of nodes) await patiently(world, () => restoreNode(client, node));
   const runner = new StepRunner(cluster, faultReason);
-  for (const step of exercise.cleanUp) await runner.take(step, new AbortController().signal).catch(unlessGone);
+  for (const step of exercise.cleanUp)
+    await runner.take(step, new AbortController().signal).catch(unlessGone);
   await deleteNamespaces(cluster);
 }
 
@@ -40,9 +47,12 @@ export async function deleteNamespaces({ world, client }: ScenarioParts): Promis
     const [first] = left;
     if (first === undefined) return;
     if (world.clock.monotonicMs() > untilMs)
-      throw new StepFailure(`the namespace ${first.name} is not deleted yet; 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml' show why`);
+      throw new StepFailure(
+        `the namespace ${first.name} is not deleted yet; 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml' show why`,
+      );
     for (const { name, deletionTimestamp } of left)
-      if (deletionTimestamp === undefined) await patiently(world, () => namespaces.delete({ name })).catch(unlessGone);
+      if (deletionTimestamp === undefined)
+        await patiently(world, () => namespaces.delete({ name })).catch(unlessGone);
     await world.timers.sleep(lookEveryMs);
   }
 }

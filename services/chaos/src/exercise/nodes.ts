@@ -31,7 +31,8 @@ export async function restoreNode(client: Client, before: NodeSettings): Promise
   for (let attempt = 1; ; attempt += 1) {
     try {
       const node = await nodes.get(undefined, before.name);
-      if (!deepEqual(settingsOf(node), before)) await nodes.patch({ name: before.name }, 'merge', patchTowards(before, node));
+      if (!deepEqual(settingsOf(node), before))
+        await nodes.patch({ name: before.name }, 'merge', patchTowards(before, node));
       return;
     } catch (error) {
       if (isNotFound(error)) return;
@@ -44,6 +45,9 @@ function patchTowards({ labels, taints, unschedulable }: NodeSettings, { metadat
   const removed = Object.fromEntries(Object.keys(metadata.labels ?? {}).map((key) => [key, null]));
   return {
     metadata: { resourceVersion: metadata.resourceVersion, labels: { ...removed, ...labels } },
-    spec: { unschedulable: unschedulable || null, taints: [...(spec?.taints ?? []).filter(isFromController), ...taints] },
+    spec: {
+      unschedulable: unschedulable || null,
+      taints: [...(spec?.taints ?? []).filter(isFromController), ...taints],
+    },
   };
 }

@@ -6,7 +6,19 @@ import type { Condition, Step } from '../scenario/scenario.js';
 import { plainValue } from '../scenario/values.js';
 import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';
 
-const fields = ['title', 'topic', 'level', 'tab', 'symptom', 'steps', 'check', 'hints', 'solution', 'explanation', 'cleanUp'];
+const fields = [
+  'title',
+  'topic',
+  'level',
+  'tab',
+  'symptom',
+  'steps',
+  'check',
+  'hints',
+  'solution',
+  'explanation',
+  'cleanUp',
+];
 /** The limit of goals, and of hints. */
 const listMax = 20;
 /** A check is one call, and the page waits 30 s for a call. */
@@ -54,7 +66,8 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
     return { line, do: 'patchNodes', merge };
   }
   const step = parser.step(node);
-  if (step.lesson !== undefined) throw errorAt(node, 'the steps of an exercise are hidden, so they have no lesson');
+  if (step.lesson !== undefined)
+    throw errorAt(node, 'the steps of an exercise are hidden, so they have no lesson');
   if (step.do === 'expect') refuseVerdict(step.expectation.condition, node);
   return step;
 }
@@ -78,7 +91,8 @@ function cleanUpStep(node: YamlNode, parser: StepParser): Step {
 function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): string {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const { name, namespace = '' } = metadata;
-  if (findKind({ group, version, kind })?.namespaced === true && isExerciseNamespace(namespace)) return namespace;
+  if (findKind({ group, version, kind })?.namespaced === true && isExerciseNamespace(namespace))
+    return namespace;
   throw errorAt(
     step,
     `${kind} ${name}: an exercise applies only built-in kinds, in the namespaces exercise and exercise-NAME, which are created for it`,
@@ -88,12 +102,18 @@ function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): st
 function goalOf(node: YamlNode, parser: StepParser): Goal {
   const expected = fieldOf(node, 'expect');
   if (node.is !== 'map' || expected === undefined)
-    throw errorAt(node, 'an item of check is a map like { goal: The shop answers., expect: service web answers }');
+    throw errorAt(
+      node,
+      'an item of check is a map like { goal: The shop answers., expect: service web answers }',
+    );
   onlyFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
   const { expectation } = parser.expectation('expect', plainValue(expected), expected);
   refuseVerdict(expectation.condition, expected);
   if (expectation.withinMs + expectation.forMs > goalMsMax)
-    throw errorAt(expected, `in a check, 'within' and 'for' are at most ${formatDuration(goalMsMax)} together`);
+    throw errorAt(
+      expected,
+      `in a check, 'within' and 'for' are at most ${formatDuration(goalMsMax)} together`,
+    );
   return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
 }
 
@@ -102,7 +122,8 @@ function refuseVerdict(condition: Condition, node: YamlNode): void {
     condition.is === 'writes'
       ? condition.through === undefined || condition.through === 'former leader'
       : ['leader', 'verdict', 'report'].includes(condition.is);
-  if (needsVerdict) throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');
+  if (needsVerdict)
+    throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');
 }
 
 function hintOf(node: YamlNode): string {
@@ -128,5 +149,8 @@ function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T
 
 /** Joins the lines of each paragraph, so that readers can wrap them at their own width. */
 function prose(text: string): string {
-  return text.split(/\n{2,}/).map((paragraph) => paragraph.replaceAll('\n', ' ')).join('\n\n');
+  return text
+    .split(/\n{2,}/)
+    .map((paragraph) => paragraph.replaceAll('\n', ' '))
+    .join('\n\n');
 }

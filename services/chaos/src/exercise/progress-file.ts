@@ -53,5 +53,7 @@ export class ProgressFile {
 function isProgress(value: unknown): value is Progress {
   if (!isRecord(value) || !Array.isArray(value.solved)) return false;
   const { attempt } = value;
-  return attempt === undefined || (isRecord(attempt) && isRecord(attempt.source) && Array.isArray(attempt.nodes));
+  return (
+    attempt === undefined || (isRecord(attempt) && isRecord(attempt.source) && Array.isArray(attempt.nodes))
+  );
 }

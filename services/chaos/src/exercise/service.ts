@@ -1,5 +1,11 @@
 import { join } from 'node:path';
-import { type CallerTask, type ExerciseProgress, type ExerciseSource, exerciseMethods, type SetUpEvent } from '@kubelab/chaos';
+import {
+  type CallerTask,
+  type ExerciseProgress,
+  type ExerciseSource,
+  exerciseMethods,
+  type SetUpEvent,
+} from '@kubelab/chaos';
 import { requireOperator } from '@kubelab/component';
 import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/wire';
 import { aborted, type Disk, type World } from '@kubelab/world';
@@ -31,7 +37,8 @@ export function exerciseService(parts: ExerciseParts): WireService {
   return {
     authorize: requireOperator,
     unary: {
-      [exerciseMethods.list]: async () => answer({ ...(await listExercises(disk, folders)), ...(await session.progress()) }),
+      [exerciseMethods.list]: async () =>
+        answer({ ...(await listExercises(disk, folders)), ...(await session.progress()) }),
       [exerciseMethods.check]: async () => answer(await session.check()),
       [exerciseMethods.hint]: async () => answer(await session.hint()),
       [exerciseMethods.solve]: async () => answer(await session.solve()),
@@ -56,9 +63,14 @@ function send(stream: WireStream, head: SetUpEvent | ExerciseProgress): void {
   stream.send({ head, payload: noBytes });
 }
 
-async function sourceOf(head: unknown, disk: Disk, folders: readonly string[]): Promise<Required<ExerciseSource>> {
+async function sourceOf(
+  head: unknown,
+  disk: Disk,
+  folders: readonly string[],
+): Promise<Required<ExerciseSource>> {
   const { name, text, files } = isRecord(head) ? head : {};
-  if (typeof name !== 'string' || !exerciseName.test(name)) throw new WireError('invalidArgument', exerciseNameRule);
+  if (typeof name !== 'string' || !exerciseName.test(name))
+    throw new WireError('invalidArgument', exerciseNameRule);
   if (typeof text === 'string') return { name, text, files: filesOfRequest(text, files) };
   const found = await findExercise(disk, folders, name);
   if (found !== undefined) return found;

@@ -43,7 +43,10 @@ export class ExerciseSession {
     const exercise = exerciseOf(source);
     const missing = missingComponents(exercise, this.#parts.calls.names).join(' and ');
     if (missing !== '')
-      throw new WireError('failedPrecondition', `${source.name} needs ${missing}, which this cluster does not have; 'kubelab add' adds components`);
+      throw new WireError(
+        'failedPrecondition',
+        `${source.name} needs ${missing}, which this cluster does not have; 'kubelab add' adds components`,
+      );
     starter.onStep(0, exercise.steps.length);
     return this.#inTurn(async (cluster) => {
       await this.#end(cluster);
@@ -58,8 +61,14 @@ export class ExerciseSession {
         await this.#save({ solved, attempt: { ...attempt, isOpen: true } });
         return viewOf(attempt);
       } catch (error) {
-        const left = await this.#end(cluster).then(() => '', (failure: unknown) => `; ${messageOf(failure)}`);
-        throw new WireError('failedPrecondition', `${source.name} could not be set up: ${messageOf(error)}${left}`);
+        const left = await this.#end(cluster).then(
+          () => '',
+          (failure: unknown) => `; ${messageOf(failure)}`,
+        );
+        throw new WireError(
+          'failedPrecondition',
+          `${source.name} could not be set up: ${messageOf(error)}${left}`,
+        );
       }
     });
   }
@@ -72,7 +81,9 @@ export class ExerciseSession {
   }
 
   hint(): Promise<OpenExercise> {
-    return this.#change(async ({ source, hintsShown }) => ({ hintsShown: Math.min(hintsShown + 1, exerciseOf(source).hints.length) }));
+    return this.#change(async ({ source, hintsShown }) => ({
+      hintsShown: Math.min(hintsShown + 1, exerciseOf(source).hints.length),
+    }));
   }
 
   solve(): Promise<OpenExercise> {
@@ -90,12 +101,17 @@ export class ExerciseSession {
     try {
       await cleanUp(this.#parts, cluster, exerciseOf(attempt.source), attempt.nodes);
     } catch (error) {
-      throw new WireError('failedPrecondition', `${attempt.source.name} is not cleaned up: ${messageOf(error)}. 'kubelab exercise end' tries again`);
+      throw new WireError(
+        'failedPrecondition',
+        `${attempt.source.name} is not cleaned up: ${messageOf(error)}. 'kubelab exercise end' tries again`,
+      );
     }
     await this.#save({ solved });
   }
 
-  async #change(changeOf: (attempt: Attempt, cluster: ScenarioParts) => Promise<Partial<Attempt>>): Promise<OpenExercise> {
+  async #change(
+    changeOf: (attempt: Attempt, cluster: ScenarioParts) => Promise<Partial<Attempt>>,
+  ): Promise<OpenExercise> {
     // During a set-up, the caller would otherwise wait for a long time.
     openAttemptOf(await this.#file.read());
     return this.#inTurn(async (cluster) => {
@@ -111,7 +127,9 @@ export class ExerciseSession {
 
   #inTurn<T>(work: (cluster: ScenarioParts) => Promise<T>): Promise<T> {
     if (this.#waiting >= waitingMax)
-      return Promise.reject(new WireError('resourceExhausted', `${waitingMax} calls about the exercise wait already`));
+      return Promise.reject(
+        new WireError('resourceExhausted', `${waitingMax} calls about the exercise wait already`),
+      );
     this.#waiting += 1;
     const result = this.#turn.then(() => {
       this.#waiting -= 1;

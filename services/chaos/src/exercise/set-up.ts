@@ -1,11 +1,23 @@
-import { jsonText, type KubeObject, namespaceKind, type Node, nodeKind, objectPath } from '@kubelab/api';
-import type { Expectation } from '../scenario/scenario.js';
+import { jsonText, type KubeObject, type Node, namespaceKind, nodeKind, objectPath } from '@kubelab/api';
 import { type CallerTask, kindOf } from '@kubelab/chaos';
 import type { ProcessRequest } from '../process-control.js';
 import { missingTargets, targetsOf } from '../scenario/needs.js';
-import { builtInKindOf, isStepError, type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
+import type { Expectation } from '../scenario/scenario.js';
+import {
+  builtInKindOf,
+  isStepError,
+  type ScenarioParts,
+  StepFailure,
+  StepRunner,
+} from '../scenario/steps.js';
 import { checkGoals } from './check.js';
-import { type Exercise, type ExerciseParts, faultReason, namespaceLabel, type SetUpStep } from './exercise.js';
+import {
+  type Exercise,
+  type ExerciseParts,
+  faultReason,
+  namespaceLabel,
+  type SetUpStep,
+} from './exercise.js';
 
 /** The page or the command that starts an exercise. */
 export interface Starter {
@@ -21,7 +33,9 @@ export function missingComponents({ steps }: Exercise, names: readonly string[])
     if (step.do === 'stop') return [step.target];
     if (step.do === 'patchNodes' || step.do === 'backup') return [];
     const condition = step.do === 'expect' ? step.expectation.condition : undefined;
-    return condition?.is === 'node' && kindOf(condition.name) !== undefined ? [condition.name] : targetsOf(step);
+    return condition?.is === 'node' && kindOf(condition.name) !== undefined
+      ? [condition.name]
+      : targetsOf(step);
   });
   return missingTargets(targets, names);
 }
@@ -29,11 +43,18 @@ export function missingComponents({ steps }: Exercise, names: readonly string[])
 export function stoppedBy(step: SetUpStep, names: readonly string[]): ProcessRequest[] {
   if (step.do !== 'stop') return [];
   const { target, wholeNode } = step;
-  return names.filter((name) => name === target || kindOf(name) === target).map((name) => ({ name, wholeNode }));
+  return names
+    .filter((name) => name === target || kindOf(name) === target)
+    .map((name) => ({ name, wholeNode }));
 }
 
 /** Breaks the cluster. If it rejects, the caller has to clean up. */
-export async function setUp(parts: ExerciseParts, cluster: ScenarioParts, exercise: Exercise, starter: Starter): Promise<void> {
+export async function setUp(
+  parts: ExerciseParts,
+  cluster: ScenarioParts,
+  exercise: Exercise,
+  starter: Starter,
+): Promise<void> {
   const { client } = cluster;
   const runner = new StepRunner(cluster, faultReason);
   const apply = async (objects: readonly KubeObject[]) => {
@@ -49,7 +70,11 @@ export async function setUp(parts: ExerciseParts, cluster: ScenarioParts, exerci
       case 'backup':
         return starter.perform({ do: 'backup' });
       case 'stop':
-        return Promise.all(stoppedBy(step, parts.calls.names).map((request) => parts.processes.down({ ...request, killed: false })));
+        return Promise.all(
+          stoppedBy(step, parts.calls.names).map((request) =>
+            parts.processes.down({ ...request, killed: false }),
+          ),
+        );
       case 'patchNodes': {
         const nodes = client.for<Node>(nodeKind);
         const { items } = await nodes.list();
@@ -85,7 +110,9 @@ function defaultAccountOf(namespace: string): Expectation {
 
 function reviewedNamespaces({ goals, namespaces }: Exercise): string[] {
   const conditions = goals.map(({ expectation }) => expectation.condition);
-  return namespaces.filter((name) => conditions.some((condition) => condition.is === 'account' && condition.request.namespace === name));
+  return namespaces.filter((name) =>
+    conditions.some((condition) => condition.is === 'account' && condition.request.namespace === name),
+  );
 }
 
 /** The user lets chaos-0 ask what accounts may do in this namespace. That ends with the namespace. */
@@ -93,7 +120,11 @@ function permissionToReview(namespace: string) {
   const apiGroup = 'rbac.authorization.k8s.io';
   const name = 'kubelab-check';
   const common = { apiVersion: `${apiGroup}/v1`, metadata: { name, namespace } };
-  const rule = { apiGroups: ['authorization.k8s.io'], resources: ['localsubjectaccessreviews'], verbs: ['create'] };
+  const rule = {
+    apiGroups: ['authorization.k8s.io'],
+    resources: ['localsubjectaccessreviews'],
+    verbs: ['create'],
+  };
   const subjects = [{ apiGroup, kind: 'User', name: 'kubelab:chaos-0' }];
   return [
     { ...common, kind: 'Role', rules: [rule] },

@@ -1,5 +1,13 @@
 /** Conditions about permissions: of connections, and of requests to the API. */
-import { isObject, type Namespace, type NetworkPolicy, namespaceKind, networkPolicyKind, type Pod, podKind } from '@kubelab/api';
+import {
+  isObject,
+  type Namespace,
+  type NetworkPolicy,
+  namespaceKind,
+  networkPolicyKind,
+  type Pod,
+  podKind,
+} from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { allowed, PolicyIndex } from '@kubelab/network-policy';
 import type { Condition, PodSet, Seen } from './scenario.js';
@@ -18,7 +26,9 @@ export async function policiesMeet(condition: Condition & { is: 'policies' }, cl
   const index = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
   const holds = sources.every((source) =>
     targets.every(
-      (target) => allowed(index, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port }).allowed === allow,
+      (target) =>
+        allowed(index, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port }).allowed ===
+        allow,
     ),
   );
   return { holds, saw: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
@@ -26,7 +36,9 @@ export async function policiesMeet(condition: Condition & { is: 'policies' }, cl
 
 async function runningPods({ namespace, selector }: PodSet, client: Client): Promise<Pod[]> {
   const { items } = await client.for<Pod>(podKind).list({ namespace, labelSelector: selector });
-  return items.filter(({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === 'Running');
+  return items.filter(
+    ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === 'Running',
+  );
 }
 
 /** chaos-0 needs the permission to create LocalSubjectAccessReviews in the account's namespace. */

@@ -12,6 +12,7 @@ export const conditionForms = [
   'pods [NAMESPACE/]SELECTOR ready N [on NODE]',
   'pods [NAMESPACE/]SELECTOR count N [on NODE]',
   'node NAME Ready | node NAME NotReady',
+  'nodes schedulable | nodes tainted KEY',
   'component NAME answers | component NAME fails',
   'service [NAMESPACE/]NAME answers | service [NAMESPACE/]NAME fails',
   'deployment [NAMESPACE/]NAME runs N',
@@ -47,6 +48,7 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
     /^node (\S+) (Ready|NotReady)$/,
     ([, name = '', state]) => ({ is: 'node', name, ready: state === 'Ready' }),
   ],
+  [/^nodes (?:schedulable|tainted (\S+))$/, ([, taint]) => ({ is: 'nodes', taint })],
   [
     /^component ([a-z][\w-]*) (answers|fails)$/,
     ([, name = '', state]) => ({ is: 'component', name, answers: state === 'answers' }),
@@ -62,7 +64,12 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) runs (\d+)$/,
-    ([, namespace, name = '', count], home) => ({ is: 'deployment', namespace: namespace ?? home, name, count: Number(count) }),
+    ([, namespace, name = '', count], home) => ({
+      is: 'deployment',
+      namespace: namespace ?? home,
+      name,
+      count: Number(count),
+    }),
   ],
   [
     /^policies (allow|deny) (?:([a-z0-9-]+)\/)?(\S+) to (?:([a-z0-9-]+)\/)?(\S+):(\d{1,5})$/,

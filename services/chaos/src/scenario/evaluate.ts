@@ -15,9 +15,9 @@ import {
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import { type Client, isNotFound } from '@kubelab/client';
 import { isReady, ownerOf } from '../verdict/convergence.js';
+import { accountMeets, policiesMeet } from './access.js';
 import { compare, describeMetric } from './condition.js';
 import type { Condition, FieldTest, Metric, ObjectName, Seen } from './scenario.js';
-import { accountMeets, policiesMeet } from './access.js';
 
 /** The sources of information for conditions. Times are monotonic. */
 export interface Surroundings {
@@ -72,6 +72,8 @@ function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen 
       return podsMeet(condition, around.client);
     case 'node':
       return node(condition.name, condition.ready, around.client);
+    case 'nodes':
+      return nodes(condition, around.client);
     case 'component':
       return component(condition, around);
     case 'service':
@@ -166,7 +168,10 @@ function podText(pod: Pod): string {
   return `${pod.metadata.name} on ${pod.spec?.nodeName ?? 'no node'} ${state}${owner}`;
 }
 
-async function deployment({ namespace, name, count }: Condition & { is: 'deployment' }, client: Client): Promise<Seen> {
+async function deployment(
+  { namespace, name, count }: Condition & { is: 'deployment' },
+  client: Client,
+): Promise<Seen> {
   const { metadata, spec, status } = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const wanted = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
@@ -183,6 +188,18 @@ async function node(name: string, wanted: boolean, client: Client): Promise<Seen
   const found = await client.for<Node>(nodeKind).get(undefined, name);
   const is = isNodeReady(found);
   return { holds: is === wanted, saw: `${name} is ${is ? 'Ready' : 'NotReady'}` };
+}
+
+async function nodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<Seen> {
+  const { items } = await client.for<Node>(nodeKind).list();
+  const others = items.filter(({ spec }) =>
+    taint === undefined ? spec?.unschedulable : !spec?.taints?.some(({ key }) => key === taint),
+  );
+  const names = others.map(({ metadata }) => metadata.name).join(', ') || 'none';
+  return {
+    holds: others.length === 0,
+    saw: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${names}`,
+  };
 }
 
 async function component(

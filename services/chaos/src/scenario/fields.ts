@@ -8,33 +8,33 @@ export function fieldOf(node: YamlNode, name: string): YamlNode | undefined {
 }
 
 export function textOf(map: YamlMap, field: string): string | undefined {
-    const node = fieldOf(map, field);
-    const value = node && plainValue(node);
-    if (value === undefined || value === null) return undefined;
-    if (typeof value === 'string') return value.trim();
-    throw errorAt(node ?? map, `${field} must be a text`);
-  }
+  const node = fieldOf(map, field);
+  const value = node && plainValue(node);
+  if (value === undefined || value === null) return undefined;
+  if (typeof value === 'string') return value.trim();
+  throw errorAt(node ?? map, `${field} must be a text`);
+}
 
 export function textsOf(map: YamlMap, field: string): string[] {
-    const node = fieldOf(map, field);
-    if (node === undefined) return [];
-    if (node.is !== 'list') throw errorAt(node, `${field} must be a list of texts`);
-    // A comment at the end of the line is part of the text.
-    return node.items.map((item) => {
-      if (item.is !== 'scalar') throw errorAt(item, `${field} must be a text`);
-      return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
-    });
-  }
+  const node = fieldOf(map, field);
+  if (node === undefined) return [];
+  if (node.is !== 'list') throw errorAt(node, `${field} must be a list of texts`);
+  // A comment at the end of the line is part of the text.
+  return node.items.map((item) => {
+    if (item.is !== 'scalar') throw errorAt(item, `${field} must be a text`);
+    return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
+  });
+}
 
 export function onlyFields(map: YamlMap, known: readonly string[], what: string): void {
-    for (const [name, field] of map.fields)
-      if (!known.includes(name))
-        throw errorAt(field, `${what} has no field '${name}'; it has ${known.join(', ')}`);
-  }
+  for (const [name, field] of map.fields)
+    if (!known.includes(name))
+      throw errorAt(field, `${what} has no field '${name}'; it has ${known.join(', ')}`);
+}
 
 export function errorAt({ line }: { readonly line: number }, message: string): ScenarioError {
-    return new ScenarioError(line, message);
-  }
+  return new ScenarioError(line, message);
+}
 
 /** Returns the items of a list that has at least one, and at most `itemsMax`. */
 export function itemsOf(map: YamlMap, field: string, itemsMax: number): readonly YamlNode[] {

@@ -10,15 +10,15 @@ export interface ScenarioFile<T = Scenario> {
 }
 
 /** Reads a scenario and the files that it applies. Rejects with DiskError or UserFileError. */
-export function readScenarioFile(
-  disk: Disk,
-  path: string,
-  options?: ParseOptions,
-): Promise<ScenarioFile> {
+export function readScenarioFile(disk: Disk, path: string, options?: ParseOptions): Promise<ScenarioFile> {
   return readWithFiles(disk, path, (text, files) => parseScenario(text, files, options));
 }
 
-export async function readWithFiles<T>(disk: Disk, path: string, parse: (text: string, files: ScenarioFiles) => T): Promise<ScenarioFile<T>> {
+export async function readWithFiles<T>(
+  disk: Disk,
+  path: string,
+  parse: (text: string, files: ScenarioFiles) => T,
+): Promise<ScenarioFile<T>> {
   const text = await readUserFile(disk, path);
   try {
     const files: Record<string, string> = {};

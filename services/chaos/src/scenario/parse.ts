@@ -13,6 +13,7 @@ import {
 import { describeFault, FaultError, formatDuration, type Lesson, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
 import { conditionForms, parseCondition } from './condition.js';
+import { errorAt, fieldOf, itemsOf, onlyFields, textOf, textsOf } from './fields.js';
 import {
   type Condition,
   type Expectation,
@@ -22,7 +23,6 @@ import {
   ScenarioError,
   type Step,
 } from './scenario.js';
-import { errorAt, fieldOf, itemsOf, onlyFields, textOf, textsOf } from './fields.js';
 import { faultOf, objectOf, plainValue } from './values.js';
 
 export const stepsMax = 500;
@@ -172,10 +172,7 @@ export class StepParser {
       case 'heal': {
         const as = value === 'all' || value === null ? undefined : String(value);
         if (as !== undefined && !this.#faultNames.has(as))
-          throw errorAt(
-            at,
-            `heal: no fault before this one is called '${as}' (as: ${as}); or 'heal: all'`,
-          );
+          throw errorAt(at, `heal: no fault before this one is called '${as}' (as: ${as}); or 'heal: all'`);
         return { do: kind, as, text: as === undefined ? 'heal all' : `heal ${as}` };
       }
       case 'sleep': {
@@ -206,10 +203,7 @@ export class StepParser {
   /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
   #patch(value: unknown, at: YamlNode) {
     if (at.is !== 'map' || !isObject(value) || !isObject(value.merge))
-      throw errorAt(
-        at,
-        'patch is a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
-      );
+      throw errorAt(at, 'patch is a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }');
     onlyFields(at, ['object', 'namespace', 'merge'], 'a patch');
     const target = this.#objectName(value.object, value.namespace, at);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
@@ -328,10 +322,7 @@ export class StepParser {
     return (at.is === 'list' ? at.items : [at]).map((node) => {
       const object = objectOf(node);
       if (isKubeObject(object)) return withNamespace(object, this.#namespace);
-      throw errorAt(
-        node,
-        'apply needs an object with apiVersion, kind and metadata, or the name of a file',
-      );
+      throw errorAt(node, 'apply needs an object with apiVersion, kind and metadata, or the name of a file');
     });
   }
 
@@ -354,7 +345,6 @@ export class StepParser {
   #list(value: unknown): readonly unknown[] {
     return Array.isArray(value) ? value : [value];
   }
-
 }
 
 /** Sets the default namespace, like kubectl without -n. */

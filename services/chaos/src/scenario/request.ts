@@ -7,15 +7,15 @@ const scenarioBytesMax = 2 ** 20;
 
 /** Returns the files that a caller has sent with a scenario. Throws WireError if all that is too long. */
 export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles {
-    const texts = Object.entries(isRecord(files) ? files : {}).map(
-      ([name, text]) => [name, String(text)] as const,
+  const texts = Object.entries(isRecord(files) ? files : {}).map(
+    ([name, text]) => [name, String(text)] as const,
+  );
+  const size = scenario.length + texts.reduce((sum, [, text]) => sum + text.length, 0);
+  if (size > scenarioBytesMax)
+    throw new WireError(
+      'invalidArgument',
+      `a scenario with its files has at most ${scenarioBytesMax} characters`,
     );
-    const size = scenario.length + texts.reduce((sum, [, text]) => sum + text.length, 0);
-    if (size > scenarioBytesMax)
-      throw new WireError(
-        'invalidArgument',
-        `a scenario with its files has at most ${scenarioBytesMax} characters`,
-      );
   return Object.fromEntries(texts);
 }
 
@@ -23,4 +23,3 @@ export function refuseWrongFile(error: unknown): never {
   if (!(error instanceof UserFileError)) throw error;
   throw new WireError('invalidArgument', error.message, { cause: error });
 }
-

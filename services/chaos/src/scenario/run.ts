@@ -71,8 +71,7 @@ export class ScenarioRun {
           passed += 1;
           at(index + 1, 'passed', saw === '' ? step.text : `${step.text}: ${saw}`);
         } catch (error) {
-          if (!isStepError(error))
-            throw error;
+          if (!isStepError(error)) throw error;
           failed += 1;
           at(index + 1, 'failed', `line ${step.line}: ${step.text}: ${error.message}`);
           break;

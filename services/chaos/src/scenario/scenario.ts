@@ -89,14 +89,27 @@ export type Condition =
   /** Whether a component answers when others connect to it. */
   | { readonly is: 'component'; readonly name: string; readonly answers: boolean }
   | { readonly is: 'node'; readonly name: string; readonly ready: boolean }
+  /** All nodes have a taint with this key. Without a key: no node is cordoned. */
+  | { readonly is: 'nodes'; readonly taint: string | undefined }
   /** One GET through the Service's node port, each time from a new connection. */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
   /** The rollout is complete, with at least `count` pods. */
   | { readonly is: 'deployment'; readonly namespace: string; readonly name: string; readonly count: number }
   /** The NetworkPolicies' decision about TCP between each pair of these pods. Both sets must have a pod. */
-  | { readonly is: 'policies'; readonly allow: boolean; readonly from: PodSet; readonly to: PodSet; readonly port: number }
+  | {
+      readonly is: 'policies';
+      readonly allow: boolean;
+      readonly from: PodSet;
+      readonly to: PodSet;
+      readonly port: number;
+    }
   /** The authorizers' decision about a request of a service account in its own namespace. */
-  | { readonly is: 'account'; readonly name: string; readonly may: boolean; readonly request: Readonly<Record<'namespace' | 'verb' | 'group' | 'resource', string>> }
+  | {
+      readonly is: 'account';
+      readonly name: string;
+      readonly may: boolean;
+      readonly request: Readonly<Record<'namespace' | 'verb' | 'group' | 'resource', string>>;
+    }
   | { readonly is: 'verdict'; readonly state: string }
   /** The hits of the scenario's last fault, also while it is active. */
   | { readonly is: 'hits'; readonly comparison: Comparison; readonly value: number }

@@ -1,8 +1,8 @@
 import { ApiError, findKind, type KubeObject } from '@kubelab/api';
-import { type FaultRecord, type HealAnswer } from '@kubelab/chaos';
+import type { FaultRecord, HealAnswer } from '@kubelab/chaos';
 import { type Client, isNotFound } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
-import { type World } from '@kubelab/world';
+import type { World } from '@kubelab/world';
 import type { LiveVerdict } from '../verdict/live-verdict.js';
 import { evaluate, type Surroundings } from './evaluate.js';
 import { setOutOfService } from './out-of-service.js';
@@ -221,8 +221,7 @@ export class StepRunner {
       try {
         await work();
       } catch (error) {
-        if (!isStepError(error))
-          throw error;
+        if (!isStepError(error)) throw error;
         left.push(`${what}: ${error.message}`);
       }
     };
@@ -256,15 +255,14 @@ export function builtInKindOf(object: KubeObject) {
 
 /** Repeats requests while the cluster is unavailable. */
 export async function patiently<T>(world: World, work: () => Promise<T>): Promise<T> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await work();
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        const isPassing = error.code >= 500 || error.code === 429;
-        if (!isPassing || attempt >= applyTries) throw error;
-      }
-      await world.timers.sleep(applyRetryMs);
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const isPassing = error.code >= 500 || error.code === 429;
+      if (!isPassing || attempt >= applyTries) throw error;
     }
+    await world.timers.sleep(applyRetryMs);
   }
-
+}

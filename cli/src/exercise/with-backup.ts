@@ -1,0 +1,11 @@
+import type { AddCommands } from '../command-host.js';
+import { exerciseCommands } from './command.js';
+
+/** Adds `kubelab exercise` with the one part that needs Node.js. */
+export const addExercise: AddCommands = (program, host, data, withCode) => {
+  const add = exerciseCommands(async (file) => {
+    const { backup } = await import('../backup/backup.js');
+    await backup(host, data(), file, { volumes: false });
+  });
+  add(program, host, data, withCode);
+};

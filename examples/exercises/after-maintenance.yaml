@@ -1,0 +1,31 @@
+title: The morning after the maintenance
+topic: Scheduling
+level: 1
+symptom: |
+  Last night all nodes were serviced, and the work is finished. The old pods of `web` run. But I scaled it to 3 this
+  morning, and the third pod does not start.
+steps:
+  - apply: manifests/web.yaml
+  - wait: deployment web runs 2
+  - patchNodes: { spec: { unschedulable: true } }
+  - patch: { object: deployment/web, merge: { spec: { replicas: 3 } } }
+  - wait: pods web count 3
+check:
+  - goal: The Deployment web is rolled out, with at least 3 pods.
+    expect: deployment web runs 3
+  - goal: No node is left as it was during the maintenance.
+    expect: nodes schedulable
+    otherwise: at least one node still is
+hints:
+  - |
+    `kubectl -n exercise get events` has the scheduler's reason.
+  - |
+    Read the column STATUS of `kubectl get nodes`.
+  - |
+    The opposite of `kubectl cordon` is `kubectl uncordon`.
+solution: |
+  kubectl uncordon -l kubernetes.io/os=linux
+explanation: |
+  The nodes were still cordoned. `kubectl cordon` and `kubectl drain` set `spec.unschedulable`, and nothing resets it,
+  not even a reboot. Pods that run already are not affected. So the mistake stays hidden until a new pod is needed,
+  often in the middle of another failure.

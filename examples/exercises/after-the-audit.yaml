@@ -1,0 +1,62 @@
+title: After the security audit
+topic: Services
+level: 2
+symptom: |
+  The auditors demanded that only the shop may reach the database, and certainly not the pods of `guest`. Somebody saw
+  to that. Now every page of `web` is an error, although all pods are ready.
+steps:
+  - apply: manifests/db.yaml
+  - apply: manifests/shop.yaml
+  - apply: manifests/service.yaml
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: guest }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: guest } }
+        template:
+          metadata: { labels: { app: guest } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - apply:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: { name: db }
+      spec:
+        podSelector: { matchLabels: { app: db } }
+        ingress:
+          - from: [{ podSelector: { matchLabels: { app: web } } }]
+            ports: [{ port: 5432 }]
+  - wait: deployment db runs 1
+  - wait: deployment web runs 2
+  - wait: deployment guest runs 1
+  - wait: service web fails
+check:
+  - goal: The Service web answers through every node.
+    expect: service web answers
+  - goal: guest cannot reach the database.
+    expect: policies deny guest to db:8080
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The shop still uses its database.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    otherwise: web is no longer configured to ask a database
+hints:
+  - |
+    `kubectl -n exercise logs deployment/web` shows which connection fails. `kubectl -n exercise get networkpolicy db -o
+    yaml` shows what is allowed.
+  - |
+    Follow the connection through `kubectl -n exercise get service db -o yaml`. At which port does it arrive?
+  - |
+    The policy has to name the pod's port, 8080, and not that of the Service.
+solution: |
+  kubectl -n exercise patch networkpolicy db --type=json -p '[{"op":"replace","path":"/spec/ingress/0/ports/0/port","value":8080}]'
+explanation: |
+  The NetworkPolicy allowed port 5432, which only the Service has. Policies know nothing of Services: they judge the
+  connection that arrives at the pod, here at port 8080. Once a policy selects a pod for ingress, everything that no
+  policy allows is blocked. The probes still passed, because a pod's own node can always reach it.

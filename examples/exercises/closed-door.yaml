@@ -1,0 +1,31 @@
+title: Endpoints, and still no answer
+topic: Services
+level: 1
+symptom: |
+  The Service `web` does not answer. I know about selectors: its endpoints list both pods, and they are ready.
+steps:
+  - apply: manifests/web.yaml
+  - apply:
+      apiVersion: v1
+      kind: Service
+      metadata: { name: web }
+      spec: { type: NodePort, selector: { app: web }, ports: [{ port: 8080, targetPort: 8000 }] }
+  - wait: deployment web runs 2
+check:
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The Service web answers through every node.
+    expect: service web answers
+hints:
+  - |
+    An endpoint is more than an address.
+  - |
+    Compare `kubectl -n exercise get endpointslices` with `kubectl -n exercise logs deployment/web`.
+  - |
+    The Service's `targetPort` must be the port on which the program listens.
+solution: |
+  kubectl -n exercise patch service web -p '{"spec":{"ports":[{"port":8080,"targetPort":8080}]}}'
+explanation: |
+  The Service sent connections to port 8000 of the pods, and the program listens on 8080. `port` is what clients dial,
+  `targetPort` is where the connection arrives, and `nodePort` is a further entrance on each node. The probe has a port
+  of its own, so the pods were ready all along.

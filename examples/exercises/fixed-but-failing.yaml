@@ -1,0 +1,59 @@
+title: Corrected, and still wrong
+topic: Configuration
+level: 2
+symptom: |
+  The address of the database in the ConfigMap `settings` was wrong, and I have corrected it. It is right now, see for
+  yourself. But every page of `web` is still an error.
+steps:
+  - apply: manifests/db.yaml
+  - apply:
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: { name: settings }
+      data: { UPSTREAM: 'http://old-db:5432' }
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                env: [{ name: UPSTREAM, valueFrom: { configMapKeyRef: { name: settings, key: UPSTREAM } } }]
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - apply: manifests/service.yaml
+  - wait: deployment db runs 1
+  - wait: deployment web runs 2
+  - apply:
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: { name: settings }
+      data: { UPSTREAM: 'http://db:5432' }
+  - wait: service web fails
+check:
+  - goal: The Service web answers through every node.
+    expect: service web answers
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The shop still uses its database.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    otherwise: web is no longer configured to ask a database
+hints:
+  - |
+    `kubectl -n exercise logs deployment/web` shows which address the shop uses.
+  - |
+    A process gets its environment variables once, when it starts.
+  - |
+    Replace the pods. `kubectl rollout restart` does that one by one.
+solution: |
+  kubectl -n exercise rollout restart deployment/web
+explanation: |
+  The containers still had the value from the time of their start. A Deployment only rolls out when its pod template
+  changes, and the content of a ConfigMap is no part of that. Files in a ConfigMap's volume are updated after a while,
+  but variables never are. Many teams put a hash of the settings into the template, so that each change rolls out.

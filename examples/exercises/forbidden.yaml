@@ -1,0 +1,62 @@
+title: A role that has no effect
+topic: Limits and rights
+level: 2
+symptom: |
+  Our status page `web` runs with the service account `monitor`, and has to list the pods of its namespace. The API
+  answers 403 Forbidden, although I wrote a Role for exactly that. Please give it no more than it needs.
+steps:
+  - apply:
+      apiVersion: v1
+      kind: ServiceAccount
+      metadata: { name: monitor }
+  - apply:
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: Role
+      metadata: { name: pod-reader }
+      rules: [{ apiGroups: [''], resources: [pods], verbs: [get, list, watch] }]
+  - apply:
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata: { name: pod-reader }
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: pod-reader }
+      subjects: [{ kind: ServiceAccount, name: monitor, namespace: default }]
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            serviceAccountName: monitor
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - wait: deployment web runs 2
+check:
+  - goal: The account may list pods.
+    expect: account monitor may list pods
+  - goal: It may not delete pods.
+    expect: account monitor may not delete pods
+  - goal: It may not read Secrets.
+    expect: account monitor may not get secrets
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+hints:
+  - |
+    Try it yourself: `kubectl -n exercise auth can-i list pods --as=system:serviceaccount:exercise:monitor`.
+  - |
+    A Role does nothing until it is bound to somebody. Read `kubectl -n exercise get rolebinding pod-reader -o yaml`.
+    The objects called `kubelab-check` only serve the check.
+  - |
+    The binding names an account of another namespace.
+solution: |
+  kubectl -n exercise patch rolebinding pod-reader -p '{"subjects":[{"kind":"ServiceAccount","name":"monitor","namespace":"exercise"}]}'
+explanation: |
+  The RoleBinding gave the Role to `monitor` of the namespace `default`, which is another identity. RBAC does not check
+  whether a subject exists. Permissions are looked up for each request, so the repair needs no restart. Binding `admin`
+  would also end the error, but whoever broke into the status page could then read your Secrets.

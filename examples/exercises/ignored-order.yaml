@@ -1,0 +1,30 @@
+title: Scaled, and nothing happens
+topic: Control plane
+level: 3
+symptom: |
+  I scaled `web` from 2 to 3, and kubectl said "scaled". There is no third pod, no error and no new Event.
+steps:
+  - apply: manifests/web.yaml
+  - wait: deployment web runs 2
+  - stop: controller-manager
+  - patch: { object: deployment/web, merge: { spec: { replicas: 3 } } }
+check:
+  - goal: The Deployment web is rolled out, with at least 3 pods.
+    expect: deployment web runs 3
+  - goal: The cluster itself is healthy.
+    expect: ready
+    otherwise: a part of the cluster is not ready
+hints:
+  - |
+    Compare the Deployment with its ReplicaSet: `kubectl -n exercise get deployments,replicasets`.
+  - |
+    The Deployment's `status.observedGeneration` is behind its `metadata.generation`, so its controller has not seen the
+    change. `kubelab status` lists the components of the cluster.
+  - |
+    Start both controller-managers with `kubelab start`.
+solution: |
+  kubelab start controller-manager
+explanation: |
+  No controller-manager was running. "scaled" only means that the apiserver has stored your wish. Without controllers,
+  pods keep running, but none is replaced and no endpoints are updated. After its start, a controller compares wishes
+  with facts, so you need not repeat the command.

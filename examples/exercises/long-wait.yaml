@@ -1,0 +1,40 @@
+title: A small program finds no place
+topic: Scheduling
+level: 1
+symptom: |
+  The pods of `web` are Pending, although the nodes are nearly idle. The shop is tiny: a quarter of a processor is
+  plenty for each pod.
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                resources: { requests: { cpu: 250, memory: 64Mi } }
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - wait: pods web count 2
+check:
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+hints:
+  - |
+    These pods have no node yet. The scheduler gives its reason in `kubectl -n exercise describe pods`.
+  - |
+    Compare the pod's requests with `allocatable` in `kubectl get node node-1 -o yaml`.
+  - |
+    `cpu: 250` means 250 processors. A quarter of one is `250m`.
+solution: |
+  kubectl -n exercise set resources deployment/web --requests=cpu=250m
+explanation: |
+  A missing `m` turned 250 thousandths of a processor into 250 processors. The scheduler adds up the requests of the
+  pods on a node and compares them with what the node offers. It does not look at real usage, so an idle node can be
+  full.

@@ -1,0 +1,55 @@
+title: The database has moved
+topic: Services
+level: 2
+symptom: |
+  Another team has taken over our database, and says that it runs well. Since then, every page of `web` is an error. We
+  have changed nothing.
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: db, namespace: exercise-data }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: db } }
+        template:
+          metadata: { labels: { app: db } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - apply:
+      apiVersion: v1
+      kind: Service
+      metadata: { name: db, namespace: exercise-data }
+      spec: { selector: { app: db }, ports: [{ port: 5432, targetPort: 8080 }] }
+  - apply: manifests/shop.yaml
+  - apply: manifests/service.yaml
+  - wait: deployment exercise-data/db runs 1
+  - wait: deployment web runs 2
+  - wait: service web fails
+check:
+  - goal: The Service web answers through every node.
+    expect: service web answers
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The shop still uses its database.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    otherwise: web is no longer configured to ask a database
+  - goal: The database stays with the other team.
+    expect: deployment exercise-data/db runs 1
+hints:
+  - |
+    Read `kubectl -n exercise logs deployment/web`.
+  - |
+    Find the database with `kubectl get services --all-namespaces`.
+  - |
+    From another namespace, a Service is called `NAME.NAMESPACE`. The shop has the address in its variable UPSTREAM.
+solution: |
+  kubectl -n exercise set env deployment/web UPSTREAM=http://db.exercise-data:5432
+explanation: |
+  A pod completes the short name `db` with its own namespace, to `db.exercise.svc.cluster.local`. That name did not
+  exist. Namespaces separate names, not networks, so `db.exercise-data` works. A Service `db` of the type ExternalName
+  in the shop's namespace is another repair, and needs no new pods.

@@ -1,0 +1,45 @@
+title: Running, but never ready
+topic: Pods
+level: 1
+symptom: |
+  The pods of `web` are Running, and their log looks fine. Still, customers get no answer. The developers say that the
+  program serves `/` and `/healthz`, as it always did.
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /health, port: 8080 }, periodSeconds: 2 }
+  - apply: manifests/service.yaml
+  - wait: pods web count 2
+check:
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The Service web answers through every node.
+    expect: service web answers
+  - goal: A pod that stops answering would still get no requests.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].readinessProbe', matches: '.' }
+    otherwise: the container has no readiness probe
+hints:
+  - |
+    Running and ready are two things. Look at the column READY of `kubectl -n exercise get pods`.
+  - |
+    The Events in `kubectl -n exercise describe pods` say what the kubelet tried, and which answer it got.
+  - |
+    The readiness probe asks for a path that does not exist. Correct it with `kubectl -n exercise edit deployment web`.
+solution: |
+  kubectl -n exercise patch deployment web -p '{"spec":{"template":{"spec":{"containers":[{"name":"app","readinessProbe":{"httpGet":{"path":"/healthz"}}}]}}}}'
+explanation: |
+  The readiness probe asked for `/health` and got 404. Only a status from 200 to 399 counts as success. A pod that is
+  not ready keeps running, but Services send it nothing. Removing the probe would also end the symptom. Then requests
+  would reach pods that are still starting, and a broken version would replace a working one.

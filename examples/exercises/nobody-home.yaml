@@ -1,0 +1,39 @@
+title: The database cannot be found
+topic: Services
+level: 3
+symptom: |
+  Every page of `web` is an error. The database is ready, its Service has an endpoint, and its address in the shop's
+  settings is right. Other teams complain, too.
+steps:
+  - apply: manifests/db.yaml
+  - apply: manifests/shop.yaml
+  - apply: manifests/service.yaml
+  - wait: deployment db runs 1
+  - wait: deployment web runs 2
+  - wait: service web answers
+  - stop: dns
+  - wait: service web fails
+check:
+  - goal: The Service web answers through every node.
+    expect: service web answers
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: The shop still uses its database.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    otherwise: web is no longer configured to ask a database
+  - goal: The cluster itself is healthy.
+    expect: ready
+    otherwise: a part of the cluster is not ready
+hints:
+  - |
+    Read `kubectl -n exercise logs deployment/web`. Which step comes before the connection to `db`?
+  - |
+    Names are answered by the Service `kube-dns` in `kube-system`. `kubelab status` lists the components of the cluster.
+  - |
+    Start both DNS servers with `kubelab start`.
+solution: |
+  kubelab start dns
+explanation: |
+  Both DNS servers were stopped. Connections to addresses still worked, and so did the probes, which use no names. If
+  many unrelated programs fail while all pods look healthy, try an address in place of a name. In most clusters, the DNS
+  servers are the pods of CoreDNS in `kube-system`.

@@ -1,0 +1,44 @@
+title: The release that does not happen
+topic: Rollouts
+level: 2
+symptom: |
+  I set the image of `web` to `kubelab/app:2`, and the Deployment shows it. But the pods are the old ones. If I delete
+  one, it comes back with version 1.
+steps:
+  - apply: manifests/web.yaml
+  - wait: deployment web runs 2
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        paused: true
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:2
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+check:
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: It has version 2.
+    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].image', equals: 'kubelab/app:2' }
+    otherwise: the Deployment names another image
+hints:
+  - |
+    A rollout begins with a new ReplicaSet. Look for it with `kubectl -n exercise get replicasets -o wide`.
+  - |
+    Read `spec` and the conditions in `kubectl -n exercise get deployment web -o yaml`.
+  - |
+    The opposite of `kubectl rollout pause` is `kubectl rollout resume`.
+solution: |
+  kubectl -n exercise rollout resume deployment/web
+explanation: |
+  The Deployment was paused. It then accepts changes of its template without rolling them out, so that several can be
+  released together. The old ReplicaSet goes on with its own copy of the template, which is why deleted pods came back
+  with version 1.

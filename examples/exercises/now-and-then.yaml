@@ -1,0 +1,61 @@
+title: It fails now and then
+topic: Services
+level: 2
+symptom: |
+  About one request in three to the Service `web` fails. The two pods of the Deployment `web` have no error in their
+  logs. Please leave the work of other people running.
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web, track: stable } }
+        template:
+          metadata: { labels: { app: web, track: stable } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - apply: manifests/service.yaml
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: experiment }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: web, track: experiment } }
+        template:
+          metadata: { labels: { app: web, track: experiment } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            containers:
+              - name: app
+                image: kubelab/app:1
+                env: [{ name: UPSTREAM, value: 'http://recommendations:8080' }]
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - wait: deployment web runs 2
+  - wait: deployment experiment runs 1
+check:
+  - goal: The Service web answers every request.
+    expect: service web answers for 2s
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+  - goal: Other people's work still runs.
+    expect: deployment experiment runs 1
+hints:
+  - |
+    Count the addresses in `kubectl -n exercise get endpointslices`.
+  - |
+    `kubectl -n exercise get pods --show-labels` shows whose pods the Service selects.
+  - |
+    Add a label to the Service's selector that only the shop's pods have.
+solution: |
+  kubectl -n exercise patch service web -p '{"spec":{"selector":{"track":"stable"}}}'
+explanation: |
+  The pod of `experiment` has the label `app=web` too, so it got its share of the connections. A Service does not care
+  which Deployment owns a pod. A canary release uses this on purpose. If a steady fraction of requests fails, look for
+  one bad endpoint.

@@ -1,0 +1,39 @@
+title: It worked in the old cluster
+topic: Scheduling
+level: 2
+symptom: |
+  We are moving to this cluster, whose nodes all have fast SSDs and plenty of room. The manifest of `web` is unchanged,
+  but here its pods stay Pending.
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            terminationGracePeriodSeconds: 2
+            nodeSelector: { disk: ssd }
+            containers:
+              - name: app
+                image: kubelab/app:1
+                readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
+  - wait: pods web count 2
+check:
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+hints:
+  - |
+    Read the scheduler's Event in `kubectl -n exercise describe pods`.
+  - |
+    Compare the pod's `nodeSelector` with `kubectl get nodes --show-labels`.
+  - |
+    Give the nodes the label, or remove the selector. Both are right here.
+solution: |
+  kubectl label nodes --all disk=ssd
+explanation: |
+  The pods demand a node with the label `disk=ssd`. Kubernetes does not know what an SSD is: somebody had set this label
+  in the old cluster. When a node changes, the scheduler looks at the waiting pods again, so they need not be replaced.

@@ -1,0 +1,31 @@
+title: A node has gone quiet
+topic: Nodes
+level: 3
+symptom: |
+  Our monitoring says that the cluster has lost a part of its capacity. The shop works, but some of its pods have moved.
+  The people in the data centre insist that all machines are on.
+steps:
+  - apply: manifests/web.yaml
+  - wait: deployment web runs 2
+  - stop: node-2
+  - wait: node node-2 NotReady within 90s
+check:
+  - goal: The lost capacity is back.
+    expect: node node-2 Ready
+    otherwise: a node is missing or not ready
+  - goal: The Deployment web is rolled out, with at least 2 pods.
+    expect: deployment web runs 2
+hints:
+  - |
+    Begin with `kubectl get nodes`.
+  - |
+    The conditions in `kubectl describe node node-2` say who has stopped reporting. `kubelab status` lists the
+    components of the cluster.
+  - |
+    The component `node-2` is the kubelet of that node. Start it.
+solution: |
+  kubelab start node-2
+explanation: |
+  The kubelet of node-2 was stopped. The control plane cannot tell that from a dead machine, so it tainted the node and
+  replaced its pods elsewhere. The old pods stayed Terminating, because only their kubelet can confirm their end. Pods
+  do not move back afterwards. On a real machine, begin with `systemctl status kubelet` and `journalctl -u kubelet`.

@@ -1,0 +1,121 @@
+// The counterparts of the scripts in images/kubelab.
+import { nodeErrorText } from '../network/client.js';
+import { ConnectError, type HttpRequest, type HttpResponse } from '../network/contract.js';
+import { fetchUrl, parseUrl } from '../programs/http-clients.js';
+import type { Program, Task } from '../system/contract.js';
+import { ProgramError } from '../system/errors.js';
+import { containerOf, pathOf, sleep } from '../system/task.js';
+import { listen, mebibyte, requestedFile, untilTerminated, withoutQuery } from './serve.js';
+
+/** The servers still answer for this time after SIGTERM. */
+const drainMs = 1_000;
+const upstreamMs = 1_000;
+const getMs = 10_000;
+const contentTypes = new Map([
+  ['html', 'text/html'],
+  ['css', 'text/css'],
+  ['js', 'text/javascript'],
+  ['json', 'application/json'],
+]);
+
+const portOf = ({ env }: Task) => Number(env.get('PORT') ?? '8080');
+const text = (status: number, line: string): HttpResponse => ({ status, body: `${line}\n` });
+
+/** Returns a `node` that knows only the scripts of its image. */
+export function nodeWith(scripts: Readonly<Record<string, Program>>): Program {
+  const known = new Map(Object.entries(scripts));
+  return (task, [path = '', ...args]) => {
+    const script = known.get(path.split('/').at(-1) ?? '');
+    if (script === undefined)
+      throw new ProgramError('a simulated pod cannot run JavaScript; this needs a real cluster');
+    return script(task, args);
+  };
+}
+
+export const echoServer: Program = (task) => {
+  const { env } = task;
+  const self = { pod: env.get('POD_NAME'), node: env.get('NODE_NAME'), address: env.get('POD_IP'), pid: 1 };
+  listen(task, portOf(task), {
+    http: ({ method, path, headers }) => {
+      if (path === '/healthz') return text(200, 'ok');
+      task.stdout(`${method} ${path}\n`);
+      return {
+        ...text(200, JSON.stringify({ ...self, method, path, headers })),
+        headers: { 'content-type': 'application/json' },
+      };
+    },
+  });
+  task.stdout(`echo listens on ${JSON.stringify({ address: '::', family: 'IPv6', port: portOf(task) })}\n`);
+  return untilTerminated(task, drainMs);
+};
+
+export const echoGet: Program = async (task, [url]) => {
+  const response = await fetchUrl(task, { url, timeoutMs: getMs, agent: 'node' });
+  if (response instanceof ConnectError) {
+    task.stderr(`${nodeErrorText(response, 'The operation was aborted due to timeout')}\n`);
+    return 1;
+  }
+  task.stdout(response.body);
+  return 0;
+};
+
+export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.']) => {
+  listen(task, portOf(task), {
+    http: (request) => {
+      const body = requestedFile(task, root, request);
+      const type = contentTypes.get(withoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
+      return body === undefined
+        ? text(404, 'not found')
+        : { status: 200, body, headers: { 'content-type': type ?? 'application/octet-stream' } };
+    },
+  });
+  return untilTerminated(task);
+};
+
+export const appServer: Program = (task) => {
+  const problem = startProblem(task);
+  if (problem !== undefined) {
+    task.stderr(`fatal: ${problem}\n`);
+    return 1;
+  }
+  const amount = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
+  task.stdout('starting\n');
+  containerOf(task).allocate(amount('MEMORY_MB') * mebibyte);
+  const terminated = untilTerminated(task, drainMs);
+  const served = sleep(task, amount('STARTUP_SECONDS') * 1000).then(() => {
+    listen(task, portOf(task), { http: (request) => appPage(task, request) });
+    task.stdout(`listening on port ${portOf(task)}\n`);
+    return terminated;
+  });
+  return Promise.race([terminated, served]);
+};
+
+function startProblem(task: Task): string | undefined {
+  const { env, system } = task;
+  const unset = env
+    .get('REQUIRED_ENV')
+    ?.split(',')
+    .find((name) => name !== '' && !env.get(name));
+  if (unset !== undefined) return `the variable ${unset} is not set`;
+  const file = env.get('REQUIRED_FILE');
+  if (file && !system.files.exists(pathOf(task, file))) return `the file ${file} does not exist`;
+  const url = env.get('UPSTREAM');
+  return url && !(url.startsWith('http://') && parseUrl(url)) ? 'UPSTREAM is no http:// URL' : undefined;
+}
+
+async function appPage(task: Task, request: HttpRequest): Promise<HttpResponse> {
+  const path = withoutQuery(request);
+  if (path === '/healthz') return text(200, 'ok');
+  if (path !== '/' && path !== '/ready') return text(404, 'not found');
+  const page = text(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
+  const url = task.env.get('UPSTREAM');
+  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamMs, agent: 'node' }) : page;
+  if (!(response instanceof ConnectError) && response.status === 200) return page;
+  const failure =
+    response instanceof ConnectError
+      ? nodeErrorText(response, 'no answer within 1 s')
+      : `status ${response.status}`;
+  const error = text(503, `GET ${url} failed: ${failure}`);
+  task.stdout(error.body);
+  return error;
+}

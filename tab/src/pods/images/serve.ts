@@ -1,0 +1,33 @@
+import type { HttpRequest, Server } from '../network/contract.js';
+import type { Task } from '../system/contract.js';
+import { ProgramError } from '../system/errors.js';
+import { diskPath } from '../system/files.js';
+import { containerOf, onAbort, pathOf } from '../system/task.js';
+
+export const mebibyte = 2 ** 20;
+
+/** Listens until the task is killed. Throws ProgramError if the port is invalid or in use. */
+export function listen(task: Task, port: number, server: Server): void {
+  task.signal.throwIfAborted();
+  if (!Number.isInteger(port) || port < 1 || port > 65_535)
+    throw new ProgramError('the port must be a number from 1 to 65535');
+  const close = containerOf(task).listen(port, server);
+  if (close === undefined)
+    throw new ProgramError(`bind() to 0.0.0.0:${port} failed (98: Address already in use)`);
+  onAbort(task.signal, close);
+}
+
+/** Resolves with the exit code 0, `drainMs` after SIGTERM. */
+export function untilTerminated(task: Task, drainMs = 0): Promise<number> {
+  return new Promise((resolve) =>
+    containerOf(task).onTerminate(() => task.system.world.timers.setTimeout(() => resolve(0), drainMs)),
+  );
+}
+
+export const withoutQuery = ({ path }: HttpRequest): string => path.split('?')[0] ?? '';
+
+/** Returns the file that a request names below `root`, or undefined. */
+export function requestedFile(task: Task, root: string, request: HttpRequest): string | undefined {
+  const path = withoutQuery(request).replace(/\/$/, '/index.html');
+  return task.system.files.read(pathOf(task, `${root}/${diskPath(path)}`));
+}

@@ -1,0 +1,29 @@
+import type { Program } from '../system/contract.js';
+import { numberOf, Options } from '../system/options.js';
+import { containerOf, sleep } from '../system/task.js';
+
+const secondMs = 1_000;
+
+/** Uses processors and memory, with the options of stress(1). */
+export const stress: Program = async (task, args) => {
+  const options = new Options(args, 'c|cpu= m|vm= vm-bytes= vm-hang= vm-keep t|timeout=');
+  const container = containerOf(task);
+  const count = (name: string) => Math.max(0, options.number(name, 0));
+  const [, amount, unit = 'B'] =
+    /^(\d+)([BKMG])?$/.exec(options.text('vm-bytes')?.toUpperCase() ?? '256M') ?? [];
+  const bytes = count('m') * numberOf(amount) * 2 ** (10 * 'BKMG'.indexOf(unit));
+  const seconds = options.has('t')
+    ? numberOf(options.text('t')?.replace(/s$/, ''))
+    : Number.POSITIVE_INFINITY;
+  task.stdout(`stress: info: [1] dispatching hogs: ${count('c')} cpu, 0 io, ${count('m')} vm, 0 hdd\n`);
+  container.allocate(bytes);
+  try {
+    for (let second = 0; second < seconds; second += 1) {
+      await sleep(task, secondMs);
+      container.work(count('c') * secondMs);
+    }
+  } finally {
+    container.allocate(-bytes);
+  }
+  return 0;
+};

@@ -1,0 +1,128 @@
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { type DnsConfig, startDns } from '@kubelab/dns';
+import { type DataPlaneOptions, startKubeProxy } from '@kubelab/kube-proxy';
+import { startKubeletOn } from '@kubelab/kubelet/machine';
+import type { MayChange } from '@kubelab/wire';
+import type { Address, Simulation, World } from '@kubelab/world';
+import { NetworkClient, nodeErrorText } from './network/client.js';
+import { asFailure, ConnectError } from './network/contract.js';
+import { dnsSockets } from './network/dns-sockets.js';
+import { PodNetwork } from './network/network.js';
+import { probeClientOver } from './network/probes.js';
+import { SimulatedPlane } from './network/service-plane.js';
+import { nodeSize } from './node/container-system.js';
+import { Machine, nodeIpOf } from './node/machine.js';
+import { MachineRuntime } from './node/runtime.js';
+
+const domain = 'cluster.local';
+const userIp = '192.168.49.1';
+const containerRestartBackoffMs = 10_000;
+const capacity = {
+  cpu: String(nodeSize.cores),
+  memory: `${nodeSize.memoryBytes / 2 ** 30}Gi`,
+  'ephemeral-storage': '100Gi',
+  pods: '110',
+};
+
+interface InstanceConfig extends ComponentConfig {
+  readonly apiservers: MayChange<readonly Address[]>;
+  /** The number of the node or of the DNS server, which determines its addresses. */
+  readonly index: number;
+}
+
+type NodeConfig = InstanceConfig & { readonly nodeName: string };
+
+/** The nodes' machines and the network between them. Kubelets, kube-proxies and DNS servers run on these. */
+export class SimulatedPods {
+  readonly #simulation: Simulation;
+  readonly #dnsIp: string;
+  readonly #network: PodNetwork;
+  readonly #machines = new Map<string, Machine>();
+
+  /** `dnsIp` is the address of the Service kube-dns. */
+  constructor(simulation: Simulation, { dnsIp }: { readonly dnsIp: string }) {
+    this.#simulation = simulation;
+    this.#dnsIp = dnsIp;
+    this.#network = new PodNetwork((host) => simulation.isUp(host));
+  }
+
+  /** The node's pods keep running when the kubelet ends. */
+  async startKubelet(world: World, config: NodeConfig): Promise<RunningComponent> {
+    const { nodeName, index } = config;
+    const network = this.#network;
+    const machine =
+      this.#machines.get(nodeName) ??
+      new Machine(this.#simulation.world(hostOfPods(nodeName)), network, index);
+    this.#machines.set(nodeName, machine);
+    const { ip, podCidr } = machine;
+    this.#simulation.network.alias(ip, world.host);
+    const view = {
+      nodeName,
+      nodeIp: ip,
+      podCidr,
+      capacity,
+      clusterDns: { servers: [this.#dnsIp], domain },
+      runtime: new MachineRuntime(machine, world.timers),
+      probeClient: probeClientOver(new NetworkClient({ world, network, ip, nodeIp: ip })),
+      writeFolder: machine.writeFolder.bind(machine),
+    };
+    const kubelet = await startKubeletOn(view, world, { ...config, containerRestartBackoffMs });
+    return { ...kubelet, endMachine: async () => this.endMachine(nodeName) };
+  }
+
+  /** Ends the node's containers, as a power cut does. */
+  endMachine(nodeName: string): void {
+    this.#machines.get(nodeName)?.powerOff();
+    this.pauseMachine(nodeName, false);
+  }
+
+  pauseMachine(nodeName: string, isPaused: boolean): void {
+    if (isPaused) this.#simulation.pause(hostOfPods(nodeName));
+    else this.#simulation.resume(hostOfPods(nodeName));
+  }
+
+  startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
+    const nodeIp = nodeIpOf(config.index);
+    const simulatedPlane = (options: DataPlaneOptions) => {
+      const plane = new SimulatedPlane(options, nodeIp);
+      this.#network.setPlane(nodeIp, plane);
+      return plane;
+    };
+    return startKubeProxy(world, { ...config, nodeIp, network: 'interface', simulatedPlane });
+  }
+
+  startDns(world: World, config: InstanceConfig & Pick<DnsConfig, 'peers'>): Promise<RunningComponent> {
+    return startDns(world, {
+      ...config,
+      dnsListen: { host: `192.168.49.${200 + config.index}`, port: 53 },
+      clusterDomain: domain,
+      clusterIp: this.#dnsIp,
+      upstreams: [{ host: userIp, port: 53 }],
+      sockets: dnsSockets(this.#network),
+    });
+  }
+
+  /** The network for the user's machine, which is no pod, but resolves names like one in `namespace`. */
+  outsideClient(world: World, namespace = 'default'): NetworkClient {
+    const searches = [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
+    const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };
+    return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
+  }
+
+  /** Sends a GET for the verdict or a scenario. Returns an error message, or undefined for the status 200. */
+  readonly httpFailure = async (
+    target: Address & { readonly path: string },
+    timeoutMs: number,
+    world = this.#simulation.world('pods'),
+  ): Promise<string | undefined> => {
+    const { host, port, path } = target;
+    const request = { method: 'GET', path, headers: { host: `${host}:${port}` } };
+    const response = await this.outsideClient(world).request(target, request, { timeoutMs }).catch(asFailure);
+    const url = `http://${host}:${port}${path}`;
+    if (response instanceof ConnectError)
+      return `${url}: ${nodeErrorText(response, `no answer within ${timeoutMs} ms`)}`;
+    return response.status === 200 ? undefined : `${url} answered ${response.status}`;
+  };
+}
+
+const hostOfPods = (nodeName: string) => `pods of ${nodeName}`;

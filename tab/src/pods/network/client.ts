@@ -1,0 +1,152 @@
+import { isIP } from '@kubelab/api';
+import type { DnsConfig } from '@kubelab/kubelet/machine';
+import type { Address, World } from '@kubelab/world';
+import { type Answer, decode, encode, RECURSION_DESIRED, type RecordType } from 'dns-packet';
+import {
+  asFailure,
+  ConnectError,
+  dropped,
+  type HttpRequest,
+  type HttpResponse,
+  type Server,
+  type Source,
+} from './contract.js';
+import type { PodNetwork } from './network.js';
+
+const dnsPort = 53;
+const rcodeMask = 0xf;
+const rcodes = { noError: 0, noName: 3 };
+const validName = /^(?=.{1,253}$)([\w-]{1,63}\.)*[\w-]{1,63}$/;
+
+export interface ClientOptions extends Source {
+  readonly world: World;
+  readonly network: PodNetwork;
+  readonly dns?: DnsConfig | undefined;
+  /** The entries of /etc/hosts: addresses by name. */
+  readonly hosts?: ReadonlyMap<string, string>;
+}
+
+export interface Patience {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export type Lookup =
+  | { readonly outcome: 'found'; readonly answers: readonly Answer[] }
+  | { readonly outcome: 'NXDOMAIN' | 'SERVFAIL' | 'timeout' };
+
+/** The network as one pod or machine uses it. Its methods reject with ConnectError or the signal's reason. */
+export class NetworkClient {
+  readonly #options: ClientOptions;
+
+  constructor(options: ClientOptions) {
+    this.#options = options;
+  }
+
+  get ip(): string {
+    return this.#options.ip;
+  }
+
+  get nameservers(): readonly string[] {
+    return this.#options.dns?.servers ?? [];
+  }
+
+  /** Opens a TCP connection to a name or an address. */
+  connect(target: Address, patience: Patience): Promise<Server> {
+    return this.#within(patience, target, this.#connect(target));
+  }
+
+  request(target: Address, request: Omit<HttpRequest, 'client'>, patience: Patience): Promise<HttpResponse> {
+    const response = this.#connect(target).then((server) => {
+      if (server.http === undefined) throw new ConnectError('reset', target);
+      return server.http({ client: this.ip, ...request });
+    });
+    return this.#within(patience, target, response);
+  }
+
+  /** Asks for the name with each domain of the search list, in the order that `ndots` gives. */
+  async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<Lookup> {
+    const searched = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
+    const ordered =
+      name.split('.').length > this.#option('ndots', 1) ? [name, ...searched] : [...searched, name];
+    const candidates = name.endsWith('.') ? [name.slice(0, -1)] : ordered;
+    let outcome: 'NXDOMAIN' | 'SERVFAIL' = 'NXDOMAIN';
+    for (const candidate of candidates.filter((text) => validName.test(text))) {
+      const question = encode({
+        type: 'query',
+        flags: RECURSION_DESIRED,
+        questions: [{ name: candidate, type }],
+      });
+      const reply = await this.#ask(servers, question);
+      if (reply === undefined) return { outcome: 'timeout' };
+      const { flags = 0, answers = [] } = decode(reply);
+      if (answers.length > 0) return { outcome: 'found', answers };
+      if (!Object.values(rcodes).includes(flags & rcodeMask)) outcome = 'SERVFAIL';
+    }
+    return { outcome };
+  }
+
+  /** Returns the first reply of a server, or undefined. */
+  async #ask(servers: readonly string[], question: Buffer): Promise<Buffer | undefined> {
+    const { network, world } = this.#options;
+    const timeoutMs = this.#option('timeout', 5) * 1000;
+    for (const host of servers) {
+      const target = { host, port: dnsPort, protocol: 'UDP' } as const;
+      const asked = network
+        .connect(world, this.#options, target)
+        .then(async (server) => (await server.dns?.(question)) ?? dropped());
+      const reply = await this.#within({ timeoutMs }, target, asked).catch(asFailure);
+      if (!(reply instanceof ConnectError)) return reply;
+    }
+    return undefined;
+  }
+
+  #option(name: string, otherwise: number): number {
+    const found = this.#options.dns?.options.find((option) => option.startsWith(`${name}:`));
+    const value = found?.slice(name.length + 1) ?? '';
+    return /^\d{1,2}$/.test(value) ? Number(value) : otherwise;
+  }
+
+  async #connect(target: Address): Promise<Server> {
+    const { network, world } = this.#options;
+    return network.connect(world, this.#options, { host: await this.#addressOf(target), port: target.port });
+  }
+
+  async #addressOf(target: Address): Promise<string> {
+    const known =
+      target.host === 'localhost' ? '127.0.0.1' : (this.#options.hosts?.get(target.host) ?? target.host);
+    if (isIP(known) !== 0) return known;
+    const lookup = await this.lookup(target.host, 'A');
+    for (const answer of lookup.outcome === 'found' ? lookup.answers : [])
+      if (answer.type === 'A') return answer.data;
+    throw new ConnectError(['found', 'NXDOMAIN'].includes(lookup.outcome) ? 'noName' : 'noDns', target);
+  }
+
+  #within<T>({ timeoutMs, signal }: Patience, target: Address, work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const end = () => {
+        timer.cancel();
+        signal?.removeEventListener('abort', giveUp);
+      };
+      const giveUp = () => {
+        end();
+        reject(signal?.reason ?? new ConnectError('timeout', target));
+      };
+      const timer = this.#options.world.timers.setTimeout(giveUp, signal?.aborted ? 0 : timeoutMs);
+      signal?.addEventListener('abort', giveUp);
+      work.finally(end).then(resolve, reject);
+    });
+  }
+}
+
+/** Words a failure as Node.js does. */
+export function nodeErrorText({ failure, target: { host, port } }: ConnectError, timeout: string): string {
+  return {
+    refused: `connect ECONNREFUSED ${host}:${port}`,
+    unreachable: `connect EHOSTUNREACH ${host}:${port}`,
+    reset: 'read ECONNRESET',
+    noName: `getaddrinfo ENOTFOUND ${host}`,
+    noDns: `getaddrinfo EAI_AGAIN ${host}`,
+    timeout,
+  }[failure];
+}

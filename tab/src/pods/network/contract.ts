@@ -1,0 +1,74 @@
+import type { Address } from '@kubelab/world';
+
+/**
+ * The network of pods has connections but no packets: a client that has connected calls the functions of the
+ * server. Addresses, routes, policies and faults decide whether it gets that far.
+ */
+export interface Server {
+  http?(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
+  /** Undefined: the question gets no answer. */
+  dns?(question: Buffer): Promise<Buffer | undefined>;
+  redis?(command: readonly string[]): string;
+}
+
+export interface HttpRequest {
+  readonly client: string;
+  readonly method: string;
+  /** With the query. */
+  readonly path: string;
+  /** By names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+export interface Target extends Address {
+  /** Default: TCP. */
+  readonly protocol?: 'TCP' | 'UDP';
+}
+
+export interface Source {
+  readonly ip: string;
+  /** The address of the client's node. Undefined for the user's machine, which uses any kube-proxy. */
+  readonly nodeIp: string | undefined;
+}
+
+export type Failure =
+  | 'refused'
+  /** No machine or pod has the address. */
+  | 'unreachable'
+  /** The server closed the connection without an answer. */
+  | 'reset'
+  | 'timeout'
+  /** The DNS says that there is no such name. */
+  | 'noName'
+  /** No DNS server gave a usable answer. */
+  | 'noDns';
+
+/** Each program words the failure like its model. */
+export class ConnectError extends Error {
+  override readonly name = 'ConnectError';
+  readonly failure: Failure;
+  readonly target: Address;
+
+  constructor(failure: Failure, target: Address) {
+    super(`${target.host}:${target.port}: ${failure}`);
+    this.failure = failure;
+    this.target = target;
+  }
+}
+
+/** A handler for `catch` that returns a ConnectError instead of throwing it. */
+export function asFailure(error: unknown): ConnectError {
+  if (error instanceof ConnectError) return error;
+  throw error;
+}
+
+/** The result of something that the network drops. Only the client's timeout ends the wait. */
+export const dropped = (): Promise<never> => new Promise(() => {});
+
+export const keyOf = ({ host, port, protocol = 'TCP' }: Target): string => `${host}:${port}/${protocol}`;

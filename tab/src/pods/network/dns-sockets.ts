@@ -1,0 +1,37 @@
+import type { DnsConfig } from '@kubelab/dns';
+import type { PodNetwork } from './network.js';
+
+const headerBytes = 12;
+const noName = 3;
+/** A response to a recursive question, by a server that offers recursion. */
+const responseFlags = 0x8180;
+
+/** The sockets of a DNS server. Outside of the simulated cluster, no name exists. */
+export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets']> {
+  return {
+    listen: async (world, address, handle) => {
+      const dns = async (question: Buffer) => {
+        // The timers of a paused server do not fire.
+        await world.timers.sleep(0);
+        return handle(question, 'tcp');
+      };
+      const closers = (['UDP', 'TCP'] as const).map((protocol) =>
+        network.listen(world, { ...address, protocol }, { dns }),
+      );
+      return {
+        address,
+        close: async () => {
+          for (const close of closers) close();
+        },
+      };
+    },
+    exchange: {
+      ask: async (_server, { questionBytes }) => {
+        const message = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(questionBytes)]);
+        message.writeUInt16BE(responseFlags | noName, 2);
+        message.writeUInt16BE(1, 4);
+        return { message, rcode: noName, isTruncated: false, lifetimes: [], ttlSeconds: undefined };
+      },
+    },
+  };
+}

@@ -1,0 +1,79 @@
+import type { World } from '@kubelab/world';
+import { ConnectError, dropped, keyOf, type Server, type Source, type Target } from './contract.js';
+import type { SimulatedPlane } from './service-plane.js';
+
+const connectMs = 1;
+
+interface Socket {
+  readonly server: Server;
+  /** The simulated host of the program that listens. */
+  readonly owner: string;
+}
+
+/** Routes the connections of pods, of probes and of the user's machine. */
+export class PodNetwork {
+  readonly #isUp: (host: string) => boolean;
+  readonly #sockets = new Map<string, Socket>();
+  /** For each address of a pod or a node, the address of the node. */
+  readonly #nodeIps = new Map<string, string>();
+  /** The latest kube-proxy of each node, by the node's address. */
+  readonly #planes = new Map<string, SimulatedPlane>();
+
+  constructor(isUp: (host: string) => boolean) {
+    this.#isUp = isUp;
+  }
+
+  attach(ip: string, nodeIp: string): void {
+    this.#nodeIps.set(ip, nodeIp);
+  }
+
+  detach(ip: string): void {
+    this.#nodeIps.delete(ip);
+  }
+
+  setPlane(nodeIp: string, plane: SimulatedPlane): void {
+    this.#planes.set(nodeIp, plane);
+  }
+
+  /** Replaces an earlier server at the address. Returns a function that closes the socket. */
+  listen(owner: World, address: Target, server: Server): () => void {
+    this.#sockets.set(keyOf(address), { server, owner: owner.host });
+    return () => void this.#sockets.delete(keyOf(address));
+  }
+
+  readonly serverAt = (target: Target): Server | undefined => {
+    const socket = this.#sockets.get(keyOf(target));
+    return socket !== undefined && this.#isUp(socket.owner) ? socket.server : undefined;
+  };
+
+  /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
+  async connect(world: World, from: Source, given: Target): Promise<Server> {
+    await world.timers.sleep(connectMs);
+    const target = given.host.startsWith('127.') ? { ...given, host: this.#localhostOf(from) } : given;
+    const nodeIp = this.#nodeIps.get(target.host);
+    const proxy = this.#runningPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
+    if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
+    const filter = this.#planes.get(nodeIp ?? from.nodeIp ?? '');
+    if (filter !== undefined && from.ip !== target.host && from.ip !== nodeIp) {
+      if (!filter.permits(from.ip, target)) return dropped();
+      if (this.#isUp(filter.host)) await filter.pass(from.ip, target);
+    }
+    const server = this.serverAt(target);
+    if (server !== undefined) return server;
+    const isTaken =
+      nodeIp !== undefined || [...this.#planes.values()].some((plane) => plane.hasHost(target.host));
+    throw new ConnectError(isTaken ? 'refused' : 'unreachable', given);
+  }
+
+  /** On the user's machine, localhost has the NodePorts, as with a cluster of processes. */
+  #localhostOf({ ip, nodeIp }: Source): string {
+    if (nodeIp !== undefined) return ip;
+    return [...this.#planes].find(([, plane]) => this.#isUp(plane.host))?.[0] ?? ip;
+  }
+
+  #runningPlanes(nodeIp: string | undefined): SimulatedPlane[] {
+    return [...this.#planes]
+      .filter(([ip, plane]) => (nodeIp === undefined || ip === nodeIp) && this.#isUp(plane.host))
+      .map(([, plane]) => plane);
+  }
+}

@@ -1,0 +1,46 @@
+import type { ProbeClient } from '@kubelab/kubelet/machine';
+import type { NetworkClient } from './client.js';
+import { asFailure, ConnectError } from './contract.js';
+
+/** Sends a kubelet's probes into the simulated network. No simulated server speaks TLS or gRPC. */
+export function probeClientOver(client: NetworkClient): ProbeClient {
+  return {
+    http: async ({ isSecure, host, port, path, headers: given }, timeoutMs) => {
+      const headers = Object.fromEntries(
+        Object.entries(given).map(([name, value]) => [name.toLowerCase(), value]),
+      );
+      const response = await client
+        .request({ host, port }, { method: 'GET', path, headers }, { timeoutMs })
+        .catch(asFailure);
+      const prefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
+      if (response instanceof ConnectError) return failed(response, prefix);
+      if (isSecure) return { ok: false, output: `${prefix}http: server gave HTTP response to HTTPS client` };
+      const ok = response.status < 400;
+      return {
+        ok,
+        answered: true,
+        output: ok ? '' : `HTTP probe failed with statuscode: ${response.status}`,
+      };
+    },
+    tcp: async (target, timeoutMs) => {
+      const server = await client.connect(target, { timeoutMs }).catch(asFailure);
+      return server instanceof ConnectError ? failed(server, '') : { ok: true, output: '' };
+    },
+    grpc: async ({ host, port }) => ({
+      ok: false,
+      output: `failed to connect service "${host}:${port}": no simulated image serves gRPC`,
+    }),
+  };
+}
+
+function failed({ failure, target: { host, port } }: ConnectError, prefix: string) {
+  const text = {
+    refused: `dial tcp ${host}:${port}: connect: connection refused`,
+    unreachable: `dial tcp ${host}:${port}: connect: no route to host`,
+    reset: 'EOF',
+    timeout: 'context deadline exceeded',
+    noName: `dial tcp: lookup ${host}: no such host`,
+    noDns: `dial tcp: lookup ${host}: no such host`,
+  }[failure];
+  return { ok: false, output: `${prefix}${text}`, refused: failure === 'refused' };
+}

@@ -1,0 +1,141 @@
+import {
+  type Backend,
+  Balancer,
+  type DataPlaneOptions,
+  type DesiredListener,
+  type Link,
+  type ServicePlane,
+} from '@kubelab/kube-proxy';
+import { ConnectError, dropped, keyOf, type Server, type Target } from './contract.js';
+
+/** The host of the listeners for NodePorts. */
+const everyAddress = '0.0.0.0';
+
+interface Listener {
+  readonly rule: DesiredListener;
+  readonly balancer: Balancer;
+}
+
+/** Takes the place of the sockets of one kube-proxy, which supplies the rules, policies and faults. */
+export class SimulatedPlane implements ServicePlane {
+  readonly reportsShared = true;
+  readonly #options: DataPlaneOptions;
+  readonly #nodeIp: string;
+  #listeners = new Map<string, Listener>();
+
+  constructor(options: DataPlaneOptions, nodeIp: string) {
+    this.#options = options;
+    this.#nodeIp = nodeIp;
+  }
+
+  /** The simulated host of the kube-proxy. */
+  get host(): string {
+    return this.#options.world.host;
+  }
+
+  apply(rules: readonly DesiredListener[]): void {
+    const listenerOf = (rule: DesiredListener): [string, Listener] => {
+      const key = keyOf({ ...rule, host: rule.host === everyAddress ? this.#nodeIp : rule.host });
+      return [key, { rule, balancer: this.#listeners.get(key)?.balancer ?? new Balancer() }];
+    };
+    this.#options.spans.rules(() => {
+      this.#listeners = new Map(rules.map(listenerOf));
+      return undefined;
+    });
+  }
+
+  stop(): void {
+    this.#listeners.clear();
+  }
+
+  serves(target: Target): boolean {
+    return this.#listeners.has(keyOf(target));
+  }
+
+  hasHost(host: string): boolean {
+    return [...this.#listeners.values()].some(({ rule }) => rule.host === host);
+  }
+
+  /** Connects a client to an endpoint of a Service. If one refuses, the next is tried. */
+  async forward(
+    client: string,
+    target: Target,
+    serverAt: (target: Target) => Server | undefined,
+  ): Promise<Server> {
+    const { world, permits, openLink, spans } = this.#options;
+    // The timers of a paused kube-proxy do not fire.
+    await world.timers.sleep(0);
+    const listener = this.#listeners.get(keyOf(target));
+    if (listener === undefined) throw new ConnectError('refused', target);
+    const { rule, balancer } = listener;
+    const nowMs = world.clock.monotonicMs();
+    const refused: Backend[] = [];
+    for (;;) {
+      const backend = balancer.choose(rule, { client, nowMs, refused });
+      if (backend === undefined) throw new ConnectError(refused.length === 0 ? 'refused' : 'reset', target);
+      const endpoint = { ...target, host: backend.host, port: backend.port };
+      const connection = () => connectionOf(client, rule, endpoint);
+      if (!permits(connection)) {
+        this.#record(rule, client, backend, 'refused by a NetworkPolicy');
+        if (target.protocol === 'UDP') return dropped();
+        throw new ConnectError('reset', target);
+      }
+      await passed(openLink(connection));
+      const server = serverAt(endpoint);
+      if (server !== undefined) {
+        balancer.connected(rule, client, backend, nowMs);
+        this.#record(rule, client, backend, 'connect');
+        spans.connection(rule.service)?.(backend.name);
+        return server;
+      }
+      balancer.failed(backend, nowMs);
+      refused.push(backend);
+    }
+  }
+
+  /** Whether the policies allow a connection to a pod's own address. They outlast the kube-proxy. */
+  permits(client: string, target: Target): boolean {
+    return this.#options.permits(() => connectionOf(client, target, target));
+  }
+
+  /** Resolves when the faults between pods let a connection to a pod's own address pass. */
+  pass(client: string, target: Target): Promise<void> {
+    return passed(this.#options.openLink(() => connectionOf(client, target, target)));
+  }
+
+  #record({ service, protocol = 'TCP' }: DesiredListener, from: string, to: Backend, outcome: string): void {
+    const { messages } = this.#options.telemetry;
+    const kind = `${protocol.toLowerCase()} ${outcome}`;
+    messages.record({
+      timeMs: messages.nowMs(),
+      direction: 'send',
+      from,
+      to: to.name,
+      kind,
+      key: service,
+      bytes: 0,
+      trace: undefined,
+    });
+  }
+}
+
+function connectionOf(client: string, service: Target, backend: Target) {
+  return {
+    client: { address: client, port: 0 },
+    service: { address: service.host, port: service.port },
+    backend,
+    protocol: backend.protocol ?? 'TCP',
+  };
+}
+
+/** Waits for the delays of a request and its answer. Never resolves across a partition. */
+async function passed(link: Link | undefined): Promise<void> {
+  if (link === undefined) return;
+  const startedMs = link.monotonicMs();
+  for (;;) {
+    const leftMs = startedMs + link.delayMs('toBackend') + link.delayMs('toClient') - link.monotonicMs();
+    if (leftMs <= 0) return;
+    if (!Number.isFinite(leftMs)) return dropped();
+    await new Promise<void>((resolve) => link.wait(leftMs, resolve));
+  }
+}

@@ -1,0 +1,32 @@
+import type { CommandStreams } from '@kubelab/kubelet/machine';
+import { Pipe } from '../system/pipe.js';
+
+const encoder = new TextEncoder();
+
+async function* bytesOf(pipe: Pipe): AsyncGenerator<Uint8Array> {
+  for await (const text of pipe) yield encoder.encode(text);
+}
+
+export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
+
+/** Presents a run as the streams of `exec` or `attach`. `killer` aborts when the client leaves. */
+export function commandStreams(
+  stdin: Pipe,
+  run: (output: OutputPipes, killer: AbortController) => Promise<number>,
+): CommandStreams {
+  const [stdout, stderr] = [new Pipe(), new Pipe()];
+  const killer = new AbortController();
+  const decoder = new TextDecoder();
+  return {
+    stdout: bytesOf(stdout),
+    stderr: bytesOf(stderr),
+    exited: run({ stdout, stderr }, killer).finally(() => {
+      stdout.end();
+      stderr.end();
+    }),
+    write: async (data) => stdin.write(decoder.decode(data, { stream: true })),
+    endInput: () => stdin.end(),
+    resize: async () => {},
+    close: () => killer.abort(),
+  };
+}

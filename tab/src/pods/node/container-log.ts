@@ -1,0 +1,34 @@
+import type { SimulatedLog, SimulatedLogLine } from '@kubelab/kubelet/machine';
+import type { Clock } from '@kubelab/world';
+
+/** The oldest lines are dropped, and the rest of a longer line is cut off. */
+const linesMax = 1_000;
+const lineLengthMax = 2_048;
+
+type Stream = SimulatedLogLine['stream'];
+
+export class ContainerLog implements SimulatedLog {
+  dropped = 0;
+  readonly lines: SimulatedLogLine[] = [];
+  readonly #clock: Clock;
+  readonly #unfinished: Record<Stream, string> = { stdout: '', stderr: '' };
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  write(stream: Stream, written: string): void {
+    const texts = (this.#unfinished[stream] + written)
+      .split('\n')
+      .map((text) => text.slice(0, lineLengthMax));
+    this.#unfinished[stream] = texts.pop() ?? '';
+    for (const text of texts) this.lines.push({ timeMs: this.#clock.nowMs(), stream, text });
+    this.dropped += this.lines.splice(0, this.lines.length - linesMax).length;
+  }
+
+  /** Adds the lines that have no end. */
+  close(): void {
+    for (const stream of ['stdout', 'stderr'] as const)
+      if (this.#unfinished[stream] !== '') this.write(stream, '\n');
+  }
+}

@@ -1,0 +1,66 @@
+import type { ContainerConfig, PodSandbox } from '@kubelab/kubelet/machine';
+import type { World } from '@kubelab/world';
+import type { SimulatedImage } from '../images/catalogue.js';
+import { NetworkClient } from '../network/client.js';
+import type { PodNetwork } from '../network/network.js';
+import type { ContainerControl, System } from '../system/contract.js';
+import { diskPath, Files, type TextDisk } from '../system/files.js';
+
+export const nodeSize = { cores: 4, memoryBytes: 8 * 2 ** 30 };
+
+export interface ContainerParts {
+  readonly node: {
+    readonly world: World;
+    readonly network: PodNetwork;
+    readonly ip: string;
+    readonly disk: TextDisk;
+  };
+  readonly sandbox: PodSandbox;
+  readonly config: ContainerConfig;
+  readonly image: SimulatedImage;
+}
+
+const hostnameOf = ({ linux, name }: PodSandbox) => linux?.hostname ?? name;
+
+/** Returns the files, the network and the programs that a container's programs see. */
+export function containerSystem(
+  { node, sandbox, config, image }: ContainerParts,
+  container: ContainerControl,
+): System {
+  const { world, network, disk } = node;
+  const { dnsConfig: dns, hostAliases = [] } = sandbox.linux ?? {};
+  const aliases = hostAliases.flatMap(({ ip, hostnames }) => hostnames.map((name) => [name, ip] as const));
+  const hosts = new Map([['localhost', '127.0.0.1'], [hostnameOf(sandbox), sandbox.ip], ...aliases]);
+  const { searches = [], servers = [], options = [] } = dns ?? {};
+  const resolver = [
+    ['search', ...searches],
+    ...servers.map((server) => ['nameserver', server]),
+    ['options', ...options],
+  ];
+  const texts = {
+    ...image.files,
+    '/etc/hostname': `${hostnameOf(sandbox)}\n`,
+    '/etc/hosts': [...hosts].map(([name, ip]) => `${ip}\t${name}\n`).join(''),
+    '/etc/resolv.conf': resolver.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
+  };
+  const root = new Map(Object.entries(texts).map(([path, text]) => [diskPath(path), text])).set('tmp/', '');
+  return {
+    world,
+    container,
+    files: new Files(root, {
+      isReadOnly: config.linux?.securityContext.readonlyRootfs,
+      node: { disk, mounts: config.mounts },
+    }),
+    client: new NetworkClient({ world, network, ip: sandbox.ip, nodeIp: node.ip, dns, hosts }),
+    programs: image.programs,
+    tasks: new Set(),
+    adviceIfMissing: ' in the simulated image',
+  };
+}
+
+export function containerEnv({ sandbox, config, image }: ContainerParts): Map<string, string> {
+  const own = { PATH: '/usr/local/bin:/usr/bin:/bin', HOSTNAME: hostnameOf(sandbox), POD_IP: sandbox.ip };
+  return new Map(
+    Object.entries({ ...own, ...image.env, ...config.envs, PWD: config.workingDir || image.workingDir }),
+  );
+}

@@ -1,0 +1,249 @@
+import {
+  type CommandStreams,
+  type ContainerStatus,
+  commandOf,
+  type ExecResult,
+  type LinuxContainerResources,
+  RuntimeError,
+  terminationPathAnnotation,
+} from '@kubelab/kubelet/machine';
+import { aborted } from '@kubelab/world';
+import { ConnectError, type HttpRequest, type Server } from '../network/contract.js';
+import type { ContainerControl, Task } from '../system/contract.js';
+import { ProgramError } from '../system/errors.js';
+import { Pipe } from '../system/pipe.js';
+import { killable, programNamed, runProgram } from '../system/task.js';
+import { commandStreams, type OutputPipes } from './command-streams.js';
+import { ContainerLog } from './container-log.js';
+import { type ContainerParts, containerEnv, containerSystem, nodeSize } from './container-system.js';
+import { CpuMeter } from './cpu-meter.js';
+
+export const killedCode = 137;
+const startErrorCode = 128;
+const messageLengthMax = 4_096;
+const idleCores = 0.001;
+/** One loop of requests, at 20 a second, takes a fifth of a core. Probes cost nothing. */
+const requestCpuMs = 10;
+/** Further requests are reset. This also ends the chain of a server that is its own upstream. */
+const openRequestsMax = 64;
+
+/** One run of a container: its first program, and the commands that run beside it. */
+export class Container implements ContainerControl {
+  status: ContainerStatus;
+  resources: LinuxContainerResources | undefined;
+  readonly log: ContainerLog;
+  readonly #parts: ContainerParts;
+  readonly #life = new AbortController();
+  readonly #stdin = new Pipe();
+  readonly #attached = new Set<OutputPipes>();
+  readonly #task: Task;
+  readonly #cpu: CpuMeter;
+  #memoryBytes = 0;
+  #openRequests = 0;
+  #onTerminate: (() => void) | undefined;
+  readonly ended = aborted(this.#life.signal);
+
+  constructor(parts: ContainerParts) {
+    const { node, sandbox, config } = parts;
+    const { name, attempt, image, annotations } = config;
+    const { clock } = node.world;
+    this.#parts = parts;
+    this.#cpu = new CpuMeter(clock);
+    this.log = new ContainerLog(clock);
+    this.resources = config.linux?.resources;
+    this.status = {
+      id: `${sandbox.id}_${name}_${attempt}`,
+      podSandboxId: sandbox.id,
+      name,
+      attempt,
+      image,
+      annotations,
+      state: 'CONTAINER_CREATED',
+      createdAtMs: clock.nowMs(),
+      startedAtMs: 0,
+      finishedAtMs: 0,
+      exitCode: 0,
+      reason: '',
+      message: '',
+      logPath: '',
+    };
+    if (!config.stdin) this.#stdin.end();
+    this.#task = {
+      system: containerSystem(parts, this),
+      env: containerEnv(parts),
+      stdin: this.#stdin,
+      stdout: (text) => this.#write('stdout', text),
+      stderr: (text) => this.#write('stderr', text),
+      signal: this.#life.signal,
+    };
+  }
+
+  get isRunning(): boolean {
+    return this.status.state === 'CONTAINER_RUNNING';
+  }
+
+  /** Throws RuntimeError if the image lacks the program. */
+  start(): void {
+    const { image, config, node } = this.#parts;
+    const { ofImage, own } = commandOf(image, config);
+    const command = [...ofImage, ...own];
+    this.status = { ...this.status, state: 'CONTAINER_RUNNING', startedAtMs: node.world.clock.nowMs() };
+    const message = this.#missing(command);
+    if (message !== undefined) {
+      this.exit(startErrorCode, { reason: 'StartError', message });
+      throw new RuntimeError(message);
+    }
+    this.allocate(image.memoryBytes);
+    void this.#run(command, {}, new AbortController()).then((code) => this.exit(code));
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. */
+  async stop(graceMs: number): Promise<void> {
+    if (!this.isRunning) return;
+    const timer = this.#parts.node.world.timers.setTimeout(() => this.exit(killedCode), graceMs);
+    this.terminate();
+    await this.ended;
+    timer.cancel();
+  }
+
+  exit(
+    exitCode: number,
+    details: Partial<Pick<ContainerStatus, 'reason' | 'message' | 'interrupted'>> = {},
+  ): void {
+    if (!this.isRunning) return;
+    const { files, world } = this.#task.system;
+    const written = files.read(this.#parts.config.annotations[terminationPathAnnotation] ?? '') ?? '';
+    this.status = {
+      ...this.status,
+      state: 'CONTAINER_EXITED',
+      finishedAtMs: world.clock.nowMs(),
+      exitCode,
+      reason: exitCode === 0 ? 'Completed' : 'Error',
+      message: written.slice(0, messageLengthMax),
+      ...details,
+    };
+    this.log.close();
+    this.#life.abort();
+  }
+
+  onTerminate(handler: () => void): void {
+    this.#onTerminate = handler;
+  }
+
+  terminate(): void {
+    const handler = this.#onTerminate;
+    this.#onTerminate = undefined;
+    handler?.();
+  }
+
+  allocate(bytes: number): void {
+    this.#memoryBytes += bytes;
+    const limit = Math.min(this.resources?.memoryLimitInBytes || nodeSize.memoryBytes, nodeSize.memoryBytes);
+    if (this.#memoryBytes > limit) this.exit(killedCode, { reason: 'OOMKilled' });
+  }
+
+  work(cpuMs: number): void {
+    this.#cpu.add(cpuMs);
+  }
+
+  usage() {
+    const { cpuQuota = 0, cpuPeriod = 1 } = this.resources ?? {};
+    const cores = Math.min(idleCores + this.#cpu.cores, cpuQuota / cpuPeriod || nodeSize.cores);
+    return {
+      name: this.status.name,
+      cpuNanoCores: Math.round(cores * 1e9),
+      memoryBytes: Math.round(this.#memoryBytes),
+    };
+  }
+
+  listen(port: number, server: Server): (() => void) | undefined {
+    const { node, sandbox } = this.#parts;
+    const address = { host: sandbox.ip, port };
+    if (node.network.serverAt(address) !== undefined) return undefined;
+    const http = async (request: HttpRequest) => {
+      // The timers of a paused machine do not fire.
+      await node.world.timers.sleep(0);
+      if (server.http === undefined || !this.isRunning || this.#openRequests >= openRequestsMax)
+        throw new ConnectError('reset', address);
+      if (request.client !== node.ip) this.work(requestCpuMs);
+      this.#openRequests += 1;
+      try {
+        return await server.http(request);
+      } catch (error) {
+        throw isKill(error) || error instanceof ProgramError ? new ConnectError('reset', address) : error;
+      } finally {
+        this.#openRequests -= 1;
+      }
+    };
+    return node.network.listen(node.world, address, { ...server, http });
+  }
+
+  /** Throws RuntimeError if the image lacks the program. */
+  exec(command: readonly string[]): CommandStreams {
+    this.#require(command);
+    const stdin = new Pipe();
+    return commandStreams(stdin, ({ stdout, stderr }, killer) =>
+      this.#run(command, { stdin, stdout: stdout.write, stderr: stderr.write }, killer),
+    );
+  }
+
+  async execSync(command: readonly string[], timeoutMs: number): Promise<ExecResult> {
+    this.#require(command);
+    const result = { output: '', timedOut: false };
+    const collect = (text: string) => {
+      result.output = (result.output + text).slice(0, messageLengthMax);
+    };
+    const killer = new AbortController();
+    const timer = this.#parts.node.world.timers.setTimeout(() => {
+      result.timedOut = true;
+      killer.abort();
+    }, timeoutMs);
+    const exitCode = await this.#run(
+      command,
+      { stdin: Pipe.of(''), stdout: collect, stderr: collect },
+      killer,
+    );
+    timer.cancel();
+    return { exitCode, ...result };
+  }
+
+  attach(): CommandStreams {
+    return commandStreams(this.#stdin, async (output, killer) => {
+      this.#attached.add(output);
+      await Promise.race([this.ended, aborted(killer.signal)]);
+      this.#attached.delete(output);
+      return this.status.exitCode;
+    });
+  }
+
+  #run(command: readonly string[], streams: Partial<Task>, killer: AbortController): Promise<number> {
+    return killable({ ...this.#task, ...streams }, killer, killedCode, (task) =>
+      runProgram(task, command),
+    ).catch(exitCodeOf);
+  }
+
+  #write(stream: 'stdout' | 'stderr', text: string): void {
+    if (!this.isRunning) return;
+    this.log.write(stream, text);
+    for (const output of this.#attached) output[stream].write(text);
+  }
+
+  #missing([name = '']: readonly string[]): string | undefined {
+    if (programNamed(this.#task, name) !== undefined) return undefined;
+    return `exec: "${name}": executable file not found in $PATH of the simulated image`;
+  }
+
+  #require(command: readonly string[]): void {
+    const message = this.#missing(command);
+    if (message !== undefined) throw new RuntimeError(message);
+  }
+}
+
+const isKill = (error: unknown) => error instanceof Error && error.name === 'AbortError';
+
+/** A ProgramError gets here if the output that should report it is full. */
+function exitCodeOf(error: unknown): number {
+  if (error instanceof ProgramError) return error.exitCode;
+  if (isKill(error)) return killedCode;
+  throw error;
+}

@@ -1,0 +1,28 @@
+import type { Clock } from '@kubelab/world';
+
+const windowMs = 10_000;
+
+/** Adds up processor time in fixed windows. Reading changes nothing. */
+export class CpuMeter {
+  readonly #clock: Clock;
+  readonly #usedMs = new Map<number, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  add(cpuMs: number): void {
+    const current = this.#window();
+    this.#usedMs.set(current, (this.#usedMs.get(current) ?? 0) + cpuMs);
+    for (const window of this.#usedMs.keys()) if (window < current - 1) this.#usedMs.delete(window);
+  }
+
+  /** The usage in the last complete window. */
+  get cores(): number {
+    return (this.#usedMs.get(this.#window() - 1) ?? 0) / windowMs;
+  }
+
+  #window(): number {
+    return Math.floor(this.#clock.monotonicMs() / windowMs);
+  }
+}

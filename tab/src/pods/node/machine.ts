@@ -1,0 +1,92 @@
+import {
+  addressAt,
+  nextAddress,
+  type PodSandbox,
+  type PodSandboxConfig,
+  podFolder,
+  RuntimeError,
+} from '@kubelab/kubelet/machine';
+import type { World } from '@kubelab/world';
+import type { PodNetwork } from '../network/network.js';
+import { diskPath, removeTree, type TextDisk } from '../system/files.js';
+import { type Container, killedCode } from './container.js';
+
+/** The exit code of a container that ended with its machine. */
+const unknownCode = 255;
+
+export const nodeIpOf = (index: number): string => `192.168.49.${10 + index}`;
+
+/** The state of a node that outlasts its kubelet: pods, containers, images and the disk. */
+export class Machine {
+  readonly world: World;
+  readonly network: PodNetwork;
+  readonly ip: string;
+  readonly podCidr: string;
+  readonly disk: TextDisk = new Map();
+  readonly pulledImages = new Set<string>();
+  readonly sandboxes = new Map<string, PodSandbox>();
+  readonly containers = new Map<string, Container>();
+  /** Tells the current kubelet that a container has ended. */
+  onEnded: ((sandbox: PodSandbox) => void) | undefined;
+  #lastAddress = 1;
+
+  constructor(world: World, network: PodNetwork, index: number) {
+    this.world = world;
+    this.network = network;
+    this.ip = nodeIpOf(index);
+    this.podCidr = `10.244.${index}.0/24`;
+    network.attach(this.ip, this.ip);
+  }
+
+  addSandbox(config: PodSandboxConfig): PodSandbox {
+    const ip = config.hostNetwork ? this.ip : this.#freeAddress();
+    const sandbox = { ...config, id: config.uid, ip, directory: '', createdAtMs: this.world.clock.nowMs() };
+    this.sandboxes.set(sandbox.id, sandbox);
+    this.network.attach(ip, this.ip);
+    return sandbox;
+  }
+
+  removeSandbox(id: string): void {
+    for (const container of this.containersOf(id)) this.removeContainer(container.status.id);
+    const sandbox = this.sandboxes.get(id);
+    if (sandbox?.hostNetwork === false) this.network.detach(sandbox.ip);
+    this.sandboxes.delete(id);
+    removeTree(this.disk, diskPath(podFolder(id)));
+  }
+
+  removeContainer(id: string): void {
+    this.containers.get(id)?.exit(killedCode);
+    this.containers.delete(id);
+  }
+
+  /** Without an id, returns the containers of all sandboxes. */
+  containersOf(sandboxId?: string): Container[] {
+    return [...this.containers.values()].filter(
+      ({ status }) => sandboxId === undefined || status.podSandboxId === sandboxId,
+    );
+  }
+
+  writeFolder(folder: string, files: ReadonlyMap<string, string>): void {
+    removeTree(this.disk, diskPath(folder));
+    for (const [name, text] of files) this.disk.set(diskPath(`${folder}/${name}`), text);
+  }
+
+  /** Ends all containers. The disk stays, and the next kubelet runs the init containers again. */
+  powerOff(): void {
+    this.onEnded = undefined;
+    for (const container of this.containers.values())
+      container.exit(unknownCode, { reason: 'Unknown', interrupted: true });
+    for (const [id, sandbox] of this.sandboxes)
+      this.sandboxes.set(id, { ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });
+  }
+
+  #freeAddress(): string {
+    const used = new Set([...this.sandboxes.values()].map(({ ip }) => ip));
+    const index = nextAddress(this.podCidr, used, this.#lastAddress);
+    const address = index === undefined ? undefined : addressAt(this.podCidr, index);
+    if (index === undefined || address === undefined)
+      throw new RuntimeError(`no IP addresses available in range set: ${this.podCidr}`);
+    this.#lastAddress = index;
+    return address;
+  }
+}

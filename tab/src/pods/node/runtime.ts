@@ -1,0 +1,162 @@
+import {
+  type ContainerConfig,
+  type LinuxContainerResources,
+  type PodSandbox,
+  type PodSandboxConfig,
+  RuntimeError,
+  type SimulatedLog,
+  type SimulatedRuntime,
+} from '@kubelab/kubelet/machine';
+import type { Timers } from '@kubelab/world';
+import { findImage, isPreloaded, type SimulatedImage } from '../images/catalogue.js';
+import { Container, killedCode } from './container.js';
+import type { Machine } from './machine.js';
+
+/** Long enough to see ContainerCreating. */
+const delaysMs = { sandbox: 100, firstPull: 800, laterPull: 100, start: 20 };
+
+/**
+ * One kubelet's connection to the containers of its machine. Each wait ends on a timer of the kubelet, so a
+ * kubelet that was killed or paused meanwhile does not continue.
+ */
+export class MachineRuntime implements SimulatedRuntime {
+  readonly #machine: Machine;
+  readonly #timers: Timers;
+
+  constructor(machine: Machine, kubeletTimers: Timers) {
+    this.#machine = machine;
+    this.#timers = kubeletTimers;
+  }
+
+  async RunPodSandbox(config: PodSandboxConfig) {
+    const known = this.#machine.sandboxes.get(config.uid);
+    if (known !== undefined) return known;
+    await this.#timers.sleep(delaysMs.sandbox);
+    return this.#machine.addSandbox(config);
+  }
+
+  async StopPodSandbox(id: string) {
+    for (const container of this.#machine.containersOf(id)) container.exit(killedCode);
+  }
+
+  async RemovePodSandbox(id: string) {
+    this.#machine.removeSandbox(id);
+  }
+
+  async ListPodSandbox() {
+    return [...this.#machine.sandboxes.values()];
+  }
+
+  async CreateContainer(sandboxId: string, config: ContainerConfig) {
+    const node = this.#machine;
+    const sandbox = node.sandboxes.get(sandboxId);
+    if (sandbox === undefined) throw new RuntimeError(`sandbox "${sandboxId}" not found`);
+    const image = existingImage(config.image);
+    const { runAsNonRoot, runAsUser = Number(image.user ?? 0) } = config.linux?.securityContext ?? {};
+    if (runAsNonRoot === true && runAsUser === 0)
+      throw new RuntimeError('container has runAsNonRoot and image will run as root', {
+        reason: 'CreateContainerConfigError',
+      });
+    const container = new Container({ node, sandbox, config, image });
+    node.containers.set(container.status.id, container);
+    void container.ended.then(() => node.onEnded?.(sandbox));
+    return container.status.id;
+  }
+
+  async StartContainer(id: string) {
+    this.#container(id).start();
+    await this.#timers.sleep(delaysMs.start);
+  }
+
+  async StopContainer(id: string, timeoutMs: number) {
+    await this.#machine.containers.get(id)?.stop(timeoutMs);
+    await this.#timers.sleep(0);
+  }
+
+  async RemoveContainer(id: string) {
+    this.#machine.removeContainer(id);
+  }
+
+  async UpdateContainerResources(id: string, resources: LinuxContainerResources) {
+    const container = this.#container(id);
+    container.resources = resources;
+    container.allocate(0);
+  }
+
+  async ListContainers(sandboxId?: string) {
+    return this.#machine.containersOf(sandboxId).map(({ status }) => status);
+  }
+
+  /** Nothing is measured; usage() has the figures. */
+  async ListContainerStats() {
+    return [];
+  }
+
+  async ContainerStatus(id: string) {
+    return this.#machine.containers.get(id)?.status;
+  }
+
+  GetContainerEvents(ended: (sandbox: PodSandbox) => void): void {
+    this.#machine.onEnded = (sandbox) => void this.#timers.setTimeout(() => ended(sandbox), 0);
+  }
+
+  async ExecSync(id: string, command: readonly string[], timeoutMs: number) {
+    const result = await this.#container(id).execSync(command, timeoutMs);
+    await this.#timers.sleep(0);
+    return result;
+  }
+
+  async Exec(id: string, command: readonly string[]) {
+    return this.#container(id).exec(command);
+  }
+
+  async Attach(id: string) {
+    return this.#container(id).attach();
+  }
+
+  async PortForward(): Promise<never> {
+    throw new RuntimeError('a simulated pod has no sockets to forward; use curl in the terminal');
+  }
+
+  async ImageStatus(name: string) {
+    return this.#has(name) ? findImage(name) : undefined;
+  }
+
+  async PullImage(name: string) {
+    await this.#timers.sleep(this.#has(name) ? delaysMs.laterPull : delaysMs.firstPull);
+    const image = existingImage(name);
+    this.#machine.pulledImages.add(name);
+    return image;
+  }
+
+  logOf(id: string): SimulatedLog {
+    return this.#machine.containers.get(id)?.log ?? { dropped: 0, lines: [] };
+  }
+
+  usage() {
+    return [...this.#machine.sandboxes.values()].flatMap(({ id, namespace, name }) => {
+      const running = this.#machine.containersOf(id).filter(({ isRunning }) => isRunning);
+      return running.length === 0
+        ? []
+        : [{ namespace, name, containers: running.map((container) => container.usage()) }];
+    });
+  }
+
+  #has(image: string): boolean {
+    return isPreloaded(image) || this.#machine.pulledImages.has(image);
+  }
+
+  #container(id: string): Container {
+    const container = this.#machine.containers.get(id);
+    if (container === undefined) throw new RuntimeError(`container "${id}" not found`);
+    return container;
+  }
+}
+
+function existingImage(name: string): SimulatedImage {
+  const image = findImage(name);
+  if (image !== undefined) return image;
+  throw new RuntimeError(
+    `failed to resolve reference "${name}": not found; 'help images' lists the simulated images`,
+  );
+}

@@ -1,0 +1,143 @@
+import { assign } from '../sh/builtins.js';
+import { Interpreter } from '../sh/interpreter.js';
+import type { Program } from '../system/contract.js';
+import { ProgramError } from '../system/errors.js';
+import { numberOf, Options } from '../system/options.js';
+import { wholeText } from '../system/pipe.js';
+import { containerOf, forever, killable, printLines, readFile, runProgram, sleep } from '../system/task.js';
+
+const sequenceMax = 10_000;
+const terminatedCode = 143;
+const unitSeconds = new Map([
+  ['m', 60],
+  ['h', 3_600],
+  ['d', 86_400],
+]);
+const escapes = new Map([
+  ['n', '\n'],
+  ['t', '\t'],
+  ['r', '\r'],
+  ['\\', '\\'],
+]);
+
+const unescaped = (text: string) =>
+  text.replace(/\\(.)/g, (all, letter: string) => escapes.get(letter) ?? all);
+
+function durationMs(text = ''): number {
+  return numberOf(text.replace(/[smhd]$/, '')) * (unitSeconds.get(text.slice(-1)) ?? 1) * 1000;
+}
+
+const sh: Program = async (task, args) => {
+  const words = [...args];
+  let flags = '';
+  while (words[0]?.startsWith('-')) flags += words.shift();
+  const inline = flags.includes('c') ? (words.shift() ?? '') : undefined;
+  const script = inline ?? (words[0] === undefined ? await wholeText(task.stdin) : readFile(task, words[0]));
+  const shell = new Interpreter({
+    args: words.length === 0 ? ['sh'] : words,
+    exitsOnError: flags.includes('e'),
+  });
+  return shell.runScript(task, script);
+};
+
+const echo: Program = (task, args) => {
+  const flags = /^-[ne]+$/.exec(args[0] ?? '')?.[0] ?? '';
+  const text = args.slice(flags === '' ? 0 : 1).join(' ');
+  task.stdout(`${flags.includes('e') ? unescaped(text) : text}${flags.includes('n') ? '' : '\n'}`);
+  return 0;
+};
+
+const printf: Program = (task, [format = '', ...values]) => {
+  for (let left = Number.POSITIVE_INFINITY; values.length < left; ) {
+    left = values.length;
+    task.stdout(
+      unescaped(format).replace(/%[sd%]/g, (verb) => (verb === '%%' ? '%' : (values.shift() ?? ''))),
+    );
+    if (values.length === 0) break;
+  }
+  return 0;
+};
+
+const env: Program = (task, args) => {
+  const command = [...args];
+  while (command[0]?.includes('=')) assign(task, command.shift() ?? '');
+  if (command.length > 0) return runProgram(task, command);
+  return printLines(
+    task,
+    [...task.env].map(([name, value]) => `${name}=${value}`),
+  );
+};
+
+const printenv: Program = (task, names) => {
+  if (names.length === 0) return env(task, []);
+  printLines(
+    task,
+    names.flatMap((name) => task.env.get(name) ?? []),
+  );
+  return names.every((name) => task.env.has(name)) ? 0 : 1;
+};
+
+/** Formats a time in UTC like strftime(3). */
+export function formatTime(format: string, timeMs: number): string {
+  const time = new Date(timeMs);
+  const [Y, m, d = '', H, M, S] = time.toISOString().split(/\D/);
+  const [a, , b] = time.toUTCString().split(/,? /);
+  const [F, T, s, e] = [
+    `${Y}-${m}-${d}`,
+    `${H}:${M}:${S}`,
+    String(Math.floor(timeMs / 1000)),
+    d.replace(/^0/, ' '),
+  ];
+  const fields = new Map(Object.entries({ Y, m, d, H, M, S, a, b, F, T, s, e }));
+  return format.replace(/%(.)/g, (all, letter: string) => fields.get(letter) ?? all);
+}
+
+const date: Program = (task, args) => {
+  const [format = '+%a %b %e %T UTC %Y'] = new Options(args, 'u').words;
+  return printLines(task, [formatTime(format.slice(1), task.system.world.clock.nowMs())]);
+};
+
+const seq: Program = (task, args) => {
+  const first = args.length > 1 ? numberOf(args[0]) : 1;
+  const step = args.length > 2 ? numberOf(args[1]) : 1;
+  const length = Math.floor((numberOf(args.at(-1)) - first) / step) + 1;
+  if (length > sequenceMax) throw new ProgramError(`at most ${sequenceMax} numbers are possible`);
+  return printLines(
+    task,
+    Array.from({ length }, (_, at) => String(first + at * step)),
+  );
+};
+
+const timeout: Program = (task, [time, ...command]) => {
+  const killer = new AbortController();
+  const timer = task.system.world.timers.setTimeout(() => killer.abort(), durationMs(time));
+  return killable(task, killer, terminatedCode, (own) => runProgram(own, command)).finally(() =>
+    timer.cancel(),
+  );
+};
+
+export const kill: Program = (task, args) => {
+  if (!/^(-(15|TERM) )?1$/.test(args.join(' '))) throw new ProgramError("only 'kill 1' is simulated");
+  containerOf(task).terminate();
+  return 0;
+};
+
+export const basicPrograms: Readonly<Record<string, Program>> = {
+  sh,
+  bash: sh,
+  echo,
+  printf,
+  env,
+  printenv,
+  date,
+  seq,
+  timeout,
+  true: () => 0,
+  false: () => 1,
+  sleep: (task, [time]) =>
+    /^inf(inity)?$/.test(time ?? '') ? forever() : sleep(task, durationMs(time)).then(() => 0),
+  hostname: (task, args) =>
+    printLines(task, [
+      new Options(args, 'i').has('i') ? task.system.client.ip : (task.env.get('HOSTNAME') ?? ''),
+    ]),
+};

@@ -1,0 +1,155 @@
+import { asFailure, ConnectError, type Failure, type HttpResponse } from '../network/contract.js';
+import type { Program, Task } from '../system/contract.js';
+import { ProgramError } from '../system/errors.js';
+import { Options } from '../system/options.js';
+import { pathOf } from '../system/task.js';
+
+/** The real programs wait for minutes. */
+const timeoutSecondsDefault = 10;
+const reasons = new Map([
+  [200, 'OK'],
+  [403, 'Forbidden'],
+  [404, 'Not Found'],
+  [500, 'Internal Server Error'],
+  [503, 'Service Unavailable'],
+]);
+
+export const statusText = (status: number): string => `${status} ${reasons.get(status) ?? ''}`.trim();
+
+interface Fetch {
+  readonly url: string | undefined;
+  readonly timeoutMs: number;
+  readonly agent: string;
+  readonly method?: string;
+  /** `Name: value` */
+  readonly headers?: readonly string[];
+}
+
+/** Browsers parse URLs in different ways, so this does not use the class URL. */
+export function parseUrl(url: string) {
+  const [, host, port = '80', path = ''] =
+    /^(?:http:\/\/)?([\w.-]+)(?::(\d{1,5}))?([/?][^#\s]*)?(?:#.*)?$/.exec(url) ?? [];
+  return host === undefined
+    ? undefined
+    : { host: host.toLowerCase(), port: Number(port), path: path.replace(/^\/?/, '/') };
+}
+
+export function fetchUrl(
+  task: Task,
+  { url = '', timeoutMs, agent, method = 'GET', headers = [] }: Fetch,
+): Promise<HttpResponse | ConnectError> {
+  if (url.startsWith('https:'))
+    throw new ProgramError('the simulated network has neither HTTPS nor a way to the internet');
+  const target = parseUrl(url);
+  if (target === undefined) throw new ProgramError(`a URL such as http://web:80/ is needed, not '${url}'`, 3);
+  const { host, port, path } = target;
+  const lines = [
+    `host: ${port === 80 ? host : `${host}:${port}`}`,
+    `user-agent: ${agent}`,
+    'accept: */*',
+    ...headers,
+  ];
+  const entries = lines
+    .map((line) => line.split(':'))
+    .map(([name = '', ...value]) => [name.toLowerCase(), value.join(':').trim()]);
+  const request = { method, path, headers: Object.fromEntries(entries) };
+  return task.system.client.request(target, request, { timeoutMs, signal: task.signal }).catch(asFailure);
+}
+
+function headOf({ status, headers = {}, body }: HttpResponse): string {
+  const lines = Object.entries({ ...headers, 'Content-Length': Buffer.byteLength(body) }).map(
+    ([name, value]) => `${name}: ${value}\n`,
+  );
+  return `HTTP/1.1 ${statusText(status)}\n${lines.join('')}\n`;
+}
+
+function save(task: Task, name: string, text: string): void {
+  if (name === '-') task.stdout(text);
+  else task.system.files.write(pathOf(task, name), text);
+}
+
+function curlFailure(
+  { failure, target: { host, port } }: ConnectError,
+  timeoutMs: number,
+): readonly [code: number, text: string] {
+  const texts: Record<Failure, [number, string]> = {
+    noName: [6, `Could not resolve host: ${host}`],
+    noDns: [6, `Could not resolve host: ${host} (no usable answer from the DNS servers)`],
+    refused: [7, `Failed to connect to ${host} port ${port}: Connection refused`],
+    unreachable: [7, `Failed to connect to ${host} port ${port}: No route to host`],
+    timeout: [28, `Connection timed out after ${timeoutMs} milliseconds`],
+    reset: [56, 'Recv failure: Connection reset by peer'],
+  };
+  return texts[failure];
+}
+
+const curl: Program = async (task, args) => {
+  const options = new Options(
+    args,
+    's|silent S|show-error f|fail i|include I|head v|verbose L|location k|insecure m|max-time|connect-timeout= o|output= H|header= X|request= d|data= w|write-out=',
+  );
+  const { clock } = task.system.world;
+  const startedMs = clock.monotonicMs();
+  const timeoutMs = options.number('m', timeoutSecondsDefault) * 1000;
+  const method = options.has('I') ? 'HEAD' : (options.text('X') ?? (options.has('d') ? 'POST' : 'GET'));
+  const response = await fetchUrl(task, {
+    url: options.words[0],
+    timeoutMs,
+    agent: 'curl/8',
+    method,
+    headers: options.all('H'),
+  });
+  const end = (status: number, code = 0, error = '') => {
+    if (code !== 0 && (!options.has('s') || options.has('S'))) task.stderr(`curl: (${code}) ${error}\n`);
+    const summary = (options.text('w') ?? '')
+      .replaceAll('%{http_code}', String(status).padStart(3, '0'))
+      .replaceAll('%{time_total}', ((clock.monotonicMs() - startedMs) / 1000).toFixed(6));
+    task.stdout(summary.replaceAll('\\n', '\n'));
+    return code;
+  };
+  if (response instanceof ConnectError) return end(0, ...curlFailure(response, timeoutMs));
+  const { status, body } = response;
+  if (options.has('v')) task.stderr(headOf(response).replace(/^(?=.)/gm, '< '));
+  if (options.has('f') && status >= 400)
+    return end(status, 22, `The requested URL returned error: ${status}`);
+  const head = options.has('i') || options.has('I') ? headOf(response) : '';
+  save(task, options.text('o') ?? '-', options.has('I') ? head : head + body);
+  return end(status);
+};
+
+const wget: Program = async (task, args) => {
+  const options = new Options(
+    args,
+    'q|quiet S|server-response spider O|output-document= T|timeout= t|tries= header=',
+  );
+  const [url] = options.words;
+  const timeoutMs = options.number('T', timeoutSecondsDefault) * 1000;
+  const response = await fetchUrl(task, { url, timeoutMs, agent: 'Wget', headers: options.all('header') });
+  if (response instanceof ConnectError) {
+    const { host } = response.target;
+    const texts: Record<Failure, string> = {
+      noName: `bad address '${host}'`,
+      noDns: `bad address '${host}'`,
+      refused: `can't connect to remote host (${host}): Connection refused`,
+      unreachable: `can't connect to remote host (${host}): No route to host`,
+      timeout: 'download timed out',
+      reset: 'error getting response: Connection reset by peer',
+    };
+    throw new ProgramError(texts[response.failure]);
+  }
+  if (options.has('S')) task.stderr(headOf(response));
+  if (response.status >= 400)
+    throw new ProgramError(`server returned error: HTTP/1.1 ${statusText(response.status)}`);
+  const name =
+    options.text('O') ??
+    (parseUrl(url ?? '')
+      ?.path.split('/')
+      .at(-1) ||
+      'index.html');
+  if (!options.has('spider')) save(task, name, response.body);
+  if (!options.has('q') && name !== '-')
+    task.stderr(options.has('spider') ? 'remote file exists\n' : `'${name}' saved\n`);
+  return 0;
+};
+
+export const httpClients: Readonly<Record<string, Program>> = { curl, wget };

@@ -1,0 +1,55 @@
+import { ProgramError } from '../system/errors.js';
+
+const tokensMax = 200;
+
+type Operators = ReadonlyMap<string, (a: number, b: number) => number>;
+
+/** Operators that bind least come first. */
+const levels: readonly Operators[] = [
+  new Map([
+    ['+', (a, b) => a + b],
+    ['-', (a, b) => a - b],
+  ]),
+  new Map([
+    ['*', (a, b) => a * b],
+    ['/', (a, b) => Math.trunc(a / b)],
+    ['%', (a, b) => a % b],
+  ]),
+];
+
+/** Evaluates the text of `$((...))`. */
+export function calculate(expression: string, variable: (name: string) => string): number {
+  const tokens: string[] = expression.match(/\w+|\S/g) ?? [];
+  const invalid = new ProgramError(
+    'arithmetic error: there are whole numbers, variables, ( ) and + - * / %',
+    2,
+  );
+  if (tokens.length > tokensMax)
+    throw new ProgramError(`a calculation may have at most ${tokensMax} parts`, 2);
+  const operand = (): number => {
+    const token = tokens.shift() ?? '';
+    if (token === '-') return -operand();
+    if (/^\w/.test(token)) return Number(/^\d/.test(token) ? token : variable(token));
+    if (token !== '(') throw invalid;
+    const value = operation(0);
+    if (tokens.shift() !== ')') throw invalid;
+    return value;
+  };
+  const operation = (level: number): number => {
+    const operators = levels[level];
+    if (operators === undefined) return operand();
+    let value = operation(level + 1);
+    for (
+      let apply = operators.get(tokens[0] ?? '');
+      apply !== undefined;
+      apply = operators.get(tokens[0] ?? '')
+    ) {
+      tokens.shift();
+      value = apply(value, operation(level + 1));
+    }
+    return value;
+  };
+  const result = operation(0);
+  if (tokens.length > 0 || !Number.isSafeInteger(result)) throw invalid;
+  return result;
+}

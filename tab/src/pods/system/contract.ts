@@ -1,0 +1,50 @@
+import type { World } from '@kubelab/world';
+import type { NetworkClient } from '../network/client.js';
+import type { Server } from '../network/contract.js';
+import type { Files } from './files.js';
+
+/**
+ * A simulated program. It returns its exit code or throws ProgramError, and waits only for its world. It must
+ * not start anything after the task's signal has aborted; sleep() and the network reject then.
+ */
+export type Program = (task: Task, args: readonly string[]) => number | Promise<number>;
+
+/** One run of a program. */
+export interface Task {
+  readonly system: System;
+  /** `PWD` is the working directory. */
+  readonly env: Map<string, string>;
+  readonly stdin: AsyncIterable<string>;
+  readonly stdout: (text: string) => void;
+  readonly stderr: (text: string) => void;
+  /** Aborts when the program is killed. */
+  readonly signal: AbortSignal;
+}
+
+/** A container, or the user's machine. */
+export interface System {
+  readonly world: World;
+  readonly files: Files;
+  readonly client: NetworkClient;
+  readonly programs: ReadonlyMap<string, Program>;
+  /** The programs that run, whose number is limited. */
+  readonly tasks: Set<Task>;
+  /** Follows `NAME: not found`. */
+  readonly adviceIfMissing: string;
+  /** Undefined on the user's machine. */
+  readonly container?: ContainerControl;
+}
+
+export interface ContainerControl {
+  /** Returns a function that closes the port, or undefined if the pod already uses it. */
+  listen(port: number, server: Server): (() => void) | undefined;
+  /** Kills the container if its memory exceeds the limit. */
+  allocate(bytes: number): void;
+  /** Counts processor time for the container's usage. It delays nothing. */
+  work(cpuMs: number): void;
+  /** Without a handler, a container ignores SIGTERM, like every process with the id 1. */
+  onTerminate(handler: () => void): void;
+  /** Sends SIGTERM to the container's first program. */
+  terminate(): void;
+  exit(code: number): void;
+}

@@ -1,0 +1,117 @@
+import type { Mount } from '@kubelab/kubelet/machine';
+import { limited, ProgramError, textLengthMax } from './errors.js';
+
+const filesMax = 2_000;
+const diskLengthMax = 8 * textLengthMax;
+
+/**
+ * Texts by their paths, without the leading slash. A folder exists if it has files, or an entry whose path
+ * ends with a slash.
+ */
+export type TextDisk = Map<string, string>;
+
+/** `/a//b/../c` -> `a/c` */
+export function diskPath(path: string): string {
+  const names: string[] = [];
+  for (const name of path.split('/'))
+    if (name === '..') names.pop();
+    else if (name !== '' && name !== '.') names.push(name);
+  return names.join('/');
+}
+
+const isWithin = (path: string, folder: string) => folder === '' || `${path}/`.startsWith(`${folder}/`);
+
+export function removeTree(disk: TextDisk, folder: string): void {
+  for (const path of [...disk.keys()]) if (isWithin(path, folder)) disk.delete(path);
+}
+
+interface Place {
+  readonly disk: TextDisk;
+  readonly path: string;
+  readonly isReadOnly: boolean;
+}
+
+interface FilesOptions {
+  readonly isReadOnly?: boolean;
+  /** The disk of the node, and its folders that the container sees. */
+  readonly node?: { readonly disk: TextDisk; readonly mounts: readonly Mount[] };
+}
+
+/** The files of a container or of the user's machine. Paths are absolute. Changes throw ProgramError. */
+export class Files {
+  readonly #root: Place;
+  /** By their paths in the container. The deepest comes first. */
+  readonly #mounts: ReadonlyMap<string, Place>;
+
+  constructor(root: TextDisk, { isReadOnly = false, node }: FilesOptions = {}) {
+    this.#root = { disk: root, path: '', isReadOnly };
+    const mounts = node?.mounts.map(({ containerPath, hostPath, readonly = false }): [string, Place] => [
+      diskPath(containerPath),
+      { disk: node.disk, path: diskPath(hostPath), isReadOnly: readonly },
+    ]);
+    this.#mounts = new Map(mounts?.sort(([a], [b]) => b.length - a.length));
+  }
+
+  /** Returns undefined if the path is no file. */
+  read(file: string): string | undefined {
+    const { disk, path } = this.#placeOf(file);
+    return file === '/dev/null' ? '' : disk.get(path);
+  }
+
+  /** Returns the sorted names in a folder, or undefined if the path is no folder. */
+  list(folder: string): string[] | undefined {
+    if (this.read(folder) !== undefined) return undefined;
+    const { disk, path } = this.#placeOf(folder);
+    const namesBelow = (paths: Iterable<string>, top: string) =>
+      [...paths]
+        .filter((inner) => isWithin(inner, top))
+        .map((inner) => diskPath(inner.slice(top.length)).split('/')[0] ?? '');
+    const names = [...namesBelow(disk.keys(), path), ...namesBelow(this.#mounts.keys(), diskPath(folder))];
+    if (names.length === 0 && diskPath(folder) !== '') return undefined;
+    return [...new Set(names)].filter((name) => name !== '').sort();
+  }
+
+  exists(path: string): boolean {
+    return (this.read(path) ?? this.list(path)) !== undefined;
+  }
+
+  /** Creates missing folders too. */
+  write(file: string, text: string): void {
+    if (file === '/dev/null') return;
+    if (this.list(file) !== undefined) throw new ProgramError(`can't create ${file}: Is a directory`);
+    const { disk, path } = this.#writable(file, 'create');
+    store(disk, path, limited(text));
+  }
+
+  makeFolder(folder: string): void {
+    if (this.exists(folder)) return;
+    const { disk, path } = this.#writable(folder, 'create');
+    store(disk, `${path}/`, '');
+  }
+
+  remove(tree: string): void {
+    const { disk, path } = this.#writable(tree, 'remove');
+    removeTree(disk, path);
+  }
+
+  #writable(path: string, action: string): Place {
+    const place = this.#placeOf(path);
+    if (place.isReadOnly && !path.startsWith('/dev/'))
+      throw new ProgramError(`can't ${action} ${path}: Read-only file system`);
+    return place;
+  }
+
+  #placeOf(absolute: string): Place {
+    const path = diskPath(absolute);
+    const [top, place] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
+    return { ...place, path: diskPath(`${place.path}/${path.slice(top.length)}`) };
+  }
+}
+
+function store(disk: TextDisk, path: string, text: string): void {
+  let length = path.length + text.length;
+  for (const [other, content] of disk) if (other !== path) length += other.length + content.length;
+  if (length > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))
+    throw new ProgramError('No space left on device');
+  disk.set(path, text);
+}

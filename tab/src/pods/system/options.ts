@@ -1,0 +1,64 @@
+import { ProgramError } from './errors.js';
+
+/** A command line, parsed like getopt does it. */
+export class Options {
+  readonly words: string[] = [];
+  readonly #values = new Map<string, string[]>();
+
+  /**
+   * `known` is like `q|quiet O=`: `|` separates the spellings of an option, and `=` marks one with a value.
+   * Options are read by their first spelling.
+   */
+  constructor(args: readonly string[], known: string) {
+    const options = known
+      .split(' ')
+      .filter((text) => text !== '')
+      .map((text) => ({ names: text.replace('=', '').split('|'), hasValue: text.endsWith('=') }));
+    const rest = [...args];
+    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+      if (word === '--') this.words.push(...rest.splice(0));
+      else if (word === '-' || !word.startsWith('-')) this.words.push(word);
+      else {
+        const [, name = '', attached] =
+          /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
+        const option = options.find(({ names }) => names.includes(name));
+        if (option === undefined) {
+          const all = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
+          throw new ProgramError(
+            `the simulated program lacks ${dashed(name)}; it has ${all || 'no options'}`,
+            2,
+          );
+        }
+        if (!option.hasValue && attached !== undefined) rest.unshift(`-${attached}`);
+        const value = option.hasValue ? (attached ?? rest.shift()) : '';
+        if (value === undefined) throw new ProgramError(`${dashed(name)} needs a value`, 2);
+        const [key = ''] = option.names;
+        this.#values.set(key, [...this.all(key), value]);
+      }
+    }
+  }
+
+  all(name: string): string[] {
+    return this.#values.get(name) ?? [];
+  }
+
+  has(name: string): boolean {
+    return this.#values.has(name);
+  }
+
+  text(name: string): string | undefined {
+    return this.all(name).at(-1);
+  }
+
+  number(name: string, otherwise: number): number {
+    const text = this.text(name);
+    return text === undefined ? otherwise : numberOf(text);
+  }
+}
+
+const dashed = (name: string) => (name.length === 1 ? `-${name}` : `--${name}`);
+
+export function numberOf(text = ''): number {
+  if (!/^[+-]?(\d{1,15}|\d{0,15}\.\d+)$/.test(text)) throw new ProgramError(`invalid number '${text}'`, 2);
+  return Number(text);
+}

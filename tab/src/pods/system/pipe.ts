@@ -1,0 +1,53 @@
+import { limited } from './errors.js';
+
+/** Text from one program to another. write() throws ProgramError if too much is unread. */
+export class Pipe implements AsyncIterable<string> {
+  #unread = '';
+  #isEnded = false;
+  readonly #readers: (() => void)[] = [];
+
+  static of(text: string): Pipe {
+    const pipe = new Pipe();
+    pipe.write(text);
+    pipe.end();
+    return pipe;
+  }
+
+  readonly write = (text: string): void => {
+    if (this.#isEnded) return;
+    this.#unread = limited(this.#unread + text);
+    for (const wake of this.#readers.splice(0)) wake();
+  };
+
+  end(): void {
+    this.write('');
+    this.#isEnded = true;
+  }
+
+  /** Yields at most one line at a time, so that a reader that stops leaves the rest. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<string> {
+    while (this.#unread !== '' || !this.#isEnded) {
+      const piece = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
+      this.#unread = this.#unread.slice(piece.length);
+      if (piece === '') await new Promise<void>((wake) => this.#readers.push(wake));
+      else yield piece;
+    }
+  }
+}
+
+export async function wholeText(input: AsyncIterable<string>): Promise<string> {
+  let text = '';
+  for await (const piece of input) text = limited(text + piece);
+  return text;
+}
+
+/** Yields lines without their ends. */
+export async function* linesOf(input: AsyncIterable<string>): AsyncGenerator<string> {
+  let rest = '';
+  for await (const piece of input) {
+    const lines = limited(rest + piece).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
+  }
+  if (rest !== '') yield rest;
+}

@@ -1,0 +1,130 @@
+import type { ContainerControl, Program, Task } from './contract.js';
+import { ProgramError } from './errors.js';
+import { diskPath } from './files.js';
+import { Pipe } from './pipe.js';
+
+/** Limits recursion, pipelines and background jobs together. */
+const tasksMax = 64;
+/** Each start takes time, so that no script can keep the cluster's clock from advancing. */
+const startMs = 1;
+export const notFoundCode = 127;
+
+/** Finds a program by its name or by a path such as `/bin/sh`. Any other file runs as a script. */
+export function programNamed(task: Task, name: string): Program | undefined {
+  const { programs, files } = task.system;
+  const sh = programs.get('sh');
+  if (sh !== undefined && name.includes('/') && files.read(pathOf(task, name)) !== undefined)
+    return (child, args) => sh(child, [name, ...args]);
+  return programs.get(name.replace(/^(\/usr(\/local)?)?(\/s?bin)?\//, ''));
+}
+
+/** Runs a program with a copy of the environment. Rejects with the signal's reason when it is killed. */
+export async function runProgram(parent: Task, [name = '', ...args]: readonly string[]): Promise<number> {
+  await sleep(parent, startMs);
+  const program = programNamed(parent, name);
+  if (program !== undefined) return fork(parent, name, (task) => program(task, args));
+  parent.stderr(`sh: ${name}: not found${parent.system.adviceIfMissing}\n`);
+  return notFoundCode;
+}
+
+/** Runs `work` as a task of its own, and prints its ProgramError under `name`. */
+export async function fork(
+  parent: Task,
+  name: string,
+  work: (task: Task) => number | Promise<number>,
+): Promise<number> {
+  const { tasks, container } = parent.system;
+  const task = { ...parent, env: new Map(parent.env) };
+  try {
+    if (tasks.size >= tasksMax) throw new ProgramError(`can't fork: ${tasksMax} programs are running`, 2);
+    tasks.add(task);
+    container?.work(startMs);
+    return await unlessKilled(task.signal, Promise.resolve(work(task)));
+  } catch (error) {
+    if (!(error instanceof ProgramError)) throw error;
+    task.stderr(`${name}: ${error.message}\n`);
+    return error.exitCode;
+  } finally {
+    tasks.delete(task);
+  }
+}
+
+function unlessKilled(signal: AbortSignal, work: Promise<number>): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const forget = onAbort(signal, () => reject(signal.reason));
+    work.finally(forget).then(resolve, reject);
+  });
+}
+
+/** Calls back at once if the signal has aborted. Returns a function that removes the handler. */
+export function onAbort(signal: AbortSignal, handler: () => void): () => void {
+  if (signal.aborted) handler();
+  signal.addEventListener('abort', handler, { once: true });
+  return () => signal.removeEventListener('abort', handler);
+}
+
+/** Returns a handler for `catch` that gives a killed program its exit code. */
+export function ifKilled(signal: AbortSignal, exitCode: number): (error: unknown) => number {
+  return (error) => {
+    if (signal.aborted && error === signal.reason) return exitCode;
+    throw error;
+  };
+}
+
+/** Runs `work` with a signal that `killer` can abort, too. Then the result is `exitCode`. */
+export async function killable(
+  parent: Task,
+  killer: AbortController,
+  exitCode: number,
+  work: (task: Task) => Promise<number>,
+): Promise<number> {
+  const { signal } = killer;
+  const forget = onAbort(parent.signal, () => killer.abort());
+  try {
+    const code = await work({ ...parent, signal }).catch(ifKilled(signal, exitCode));
+    parent.signal.throwIfAborted();
+    return code;
+  } finally {
+    forget();
+    // Background jobs end with the program that started them.
+    killer.abort();
+  }
+}
+
+export function sleep({ system, signal }: Task, delayMs: number): Promise<void> {
+  return system.world.timers.sleep(delayMs, signal);
+}
+
+/** For a program that runs until it is killed. fork() stops waiting for it then. */
+export const forever = (): Promise<never> => new Promise(() => {});
+
+export function pathOf({ env }: Pick<Task, 'env'>, name: string): string {
+  return `/${diskPath(name.startsWith('/') ? name : `${env.get('PWD') ?? ''}/${name}`)}`;
+}
+
+export function readFile(task: Task, name: string): string {
+  const { files } = task.system;
+  const path = pathOf(task, name);
+  const text = files.read(path);
+  if (text !== undefined) return text;
+  throw new ProgramError(
+    `can't open '${name}': ${files.exists(path) ? 'Is a directory' : 'No such file or directory'}`,
+  );
+}
+
+/** Yields the named files, or else standard input. */
+export async function* inputOf(task: Task, names: readonly string[]): AsyncGenerator<string> {
+  for (const name of names.length === 0 ? ['-'] : names)
+    yield* name === '-' ? task.stdin : Pipe.of(readFile(task, name));
+}
+
+export function containerOf({ system }: Task): ContainerControl {
+  if (system.container === undefined) throw new ProgramError('this works only in a pod');
+  return system.container;
+}
+
+/** Returns the exit code 0, for programs that end with their output. */
+export function printLines(task: Task, lines: readonly string[]): number {
+  if (lines.length > 0) task.stdout(`${lines.join('\n')}\n`);
+  return 0;
+}

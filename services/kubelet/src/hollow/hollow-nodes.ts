@@ -177,7 +177,7 @@ export class HollowNodes {
 
   async #create({ name, podCidr }: HollowNodeSpec): Promise<void> {
     const { client, tainted, onlyNode } = this.#options;
-    const type = onlyNode === undefined ? { type: 'hollow' } : {};
+    const type: Record<string, string> = onlyNode === undefined ? { type: 'hollow' } : {};
     const labels = { ...type, ...nodeLabels(name, { os: 'linux', architecture: 'amd64' }) };
     const taints = [{ key: `${hollowDomain}/node`, value: 'hollow', effect: 'NoSchedule' }];
     try {

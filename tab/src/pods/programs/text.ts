@@ -1,4 +1,4 @@
-import { compilePattern, type Pattern } from '@kubelab/api';
+import { compilePattern } from '@kubelab/api';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { numberOf, Options } from '../system/options.js';
@@ -20,7 +20,7 @@ function extended(basic: string): string {
   );
 }
 
-function patternOf(options: Options): Pattern {
+function patternOf(options: Options) {
   const given = options.has('e') ? options.all('e') : options.words.splice(0, 1);
   if (given.length === 0) throw new ProgramError('name a pattern', 2);
   const sources = given.map((text) => {

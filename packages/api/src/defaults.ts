@@ -13,6 +13,7 @@ import type {
   Volume,
 } from './generated/types.js';
 import { deepClone, isObject, type JsonObject } from './json/json.js';
+import { goType } from './normalize/go-type.js';
 import { withoutZeros } from './normalize/zero-values.js';
 import { conditionalDefaults, templateLabels } from './rules/conditions.js';
 import { rulesOf, shortType } from './rules/index.js';
@@ -104,26 +105,11 @@ function filledFields(typeName: string): readonly { name: string; type: FieldTyp
   return fields;
 }
 
-/**
- * Types of required fields that are pointers in Kubernetes. If they are missing, no empty object is added.
- */
-const pointers = new Set(['LabelSelector', 'ParentReference', 'SecretReference']);
-const structsOf = new Map<string, readonly string[]>();
-
 /** Fields that contain an object in every object of the type, even if it is empty. */
 function structs(typeName: string): readonly string[] {
-  const known = structsOf.get(typeName);
-  if (known !== undefined) return known;
-  const found = [...objectType(typeName).values()].flatMap(({ name, type, required }) =>
-    required &&
-    name !== 'metadata' &&
-    type.is === 'object' &&
-    !pointers.has(type.name.split('.').at(-1) ?? '')
-      ? [name]
-      : [],
+  return goType(typeName).present.flatMap(({ name, type }) =>
+    type.is === 'object' && name !== 'metadata' ? [name] : [],
   );
-  structsOf.set(typeName, found);
-  return found;
 }
 
 function innerType(type: FieldType): string | undefined {

@@ -8,9 +8,9 @@ export { jsonText, parseExact } from './json/exact-json.js';
 export * from './json/json.js';
 export { type JsonPath, parseJsonPath } from './json/json-path.js';
 export * from './kinds.js';
-export { omitEmpty } from './normalize/omit-empty.js';
+export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/normalize.js';
+export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
-export { withoutZeros } from './normalize/zero-values.js';
 export { atomicFields } from './patch/atomic.js';
 export { undeclaredFields, undeclaredText } from './patch/declared.js';
 export type { ConvertVersion } from './patch/field-versions.js';
@@ -33,6 +33,7 @@ export * from './selectors/selectors.js';
 export { aggregatedRules } from './shared/aggregation.js';
 export { hasForeignKubelet, joinConfig } from './shared/foreign-kubelet.js';
 export * from './shared/host-ports.js';
+export { programName } from './shared/program-name.js';
 export {
   addResources,
   containerResources,

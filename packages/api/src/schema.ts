@@ -19,6 +19,17 @@ export type FieldType =
   | { readonly is: 'map'; readonly of: FieldType }
   | { readonly is: 'object'; readonly name: string };
 
+/**
+ * The type of values without a schema: objects are merged by field, and lists are atomic (like
+ * structured-merge-diff's deduced type).
+ */
+export const deducedType: FieldType = {
+  is: 'map',
+  get of() {
+    return deducedType;
+  },
+};
+
 /** A field from Kubernetes' OpenAPI documents. */
 export interface Field {
   readonly name: string;

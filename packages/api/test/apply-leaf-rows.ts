@@ -272,7 +272,7 @@ export const leafRows: readonly Row[] = [
       update('a', deployment({ replicas: 1 })),
       update('a', { spec: { replicas: 1 }, status: { replicas: 1 } }, { subresource: 'status' }),
     ],
-    owners: { 'a Update': '.spec.replicas', 'a Update status': '.status.replicas' },
+    owners: { 'a Update': '.spec.replicas', 'a Update status': '.status .status.replicas' },
   },
   {
     name: 'a conflict names the subresource',

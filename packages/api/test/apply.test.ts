@@ -325,7 +325,7 @@ t.test('each subresource has a separate managedFields entry', async (t) => {
   const first = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
   const next = structuredClone(first);
   next.status = { replicas: 1 };
-  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), first, next);
+  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...first, status: {} }, next);
   t.same(
     next.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
     [

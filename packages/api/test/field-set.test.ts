@@ -1,15 +1,7 @@
 import t from 'tap';
 import { podKind } from '../src/index.js';
-import {
-  compareObjects,
-  difference,
-  type FieldSet,
-  intersection,
-  paths,
-  pathText,
-  setOf,
-  union,
-} from '../src/patch/field-set.js';
+import { compareObjects } from '../src/patch/compare.js';
+import { difference, type FieldSet, intersection, paths, pathText, union } from '../src/patch/field-set.js';
 
 /** A random number generator with a seed, so that a failure can be reproduced. */
 function generator(seed: number): (max: number) => number {
@@ -30,6 +22,12 @@ function randomMembers(int: (max: number) => number): string[][] {
 const names = (list: readonly (readonly string[])[]) =>
   [...new Set(list.map((path) => path.join('')))].sort();
 const members = (set: FieldSet) => names(paths(set));
+
+function setOf(members: readonly (readonly string[])[]): FieldSet {
+  const single = (path: readonly string[]) =>
+    path.reduceRight<FieldSet>((inner, element) => ({ [element]: inner }), {});
+  return members.map(single).reduce(union, {});
+}
 
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {

@@ -9,6 +9,7 @@ import {
   type Status,
   statusErrors,
   type WatchEvent,
+  withoutNulls,
 } from '@kubelab/api';
 import type { Traceparent } from '@kubelab/telemetry';
 import type { ApiRequest, ApiResponse, ApiTransport } from './transport.js';
@@ -205,7 +206,8 @@ export class KindClient<T extends KubeObject> {
     const value: unknown = JSON.parse(line);
     if (!isEvent<T>(value)) throw statusErrors.internal('a watch event was not understood');
     if (value.type === 'ERROR') throw statusOf(value.object);
-    return { ...value, trace };
+    if (value.type === 'BOOKMARK') return { trace, ...value };
+    return { type: value.type, object: withoutNulls(this.kind, value.object), trace };
   }
 
   #put(subresource: string, object: T, context?: CallContext): Promise<T> {
@@ -224,7 +226,7 @@ export class KindClient<T extends KubeObject> {
       throw statusErrors.internal(
         `${request.method} ${request.path} answered with something else than a ${this.kind.kind}`,
       );
-    return value;
+    return withoutNulls(this.kind, value);
   }
 
   #call(request: ApiRequest): Promise<unknown> {
@@ -244,10 +246,10 @@ export class KindClient<T extends KubeObject> {
     if (!Array.isArray(items) || typeof metadata !== 'object' || metadata === null)
       throw statusErrors.internal('a list was not understood');
     // Kubernetes names the kind and its version only in the list, not in the items.
-    const type = { apiVersion: Reflect.get(Object(value), 'apiVersion'), kind: this.kind.kind };
-    const typed = items.map((item) => (isKubeObject(item) ? item : { ...type, ...item }));
+    const apiVersion: unknown = Reflect.get(Object(value), 'apiVersion');
+    const typed = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
     return {
-      items: typed.filter((item) => this.#isMine(item)),
+      items: typed.filter((item) => this.#isMine(item)).map((item) => withoutNulls(this.kind, item)),
       resourceVersion: String(Reflect.get(metadata, 'resourceVersion')),
     };
   }

@@ -1,3 +1,4 @@
+import { programName } from '@kubelab/api';
 import type { WireContext } from '@kubelab/wire';
 import type { KubeconfigConnection } from './https/index.js';
 import { connectApiserver } from './wire-transport.js';
@@ -15,6 +16,6 @@ export async function connectCluster(
   const { log, component } = context.telemetry;
   return connectKubeconfig(
     { world: context.world, log },
-    { path: kubeconfig, userAgent: `${component}/kubelab` },
+    { path: kubeconfig, userAgent: `${programName(component)}/kubelab` },
   );
 }

@@ -1,12 +1,4 @@
-import {
-  decodeObject,
-  groupVersionOf,
-  isObject,
-  kinds,
-  objectPath,
-  omitEmpty,
-  withoutZeros,
-} from '@kubelab/api';
+import { decodeObject, groupVersionOf, isObject, kinds, normalize, objectPath } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { decodeProtobuf } from '../src/protobuf/decode.js';
@@ -84,7 +76,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       for (let attempt = 0; put.code === 409 && attempt < 10; attempt += 1) [got, put] = await update();
       const again = await send(server, { method: 'GET', path: own });
       await send(server, { method: 'DELETE', path: own, body: { gracePeriodSeconds: 0 } });
-      const stored = Object.entries(withoutZeros(kind.schema, decoded));
+      const stored = Object.entries(decoded);
       const fields = Object.fromEntries(stored.filter(([field]) => !served.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
       const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
@@ -126,7 +118,7 @@ function decodeQuietly(
 ): { readonly object?: ReturnType<typeof decodeObject>['object'] } {
   try {
     const { object } = decodeObject(kind, body);
-    omitEmpty(kind.schema, object);
+    normalize(kind.schema, object);
     return { object };
   } catch {
     return {};

@@ -7,7 +7,7 @@ import { StoredObject } from '../src/storage/stored-object.js';
 
 const key = '/registry/core/configmaps/default/a';
 const text = (data: string) =>
-  JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } });
+  `${JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } })}\n`;
 const event = (value: string) => ({
   key: Buffer.from(key),
   value: Buffer.from(value),

@@ -31,7 +31,7 @@ const condition = (type: string) => ({
   status: 'True',
   lastTransitionTime: '2026-01-01T00:00:00Z',
   reason: 'Test',
-  message: '',
+  message: 'tested',
 });
 const deviceRequest = { name: 'gpu', exactly: { deviceClassName: 'gpu.example.com' } };
 

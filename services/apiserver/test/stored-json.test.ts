@@ -10,15 +10,16 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
       '{"kind":"A","apiVersion":"v1","metadata":{"name":"ä"},"data":{}}',
       '{"kind":"A","apiVersion":"v1","metadata":{"resourceVersion":"7","name":"ä"},"data":{}}',
     ],
-    ['{"metadata":{"name":"a"},"kind":"A"}', '{"metadata":{"resourceVersion":"7","name":"a"},"kind":"A"}'],
+    ['{"metadata":{"name":"a"},"kind":"A"}', undefined],
     ['{"spec":{"metadata":{"name":"b"}},"metadata":{"name":"a"}}', undefined],
-    ['{"kind":"A","metadata":{}}', undefined],
-    ['{"kind":"A","metadata":{"name":"a","resourceVersion":"1"}}', undefined],
-    ['{"kind":"A","metadata":{"name":"a"},\n"data":{}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{"name":"a","resourceVersion":"1"}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{"name":"a"},\n"data":{}}', undefined],
     ['{ "kind": "A", "metadata": {"name": "a"}}', undefined],
   ];
   for (const [value, json] of cases) {
-    const found = jsonOfValue(bytes(value), 7);
+    const found = jsonOfValue(bytes(`${value}\n`), 7);
+    t.equal(jsonOfValue(bytes(value), 7), undefined, 'values of earlier releases are decoded');
     t.equal(found && Buffer.from(found).toString(), json, value);
   }
 });

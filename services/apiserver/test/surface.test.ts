@@ -104,7 +104,7 @@ t.test('the surface', async (t) => {
     t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
     const after = await call('GET', `${autoscalers('v2')}/h`);
     t.match(after.at('spec'), { maxReplicas: 4, behavior }, 'what v1 cannot say is not lost by it');
-    t.equal((await call('GET', autoscalers('v1'))).at('items.0.apiVersion'), 'autoscaling/v1');
+    t.equal((await call('GET', autoscalers('v1'))).at('apiVersion'), 'autoscaling/v1');
     const wrong = await call('PATCH', `${autoscalers('v1')}/h`, {
       body: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata: { name: 'h' } },
       headers: apply,
@@ -123,7 +123,7 @@ t.test('the surface', async (t) => {
     });
     const others = '/apis/events.k8s.io/v1/namespaces/default/events';
     const seen = await call('GET', others, { query: { fieldSelector: 'regarding.name=p' } });
-    t.match(seen.at('items.0'), { apiVersion: 'events.k8s.io/v1', note: 'm', regarding: involvedObject });
+    t.match(seen.at('items.0'), { note: 'm', regarding: involvedObject });
     t.equal((await call('GET', others, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
     t.equal((await call('GET', events, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });

@@ -30,7 +30,8 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
     const [a, b] = [fieldsOf(was), fieldsOf(is)];
     if (b !== undefined && (a !== undefined || (was === undefined && isListedByField(path, b)))) {
       const names = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
-      for (const name of names) if (!noise.test(name)) visit(below(path, name), a?.[name], b[name]);
+      for (const name of names)
+        if (!noise.test(name)) visit(below(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
     } else if (is === undefined) found.push(`${named} removed`);
     else if (was === undefined)
       found.push(b === undefined ? `${named} = ${valueText(is)}` : `${named} added`);

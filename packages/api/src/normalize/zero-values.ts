@@ -1,8 +1,7 @@
-import { valueFields } from '../generated/value-fields.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
-import { type FieldType, objectType } from '../schema.js';
+import type { FieldType } from '../schema.js';
+import { goType, isZero } from './go-type.js';
 
-const parsed = new Map<string, ReadonlySet<string>>();
 const none: ReadonlySet<string> = new Set();
 const wholeObject: ReadonlySet<string> = new Set(['metadata', 'status']);
 
@@ -16,7 +15,7 @@ export function withoutZeros<T extends JsonObject>(typeName: string, object: T):
 }
 
 function strip(typeName: string, object: JsonObject, skipped = none): JsonObject {
-  const types = objectType(typeName);
+  const types = goType(typeName).fields;
   let result = object;
   for (const name in object) {
     const value = object[name];
@@ -24,7 +23,8 @@ function strip(typeName: string, object: JsonObject, skipped = none): JsonObject
     if ((!isContainer && !isZero(value)) || skipped.has(name)) continue;
     const field = types.get(name);
     if (field === undefined) continue;
-    if (!isContainer && !optionalValues(typeName).has(name)) continue;
+    const isValue = field.omitsZero || (field.unset === 'zero' && !field.required);
+    if (!isContainer && !isValue) continue;
     const next = isContainer ? stripValue(field.type, value) : undefined;
     if (next === value) continue;
     if (result === object) result = { ...object };
@@ -56,16 +56,4 @@ function stripValue(type: FieldType, value: unknown): unknown {
     setField(map, key, item);
   }
   return map;
-}
-
-function isZero(value: unknown): boolean {
-  return value === '' || value === 0 || value === false;
-}
-
-function optionalValues(typeName: string): ReadonlySet<string> {
-  const text = valueFields[typeName];
-  if (text === undefined) return none;
-  const known = parsed.get(typeName) ?? new Set(text.split(' '));
-  parsed.set(typeName, known);
-  return known;
 }

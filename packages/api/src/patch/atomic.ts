@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 
 const core = 'io.k8s.api.core.v1';
-export const ownerReferenceType = 'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference';
+const ownerReferenceType = 'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference';
 /** Atomic types of items in lists. For single objects, the schema marks the field. */
 const atomicItems: ReadonlySet<string> = new Set([
   `${core}.LocalObjectReference`,
@@ -11,6 +11,11 @@ const atomicItems: ReadonlySet<string> = new Set([
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector',
   ownerReferenceType,
 ]);
+
+export function isAtomicItem(type: FieldType): boolean {
+  return type.is === 'object' && atomicItems.has(type.name);
+}
+
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };
 
 /**
@@ -29,7 +34,7 @@ function inValue(type: FieldType, field: Field | undefined, value: unknown, path
     return isMerged ? inside : [path, ...inside];
   }
   if (!isObject(value)) return [];
-  const isItem = field === undefined && type.is === 'object' && atomicItems.has(type.name);
+  const isItem = field === undefined && isAtomicItem(type);
   const fields = type.is === 'object' ? objectType(type.name) : undefined;
   const inside = Object.entries(value).flatMap(([name, item]) => {
     const inner = fields?.get(name);

@@ -1,6 +1,7 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
-import { deepEqual, getField, isObject, type JsonObject, setField } from '../json/json.js';
-import { type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
+import { isObject, type JsonObject, setField } from '../json/json.js';
+import { deducedType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
+import { isAtomicItem } from './atomic.js';
 
 /**
  * A set of paths in the format of managedFields (FieldsV1): nested objects whose keys are path elements.
@@ -11,12 +12,12 @@ import { type Field, type FieldType, type ObjectType, objectType } from '../sche
 export type FieldSet = { readonly [element: string]: FieldSet };
 
 export const emptySet: FieldSet = {};
-const self = '.';
+export const self = '.';
 
 /** Fields without an owner, and the metadata, of which only a part has owners. */
-const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
+export const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 /** The identity of an object, and fields that the server writes. */
-const untrackedMetadata: ReadonlySet<string> = new Set([
+export const untrackedMetadata: ReadonlySet<string> = new Set([
   'name',
   'namespace',
   'uid',
@@ -29,29 +30,22 @@ const untrackedMetadata: ReadonlySet<string> = new Set([
   'selfLink',
 ]);
 
-/** Returns all paths that an object sets. */
-export function fieldsOf(typeName: string, object: JsonObject): FieldSet {
-  const set = objectSet(typeName, without(object, untracked));
-  const { metadata } = object;
-  if (!isObject(metadata)) return set;
-  const owned = objectSet(typeName, { metadata: without(metadata, untrackedMetadata) })['f:metadata'];
-  if (owned !== undefined && !isEmpty(owned)) set['f:metadata'] = owned;
-  return withAtomicOwners(set);
-}
-
-const ownersPath = ['f:metadata', 'f:ownerReferences'] as const;
-
 /**
- * Makes each of an object's ownerReferences a leaf, because it is owned as a whole. Entries of earlier
- * releases list its fields.
+ * `all` are the paths that an update adds: also those of objects, maps and lists. `applied` are those that an
+ * apply owns: the fields, entries and items in it, and empty maps, because nothing else could own them.
  */
-export function withAtomicOwners(set: FieldSet): FieldSet {
-  const owners = subtree(set, ownersPath);
-  if (!isObject(owners) || Object.values(owners).every(isEmpty)) return set;
-  const [metadata, references] = ownersPath;
-  const leaves = Object.fromEntries(Object.keys(owners).map((element) => [element, emptySet]));
-  return { ...set, [metadata]: { ...set[metadata], [references]: leaves } };
+type Members = 'all' | 'applied';
+
+/** Returns the paths that an object sets. */
+export function fieldsOf(typeName: string, object: JsonObject, members: Members = 'all'): FieldSet {
+  const set = objectSet(typeName, without(object, untracked), members, {});
+  const metadata = isObject(object.metadata) ? without(object.metadata, untrackedMetadata) : {};
+  const owned = objectSet(metadataType, metadata, members, {});
+  if (!isEmpty(owned)) set['f:metadata'] = owned;
+  return set;
 }
+
+export const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 export function subtree(set: FieldSet, path: readonly string[]): FieldSet | undefined {
   return path.reduce<FieldSet | undefined>((inner, element) => inner?.[element], set);
@@ -65,7 +59,7 @@ interface NamedField {
 const elementsByType = new WeakMap<ObjectType, ReadonlyMap<string, NamedField>>();
 
 /** The fields of a type with their path elements, because joining texts takes longer than a look-up. */
-function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
+export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const fields = objectType(typeName);
   const known = elementsByType.get(fields);
   if (known !== undefined) return known;
@@ -78,51 +72,58 @@ function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
 function objectSet(
   typeName: string,
   object: JsonObject,
-  set: Record<string, FieldSet> = {},
+  members: Members,
+  set: Record<string, FieldSet>,
 ): Record<string, FieldSet> {
   const fields = elementsOf(typeName);
   for (const name in object) {
+    const value = object[name];
+    if (value === undefined) continue;
     const known = fields.get(name);
-    if (known === undefined) set[`f:${name}`] = emptySet;
-    else {
-      const { element, field } = known;
-      const { type, listType } = field;
-      set[element] =
-        type.is === 'scalar' || listType === 'atomic' ? emptySet : valueSet(type, field, object[name]);
-    }
+    const inner = valueSet(known?.field.type ?? deducedType, known?.field, value, members);
+    if (inner !== undefined) set[known?.element ?? `f:${name}`] = inner;
   }
   return set;
 }
 
-function valueSet(type: FieldType, field: Field | undefined, value: unknown): FieldSet {
-  switch (type.is) {
-    case 'scalar':
-      return emptySet;
-    case 'object':
-      return isObject(value) ? objectSet(type.name, value) : emptySet;
-    case 'map': {
-      if (!isObject(value)) return emptySet;
-      const set: Record<string, FieldSet> = { [self]: emptySet };
-      for (const key of Object.keys(value)) set[`f:${key}`] = valueSet(type.of, undefined, value[key]);
-      return set;
-    }
-    case 'list':
-      return Array.isArray(value) ? listSet(type.of, field, value) : emptySet;
-    default:
-      return type satisfies never;
-  }
+/** Whether a value has one owner as a whole. `field` is undefined for items of lists and entries of maps. */
+export function isLeaf(type: FieldType, field: Field | undefined, value: unknown): boolean {
+  if (type.is === 'scalar' || field?.listType === 'atomic') return true;
+  if (type.is === 'list') return field?.listType === undefined || !Array.isArray(value);
+  return !isObject(value) || (field === undefined && isAtomicItem(type));
 }
 
-function listSet(of: FieldType, field: Field | undefined, list: readonly unknown[]): FieldSet {
-  const set: Record<string, FieldSet> = { [self]: emptySet };
-  if (field?.listType === 'set') {
-    for (const item of list) set[`v:${jsonText(item)}`] = emptySet;
-    return set;
-  }
-  if (field?.listType !== 'map' || of.is !== 'object') return emptySet;
-  for (const item of list)
-    if (isObject(item)) set[itemKey(field, item)] = objectSet(of.name, item, { [self]: emptySet });
-  return set;
+/** Returns undefined if neither the value nor a part of it is a member, as for an applied `env: []`. */
+export function valueSet(
+  type: FieldType,
+  field: Field | undefined,
+  value: unknown,
+  members: Members,
+): FieldSet | undefined {
+  if (isLeaf(type, field, value)) return emptySet;
+  const isMember = members === 'all' || field === undefined;
+  const set: Record<string, FieldSet> = isMember ? { [self]: emptySet } : {};
+  if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
+    const of = field.listType === 'set' ? untyped : type.of;
+    for (const item of value)
+      set[elementOf(field, item)] = valueSet(of, undefined, item, members) ?? emptySet;
+  } else if (type.is === 'map' && isObject(value)) {
+    for (const key in value) set[`f:${key}`] = valueSet(type.of, undefined, value[key], members) ?? emptySet;
+  } else if (type.is === 'object' && isObject(value)) objectSet(type.name, value, members, set);
+  if (hasChildren(set)) return set;
+  return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
+}
+
+const untyped: FieldType = { is: 'scalar', scalar: 'any' };
+
+function hasChildren(set: FieldSet): boolean {
+  for (const element in set) if (element !== self) return true;
+  return false;
+}
+
+/** Returns the path element of an item of a map list or set. */
+export function elementOf(field: Field, item: unknown): string {
+  return field.listType === 'map' && isObject(item) ? itemKey(field, item) : `v:${jsonText(item)}`;
 }
 
 /** The only default for a key of a map list in the built-in kinds. */
@@ -146,19 +147,6 @@ export function itemKey(field: Field, item: JsonObject): string {
     return value === undefined ? [] : [[key, value]];
   });
   return `k:${jsonText(Object.fromEntries(entries))}`;
-}
-
-/**
- * Returns the paths that an apply owns: the fields and items in it, but not the maps and lists
- * around them. (An update that creates a map also owns the map.) Empty maps and lists are kept,
- * because nothing else could own them.
- */
-export function withoutContainers(set: FieldSet, isItem = false): FieldSet {
-  const inner = Object.entries(set).filter(([key]) => key !== self);
-  const stripped = inner.map(
-    ([key, value]) => [key, withoutContainers(value, key.startsWith('k:'))] as const,
-  );
-  return Object.fromEntries(isItem && !isEmpty(set) ? [[self, emptySet], ...stripped] : stripped);
 }
 
 export function isEmpty(set: FieldSet): boolean {
@@ -205,7 +193,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
     else if (!isEmpty(set)) {
       // A leaf stands for the node itself, not for its content.
       const rest = difference(set, isEmpty(other) ? { [self]: emptySet } : other);
-      if (!isEmpty(rest)) result[key] = rest;
+      if (!isEmpty(rest)) result[key] = hasChildren(rest) ? rest : emptySet;
     } else if (!isMember(other)) result[key] = set;
   }
   return result;
@@ -253,118 +241,14 @@ export function pathText(path: readonly string[]): string {
     .join('');
 }
 
-/** Compares two objects. Returns the paths that were added or changed, and those that were removed. */
-export function compareObjects(
-  typeName: string,
-  before: JsonObject,
-  after: JsonObject,
-): { changed: FieldSet; removed: FieldSet } {
-  if (Object.keys(before).length === 0) {
-    const absent = new Set(Object.keys(after).filter((name) => after[name] === undefined));
-    return {
-      changed: fieldsOf(typeName, absent.size === 0 ? after : without(after, absent)),
-      removed: emptySet,
-    };
-  }
-  // Most writes change only a part of an object, so equal top-level fields are skipped.
-  const same = new Set(Object.keys(after).filter((name) => deepEqual(before[name], after[name])));
-  const old = fieldsOf(typeName, without(before, same));
-  const now = fieldsOf(typeName, without(after, same));
-  const kept = intersection(now, old);
-  const [was, is] = [valuesOf(typeName, before), valuesOf(typeName, after)];
-  const differing = paths(kept).filter((path) => !deepEqual(was(path), is(path)));
-  return { changed: union(difference(now, old), setOf(differing)), removed: difference(old, now) };
-}
-
-function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
+export function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
   const rest: JsonObject = {};
   for (const name in object) if (!names.has(name)) setField(rest, name, object[name]);
   return rest;
 }
 
-/** Each path is a member. The set grows in place, because a union copies both sets. */
-export function setOf(list: readonly (readonly string[])[]): FieldSet {
-  type Growing = { [element: string]: Growing };
-  const root: Growing = {};
-  /**
-   * Members without children yet. The first child makes them inner nodes, which are
-   * members only if they contain `.`.
-   */
-  const leaves = new Set<Growing>();
-  for (const path of list) {
-    let node = root;
-    for (const [at, element] of path.entries()) {
-      if (leaves.delete(node)) node[self] = {};
-      const isLast = at === path.length - 1;
-      const known = Object.hasOwn(node, element) ? node[element] : undefined;
-      const next = known ?? {};
-      if (known === undefined) {
-        node[element] = next;
-        if (isLast) leaves.add(next);
-      } else if (isLast && !leaves.has(next)) next[self] = {};
-      node = next;
-    }
-  }
-  return root;
-}
-
 /** The items of lists by their path elements. */
 export type KnownItems = Map<readonly unknown[], ReadonlyMap<string, unknown>>;
-
-/**
- * Returns a function that reads the value at a path. For an inner node, it returns only
- * whether the node exists, because its members have their own paths. The object must not
- * change as long as the function is used.
- */
-export function valuesOf(typeName: string, object: JsonObject): (path: readonly string[]) => unknown {
-  const known: KnownItems = new Map();
-  return (path) => valueAt(typeName, object, path, known);
-}
-
-function valueAt(typeName: string, object: JsonObject, path: readonly string[], known: KnownItems): unknown {
-  let value: unknown = object;
-  let type: FieldType = { is: 'object', name: typeName };
-  let field: Field | undefined;
-  for (const element of path) {
-    const step: Step = stepInto({ value, type, field }, element, known);
-    ({ value, type, field } = step);
-  }
-  if (path.length > ownersPath.length && ownersPath.every((element, at) => path[at] === element))
-    return value;
-  const isLeaf =
-    type.is === 'scalar' ||
-    field === undefined ||
-    field.listType === undefined ||
-    field.listType === 'atomic';
-  const isInner =
-    (type.is === 'map' || type.is === 'object' || field?.listType === 'map' || field?.listType === 'set') &&
-    // A field without a schema is merged if it contains a map, and replaced otherwise.
-    (typeof value === 'object' || value === undefined) &&
-    field?.listType !== 'atomic' &&
-    !(type.is === 'map' && Array.isArray(value));
-  return isInner && !(type.is === 'scalar') ? value !== undefined : isLeaf ? value : value !== undefined;
-}
-
-interface Step {
-  readonly value: unknown;
-  readonly type: FieldType;
-  readonly field: Field | undefined;
-}
-
-function stepInto({ value, type, field }: Step, element: string, known: KnownItems): Step {
-  const untyped: FieldType = { is: 'scalar', scalar: 'any' };
-  if (element.startsWith('f:')) {
-    const name = element.slice(2);
-    const inner = isObject(value) ? getField(value, name) : undefined;
-    if (type.is === 'map') return { value: inner, type: type.of, field: undefined };
-    const next = type.is === 'object' ? objectType(type.name).get(name) : undefined;
-    return { value: inner, type: next?.type ?? untyped, field: next };
-  }
-  const list = Array.isArray(value) ? value : [];
-  const of = type.is === 'list' ? type.of : untyped;
-  const item = itemAt(list, element, field, known);
-  return { value: item, type: element.startsWith('v:') ? untyped : of, field: undefined };
-}
 
 /**
  * Returns the item of a path element. The elements of all items are computed at the first call

@@ -2,7 +2,8 @@ import type { KindInfo, KubeObject } from '../contract.js';
 import { fromStored, toStored } from '../convert.js';
 import { deepClone } from '../json/json.js';
 import { findKind, groupVersionOf } from '../kinds.js';
-import { compareObjects, difference, emptySet, type FieldSet, fieldsOf, union } from './field-set.js';
+import { compareObjects } from './compare.js';
+import { difference, emptySet, type FieldSet, fieldsOf, union } from './field-set.js';
 import { removePaths } from './remove-paths.js';
 
 /** Converts objects of a custom kind with a conversion webhook. */

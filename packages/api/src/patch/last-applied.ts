@@ -1,7 +1,8 @@
 import type { KubeObject } from '../contract.js';
 import { jsonText, parseExact } from '../json/exact-json.js';
-import { deepEqual, isObject } from '../json/json.js';
-import { type FieldSet, fieldsOf, paths, setOf, valuesOf } from './field-set.js';
+import { isObject } from '../json/json.js';
+import { compareObjects } from './compare.js';
+import { difference, type FieldSet, fieldsOf, union } from './field-set.js';
 
 /**
  * Supports kubectl's users in the transition from client-side to server-side apply (KEP-555, "Upgrading from
@@ -22,8 +23,8 @@ function lastApplied(object: KubeObject): string | undefined {
 export function lastAppliedFields(schema: string, live: KubeObject): FieldSet {
   const applied = parsed(lastApplied(live));
   if (applied === undefined) return {};
-  const [was, is] = [valuesOf(schema, applied), valuesOf(schema, live)];
-  return setOf(paths(fieldsOf(schema, applied)).filter((path) => deepEqual(was(path), is(path))));
+  const { changed, removed } = compareObjects(schema, applied, live);
+  return difference(fieldsOf(schema, applied, 'applied'), union(changed, removed));
 }
 
 /** Ignores annotations that are not a JSON object, because kubectl did not write them. */

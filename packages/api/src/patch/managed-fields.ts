@@ -1,28 +1,24 @@
 import type { KindInfo, KubeObject, ManagedFieldsEntry, StatusCause } from '../contract.js';
-import { jsonText } from '../json/exact-json.js';
 import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { groupVersionOf } from '../kinds.js';
-import { type Field, type FieldType, objectType } from '../schema.js';
+import { normalize } from '../normalize/normalize.js';
+import { withNulls } from '../normalize/nulls.js';
+import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { apiError, statusErrors } from '../status-errors.js';
 import { timestamp } from '../values/names.js';
-import { ownerReferenceType } from './atomic.js';
+import { isAtomicItem } from './atomic.js';
+import { compareObjects } from './compare.js';
 import {
-  compareObjects,
   difference,
+  elementOf,
   emptySet,
   type FieldSet,
   fieldsOf,
   intersection,
   isEmpty,
-  itemKey,
   paths,
   pathText,
-  setOf,
-  subtree,
   union,
-  valuesOf,
-  withAtomicOwners,
-  withoutContainers,
 } from './field-set.js';
 import {
   abandonedFields,
@@ -70,15 +66,16 @@ function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
       apiVersion: entry.apiVersion ?? '',
       subresource: entry.subresource ?? '',
       time: entry.time ?? '',
-      set: isFieldSet(entry.fieldsV1) ? withAtomicOwners(entry.fieldsV1) : emptySet,
+      set: isFieldSet(entry.fieldsV1) ? entry.fieldsV1 : emptySet,
     }),
   );
   return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
 }
 
-/** Entries are sorted by operation (Apply first), time and name. */
+/** Entries are sorted by operation (Apply first), time, name, version and subresource. */
 function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
-  const rank = (entry: Entry) => `${entry.operation} ${entry.time} ${entry.manager}`;
+  const rank = (entry: Entry) =>
+    `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
   const kept = foldOld(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
     rank(a) < rank(b) ? -1 : 1,
   );
@@ -87,7 +84,7 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
       manager,
       operation,
       apiVersion,
-      time,
+      ...(time === '' ? {} : { time }),
       fieldsType: 'FieldsV1',
       fieldsV1: set,
       ...(subresource === '' ? {} : { subresource }),
@@ -130,9 +127,15 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const { kind } = context;
   const given = after.metadata.managedFields;
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
-  const cleared = before !== undefined && given?.every((entry) => entry.manager === undefined) === true;
-  const entries = before === undefined || cleared ? [] : readEntries(kind, base(context, before, after));
-  const { changed, removed } = compareObjects(kind.schema, before ?? {}, after);
+  const cleared = context.subresource === '' && given?.every((entry) => entry.manager === undefined) === true;
+  const start = before ?? emptyObject(kind);
+  const entries = cleared ? [] : readEntries(kind, base(context, start, after));
+  // An existing object without entries is not tracked until its first apply.
+  if (before !== undefined && entries.length === 0) {
+    delete after.metadata.managedFields;
+    return;
+  }
+  const { changed, removed } = compareObjects(kind.schema, withNulls(kind, start), withNulls(kind, after));
   if (isEmpty(changed) && isEmpty(removed)) {
     writeEntries(after, entries);
     return;
@@ -150,8 +153,20 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     });
   const mine = entries.find((entry) => isSame(entry, context, 'Update'));
   const set = union(difference(mine?.set ?? emptySet, removed), changed);
-  const time = mine !== undefined && deepEqual(mine.set, set) ? mine.time : timestamp(context.nowMs);
+  const time = mine !== undefined && isEmpty(changed) ? mine.time : timestamp(context.nowMs);
   writeEntries(after, [...others, { time, set, ...identity(context, 'Update') }]);
+}
+
+const emptyObjects = new WeakMap<KindInfo, KubeObject>();
+
+/** A creation is an update of this object, so the creator does not own the structs that are always there. */
+function emptyObject(kind: KindInfo): KubeObject {
+  const known = emptyObjects.get(kind);
+  if (known !== undefined) return known;
+  const empty = { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: '' } };
+  if (kind.custom === undefined) normalize(kind.schema, empty);
+  emptyObjects.set(kind, withNulls(kind, empty));
+  return empty;
 }
 
 /**
@@ -186,7 +201,7 @@ export function applyIntent(
   const repeated = repeatedItem(kind.schema, intent);
   if (repeated !== undefined)
     throw statusErrors.badRequest(`failed to create typed patch object: ${repeated}`);
-  const wanted = withoutContainers(fieldsOf(kind.schema, intent));
+  const wanted = fieldsOf(kind.schema, intent, 'applied');
   const start: KubeObject =
     live === undefined
       ? { apiVersion: intent.apiVersion, kind: intent.kind, metadata: { name: intent.metadata.name } }
@@ -195,20 +210,18 @@ export function applyIntent(
   const mine = entries.find((entry) => isSame(entry, context, 'Apply'));
   const others = entries.filter((entry) => entry !== mine);
   const merged = mergeTyped({ is: 'object', name: kind.schema }, undefined, deepClone(start), intent);
+  const result = toObject(merged, intent);
+  const changed = others.length === 0 ? emptySet : compareObjects(kind.schema, start, result).changed;
   const conflicts = others.map((entry) => {
     const other = otherVersion(kind, entry.apiVersion);
-    const set =
-      other === undefined
-        ? conflicting(kind, start, intent, intersection(wanted, entry.set))
-        : intersection(entry.set, changesIn(other, context, start, toObject(merged, intent)).changed);
-    return { entry, set };
+    const theirs = other === undefined ? changed : changesIn(other, context, start, result).changed;
+    return { entry, set: intersection(entry.set, theirs) };
   });
   if (!context.force) {
     const own = context.manager === kubectlManager ? lastAppliedFields(kind.schema, start) : emptySet;
     const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, own) });
     throwConflicts(conflicts.map((conflict) => reported(withoutOmitted(kind, start, intent, conflict))));
   }
-  const result = toObject(merged, intent);
   const isOther = ({ apiVersion }: Entry) => otherVersion(kind, apiVersion) !== undefined;
   const owned = others.filter((entry) => !isOther(entry)).reduce((all, { set }) => union(all, set), emptySet);
   const abandoned =
@@ -217,11 +230,13 @@ export function applyIntent(
       : difference(difference(mine?.set ?? emptySet, wanted), owned);
   removePaths(kind.schema, result, abandoned, { owned, wanted });
   if (context.manager === kubectlManager) keepLastApplied(result, intent);
-  const left = conflicts.map(({ entry, set }) => ({ ...entry, set: difference(entry.set, set) }));
+  const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
+  const left = conflicts.map(({ entry, set }) => ({
+    ...entry,
+    set: difference(entry.set, union(set, removed)),
+  }));
   const time =
-    mine !== undefined && deepEqual(mine.set, wanted) && sameContent(start, result)
-      ? mine.time
-      : timestamp(context.nowMs);
+    live !== undefined && sameContent(start, result) ? (mine?.time ?? '') : timestamp(context.nowMs);
   writeEntries(result, [...left, { time, set: wanted, ...identity(context, 'Apply') }]);
   return result;
 }
@@ -252,7 +267,7 @@ function toObject(merged: unknown, intent: KubeObject): KubeObject {
 function withFirstOwner(context: WriteContext, live: KubeObject): Entry[] {
   const entries = readEntries(context.kind, live);
   if (entries.length > 0) return entries;
-  const set = fieldsOf(context.kind.schema, live);
+  const set = compareObjects(context.kind.schema, emptyObject(context.kind), live).changed;
   return [
     {
       ...identity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
@@ -260,11 +275,6 @@ function withFirstOwner(context: WriteContext, live: KubeObject): Entry[] {
       set,
     },
   ];
-}
-
-function conflicting(kind: KindInfo, live: KubeObject, intent: KubeObject, shared: FieldSet): FieldSet {
-  const [is, wanted] = [valuesOf(kind.schema, live), valuesOf(kind.schema, intent)];
-  return setOf(paths(shared).filter((path) => !deepEqual(is(path), wanted(path))));
 }
 
 interface Conflict {
@@ -281,8 +291,7 @@ function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, co
   if (isEmpty(set) || kind.custom !== undefined || otherVersion(kind, entry.apiVersion) !== undefined)
     return conflict;
   if (entry.operation === 'Update') return { entry, set: intersection(set, fieldsOf(kind.schema, live)) };
-  const sent = fieldsOf(kind.schema, intent);
-  return { entry, set: setOf(paths(set).filter((path) => isEmpty(subtree(sent, path) ?? emptySet))) };
+  return { entry, set: intersection(set, fieldsOf(kind.schema, intent, 'applied')) };
 }
 
 function throwConflicts(conflicts: readonly Conflict[]): void {
@@ -353,7 +362,7 @@ function repeatedIn(
   if (!Array.isArray(value) || type.is !== 'list' || field?.listType === undefined) return undefined;
   const seen = new Set<string>();
   for (const item of value) {
-    const element = field.listType === 'map' && isObject(item) ? itemKey(field, item) : `v:${jsonText(item)}`;
+    const element = elementOf(field, item);
     if (seen.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
     seen.add(element);
     const found = repeatedIn(type.of, undefined, item, [...path, element]);
@@ -375,8 +384,7 @@ export function mergeIntent(typeName: string, live: JsonObject, intent: JsonObje
  * and other values are replaced.
  */
 function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
-  if (field?.listType === 'atomic' || (type.is === 'object' && type.name === ownerReferenceType))
-    return intent;
+  if (field?.listType === 'atomic' || (field === undefined && isAtomicItem(type))) return intent;
   switch (type.is) {
     case 'scalar':
       return intent;
@@ -387,8 +395,7 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
       const result: JsonObject = { ...live };
       for (const [key, value] of Object.entries(intent)) {
         const inner = fields?.get(key);
-        const innerType: FieldType =
-          type.is === 'map' ? type.of : (inner?.type ?? { is: 'scalar', scalar: 'any' });
+        const innerType: FieldType = type.is === 'map' ? type.of : (inner?.type ?? deducedType);
         result[key] = mergeTyped(innerType, inner, result[key], value);
       }
       return result;
@@ -403,8 +410,7 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
 function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
   if (!Array.isArray(live) || !Array.isArray(intent)) return intent;
   if (field?.listType !== 'map' && field?.listType !== 'set') return intent;
-  const keyOf = (item: unknown) =>
-    field.listType === 'map' ? (isObject(item) ? itemKey(field, item) : '') : `v:${jsonText(item)}`;
+  const keyOf = (item: unknown) => elementOf(field, item);
   const keys = live.map(keyOf);
   // Of repeated items, the first counts.
   const known = new Map(live.map((item, at) => [keys[at], item] as const).reverse());

@@ -1,6 +1,7 @@
 import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
+import { isAtomicItem } from './atomic.js';
 import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
 
 /**
@@ -71,6 +72,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       if (index < 0) return;
       steps.push({ inside, remove: () => void inside.splice(index, 1) });
       type = type.is === 'list' ? type.of : type;
+      if (isAtomicItem(type) && depth < path.length - 1) return;
       value = inside[index];
       field = undefined;
     }

@@ -1,4 +1,11 @@
-import { defineType, type Field, type FieldType, forgetTypes, type ObjectType } from '../schema.js';
+import {
+  deducedType,
+  defineType,
+  type Field,
+  type FieldType,
+  forgetTypes,
+  type ObjectType,
+} from '../schema.js';
 import {
   additionalOf,
   isEmbedded,
@@ -11,18 +18,6 @@ import {
 
 const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };
-
-/**
- * The type of values without a schema: objects are merged by field, and lists are atomic (like
- * structured-merge-diff's deduced type).
- */
-const deduced: FieldType = deducedType();
-
-function deducedType(): FieldType {
-  const type: { is: 'map'; of: FieldType } = { is: 'map', of: untyped };
-  type.of = type;
-  return type;
-}
 
 /**
  * Adds the types of a schema to the table of types, with names that begin with `name`. Managed
@@ -39,8 +34,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     if (items !== undefined) return { is: 'list', of: typeOf(items, `${typeName}[]`) };
     if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`) };
     if (inner.properties === undefined && (preservesUnknown(inner) || inner.additionalProperties === true))
-      return deduced;
-    if (inner.type !== 'object') return inner.type === undefined ? deduced : untyped;
+      return deducedType;
+    if (inner.type !== 'object') return inner.type === undefined ? deducedType : untyped;
     defineObject(inner, typeName, isEmbedded(inner));
     return { is: 'object', name: typeName };
   };

@@ -3,6 +3,7 @@ import { partialMetadata } from '../printers/partial.js';
 import { tableFor } from '../printers/table.js';
 import { encodeMessage, encodeProtobuf, enveloped, watchFrame } from '../protobuf/encode.js';
 import type { StoredObject } from '../storage/stored-object.js';
+import { servedForm } from '../storage/stored-object.js';
 import { type AcceptedForm, protobufType } from './negotiate.js';
 
 const encoder = new TextEncoder();
@@ -72,12 +73,12 @@ export class EventEncoder {
       // Tables have no annotations, so a row without cells carries them.
       const object = {
         ...this.#bare(),
-        metadata: { resourceVersion, creationTimestamp: null, ...annotated },
+        metadata: { resourceVersion, ...annotated },
       };
       const rows = annotations === undefined ? [] : [{ cells: [], object }];
       return this.#line('BOOKMARK', { ...head, metadata: { resourceVersion }, rows });
     }
-    const metadata = { resourceVersion, creationTimestamp: null, ...annotated };
+    const metadata = { resourceVersion, ...annotated };
     const head =
       form === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }
@@ -110,7 +111,7 @@ export class EventEncoder {
 
   #shaped(object: StoredObject['object']): object {
     const { form, version } = this.#form;
-    if (form === 'object') return object;
+    if (form === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
     if (form === 'partial') return partialMetadata(object, version);
     const table = tableFor(this.#kind, [object], {
       nowMs: this.#nowMs(),

@@ -1,4 +1,4 @@
-import { groupVersionOf, jsonText, yamlText } from '@kubelab/api';
+import { groupVersionOf, jsonText, type KindInfo, withNulls, yamlText } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
 import { tableHead, tableRow } from '../printers/table.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
@@ -10,6 +10,8 @@ import { protobufList } from './protobuf-list.js';
 
 const encoder = new TextEncoder();
 const comma = encoder.encode(',');
+const firstOpening = encoder.encode('{');
+const opening = encoder.encode(',{');
 
 interface ListHead {
   readonly apiVersion: string;
@@ -78,14 +80,33 @@ function writerFor(parts: ListParts, empty: boolean): Writer {
     return jsonWriter(call, head, 'items', empty, ({ object }) => partialMetadata(object, form.version));
   }
   const head = { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
-  if (form.type === 'application/yaml') return yamlWriter(head, empty);
-  if (wantsPretty(call)) return jsonWriter(call, head, 'items', empty, (stored) => stored.object);
+  if (form.type === 'application/yaml') return yamlWriter(kind, head, empty);
+  if (wantsPretty(call)) return jsonWriter(call, head, 'items', empty, (stored) => itemOf(kind, stored));
   const start = JSON.stringify(head).slice(0, -1);
   return {
     head: `${start},"items":[`,
-    item: (stored, first) => (first ? [stored.json] : [comma, stored.json]),
+    item:
+      kind.custom === undefined
+        ? builtInItem
+        : (stored, first) => (first ? [stored.json] : [comma, stored.json]),
     tail: ']}\n',
   };
+}
+
+/** Items of built-in kinds have no kind and apiVersion. */
+function itemOf(kind: KindInfo, { object }: StoredObject): object {
+  const { kind: _kind, apiVersion: _version, ...item } = withNulls(kind, object);
+  return kind.custom === undefined ? item : object;
+}
+
+/** Like itemOf(), for the cached JSON, which begins with these two fields. */
+function builtInItem({ json }: StoredObject, first: boolean): Uint8Array[] {
+  const commaByte = 0x2c;
+  const start = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
+  return [
+    first ? firstOpening : opening,
+    new Uint8Array(json.buffer, json.byteOffset + start, json.length - start),
+  ];
 }
 
 function jsonWriter(
@@ -111,10 +132,10 @@ function jsonWriter(
 }
 
 /** Kubernetes sorts the keys of YAML, so `items` is the second one. */
-function yamlWriter({ apiVersion, ...rest }: ListHead, empty: boolean): Writer {
+function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, empty: boolean): Writer {
   return {
     head: `${yamlText({ apiVersion })}items:${empty ? ' []' : ''}\n`,
-    item: (stored) => [encoder.encode(yamlText([stored.object]))],
+    item: (stored) => [encoder.encode(yamlText([itemOf(kind, stored)]))],
     tail: yamlText(rest),
   };
 }

@@ -4,6 +4,7 @@ import {
   isObject,
   jsonText,
   type KindInfo,
+  type KubeObject,
   parseJsonStrictly,
   parseYaml,
   statusErrors,
@@ -17,6 +18,7 @@ import { encodeProtobuf } from '../protobuf/encode.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import { knownLine } from '../storage/stored-json.js';
+import { servedForm } from '../storage/stored-object.js';
 
 const encoder = new TextEncoder();
 const jsonType = 'application/json';
@@ -159,10 +161,21 @@ export function reply(
   if (form.type === protobufType)
     return { code, headers: { 'content-type': form.type, ...headers }, body: encodeProtobuf(value) };
   const pretty = wantsPretty(call);
-  const known = form.type === yamlType || pretty ? undefined : knownLine(value);
-  if (known !== undefined) return { code, headers: { 'content-type': form.type, ...headers }, body: known };
   const text = form.type === yamlType ? yamlText(value) : `${jsonText(value, pretty ? 2 : undefined)}\n`;
   return { code, headers: { 'content-type': form.type, ...headers }, body: encoder.encode(text) };
+}
+
+/** Like reply(), for an object of a stored kind. Its JSON is usually known already. */
+export function kindReply(
+  call: ApiCall,
+  code: number,
+  { kind, object }: { readonly kind: KindInfo; readonly object: KubeObject },
+  form: AcceptedForm,
+): ApiReply {
+  if (form.type === protobufType) return reply(call, code, object, form);
+  const known = form.type === yamlType || wantsPretty(call) ? undefined : knownLine(object);
+  if (known === undefined) return reply(call, code, servedForm(kind, object), form);
+  return { code, headers: { 'content-type': form.type }, body: known };
 }
 
 /** Whether to indent JSON: if `?pretty` is set, or for user agents that people use directly. */

@@ -40,6 +40,7 @@ import {
   assertBodyType,
   contentType,
   includeObjectOf,
+  kindReply,
   optionalBody,
   type ParsedBody,
   parseBody,
@@ -401,7 +402,7 @@ function checkNamespace(kind: KindInfo, namespace: string, sent: KubeObject): vo
 function objectReply(request: ObjectCall, code: number, object: KubeObject): ApiReply {
   const { call, form, kind, world } = request;
   if (form.form === 'partial') return reply(call, code, partialMetadata(object, form.version), form);
-  if (form.form !== 'table') return reply(call, code, object, form);
+  if (form.form !== 'table') return kindReply(call, code, { kind, object }, form);
   const includeObject = includeObjectOf(call);
   const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' };
   return reply(

@@ -93,7 +93,6 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
     const scheduled = {
       type: 'PodScheduled',
       status: 'True',
-      lastProbeTime: null,
       lastTransitionTime: timestamp(world.clock.nowMs()),
     };
     Reflect.set(found, 'status', { ...pod.status, conditions: [...others, scheduled] });

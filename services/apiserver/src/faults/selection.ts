@@ -1,3 +1,4 @@
+import { programName } from '@kubelab/api';
 import { type ApiFault, apiFaultExemptions, possibleVerbs } from '@kubelab/chaos';
 import type { ApiCall } from '../request/contract.js';
 import type { ObservedRequest } from './contract.js';
@@ -20,7 +21,7 @@ function selectsClient(fault: ApiFault, { user, headers }: ApiCall): boolean {
     (fault.user === undefined || fault.user === user.name) &&
     (fault.group === undefined || user.groups.includes(fault.group)) &&
     (account === undefined || user.name === `system:serviceaccount:${account}`) &&
-    (headers['user-agent'] ?? '').startsWith(fault.userAgent ?? '')
+    isAgent(headers['user-agent'] ?? '', fault.userAgent ?? '')
   );
 }
 
@@ -49,4 +50,9 @@ export function selectsObject({ namespace, name }: ApiFault, object: Named): boo
   return [object.name ?? '', object.generateName ?? ''].some((given) =>
     name.endsWith('*') ? given.startsWith(name.slice(0, -1)) : given === name,
   );
+}
+
+/** Our components are also selected by their own names: `scheduler` for `kube-scheduler/kubelab`. */
+function isAgent(agent: string, beginning: string): boolean {
+  return agent.startsWith(beginning) || agent === `${programName(beginning.split('/')[0] ?? '')}/kubelab`;
 }

@@ -1,4 +1,4 @@
-import { findKind, type KindInfo, type KubeObject, toStored } from '@kubelab/api';
+import { findKind, type KindInfo, type KubeObject, toStored, withNulls } from '@kubelab/api';
 import { type Cell, type Column, nameColumn } from './column.js';
 import { columnsByKind } from './columns.js';
 import { columnsOfCustom } from './custom-columns.js';
@@ -50,7 +50,8 @@ function headOf(columns: readonly Column[], options: Pick<TableOptions, 'metadat
 }
 
 export function tableRow(kind: KindInfo, object: KubeObject, options: Omit<TableOptions, 'metadata'>) {
-  return rowOf(columnsOf(kind), object, toStored(kind, object), options);
+  const served = options.includeObject === 'Object' ? withNulls(kind, object) : object;
+  return rowOf(columnsOf(kind), served, toStored(kind, object), options);
 }
 
 /** `printed` is the version of the object that the columns expect. */

@@ -1,23 +1,5 @@
-import {
-  deepEqual,
-  deploymentKind,
-  isObject,
-  type KindInfo,
-  type KubeObject,
-  omitEmpty,
-  withoutZeros,
-} from '@kubelab/api';
+import { deepEqual, deploymentKind, isObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import { traceAnnotation } from './trace-annotation.js';
-
-/**
- * Earlier releases stored zero values and empty lists that this one omits. Omitting them does not count as a
- * change. `stored` loses its empty lists.
- */
-export function comparable(kind: KindInfo, stored: KubeObject): KubeObject {
-  if (kind.custom !== undefined) return stored;
-  omitEmpty(kind.schema, stored);
-  return withoutZeros(kind.schema, stored);
-}
 
 /** Takes equal parts from `old`, so that the following comparisons need not look into them again. */
 export function shareEqual(next: KubeObject, old: KubeObject): void {

@@ -7,6 +7,7 @@ import {
   type KubeObject,
   mergePatch,
   strategicMergePatch,
+  withNulls,
 } from '@kubelab/api';
 
 export type Patch =
@@ -26,7 +27,7 @@ type PlainPatch = Exclude<Patch, { type: 'apply' }>;
 export function patched(kind: KindInfo, old: KubeObject, patch: PlainPatch): unknown {
   switch (patch.type) {
     case 'json':
-      return jsonPatch(old, patch.patch);
+      return jsonPatch(withNulls(kind, old), patch.patch);
     case 'merge':
       return mergePatch(old, patch.patch);
     case 'strategic':

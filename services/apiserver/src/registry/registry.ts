@@ -10,7 +10,7 @@ import {
   type JsonObject,
   type KindInfo,
   type KubeObject,
-  omitEmpty,
+  normalizeObject,
   roundResources,
   type SubresourceInfo,
   statusErrors,
@@ -24,7 +24,7 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
-import { comparable, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
+import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors, isGone, markDeleted } from './deletion.js';
 import { assignIdentity, clearIdentity, keepIdentity } from './identity.js';
 import { withVersions, withVersionsIfPossible } from './owned-versions.js';
@@ -138,15 +138,14 @@ export class Registry {
     clearIdentity(kind, namespace, object);
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
     applyDefaults(kind, object);
-    // Empty lists are not stored, so the client does not own them.
-    if (kind.custom === undefined) omitEmpty(kind.schema, object);
+    normalizeObject(kind, object);
     if (tracked !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     await this.#admission.admit(attributes);
     assignIdentity(scope.world, kind, object);
     roundResources(kind, object);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
-    if (kind.custom === undefined) omitEmpty(kind.schema, object);
+    normalizeObject(kind, object);
     throwInvalid(kind, object, this.#findings(kind, object, undefined));
     for (const text of warningsFor(kind, object)) scope.warn(text);
     await this.#admission.validate(attributes);
@@ -275,9 +274,8 @@ export class Registry {
     const { kind } = ref;
     let cached = scope.dryRun ? undefined : this.storage.cached(kind, ref.namespace, ref.name);
     for (let attempt = 1; ; attempt += 1) {
-      const stored = cached ?? (await this.get(ref));
-      const isOutdated = async () => cached !== undefined && !isSameRevision(stored, await this.get(ref));
-      const old = comparable(kind, stored);
+      const old = cached ?? (await this.get(ref));
+      const isOutdated = async () => cached !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
         attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, attempt, ...options });
@@ -288,7 +286,7 @@ export class Registry {
       }
       const next = attributes.object;
       const isSame = isUnchanged(next, old);
-      if (isSame && !(await isOutdated())) return stored;
+      if (isSame && !(await isOutdated())) return old;
       cached = undefined;
       if (isSame) continue;
       const companions =
@@ -324,12 +322,18 @@ export class Registry {
     keepIdentity(kind, next, old);
     if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
     const { subresource } = aspect;
+    normalizeObject(kind, next);
+    // The client does not own the changes of admission and strategies, nor those of a binding.
+    if (options.tracked !== true && subresource !== 'binding') {
+      const nowMs = scope.world.clock.nowMs();
+      const context = { kind, manager: scope.fieldManager, subresource, nowMs };
+      await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
+    }
     const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
     await this.#admission.admit(attributes);
     if (subresource !== 'status') roundResources(kind, next, old);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource);
-    // Stored objects have no empty lists, so with one, an immutable field would seem to change.
-    if (kind.custom === undefined) omitEmpty(kind.schema, next);
+    normalizeObject(kind, next);
     const isFree = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
     const findings = isFree && subresource === 'status' ? [] : this.#findings(kind, next, old, isFree);
@@ -340,11 +344,6 @@ export class Registry {
     shareEqual(next, old);
     if (isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
-    if (options.tracked !== true) {
-      const nowMs = scope.world.clock.nowMs();
-      const context = { kind, manager: scope.fieldManager, subresource, nowMs };
-      await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
-    }
     return attributes;
   }
 

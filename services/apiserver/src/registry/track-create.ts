@@ -6,9 +6,12 @@ import type { RequestScope } from '../request/scope.js';
  * not those that admission and the server add (like in Kubernetes).
  */
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
-  if ((object.metadata.managedFields ?? []).length > 0) return;
   const nowMs = scope.world.clock.nowMs();
   // This copy shares the object's metadata.
   const { status: _status, ...sent } = object;
-  trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sent);
+  trackUpdate(
+    { kind, manager: scope.fieldManager, subresource: '', nowMs },
+    undefined,
+    kind.hasStatus ? sent : object,
+  );
 }

@@ -66,7 +66,7 @@ export class ChangeJournal {
 
 function lineOf(change: Change, value: Buffer | string): () => string {
   return () =>
-    `${JSON.stringify(change).slice(0, -1)},"object":${withoutCredentials(change, value.toString())}}`;
+    `${JSON.stringify(change).slice(0, -1)},"object":${withoutCredentials(change, value.toString().trimEnd())}}`;
 }
 
 function changeOf(write: Write, instance: string): Change {

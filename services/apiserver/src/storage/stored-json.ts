@@ -5,9 +5,14 @@ import type { KeyValue } from '@kubelab/store';
  * The beginning of objects that this server stored. Those of other programs may have another
  * form, with spaces for example.
  */
-const beginning = /^\{(?:"(?:kind|apiVersion)":"[^"\\]*",)*"metadata":\{(?=")/;
+const beginning = /^\{"kind":"\w+","apiVersion":"[\w./]+","metadata":\{(?=")/;
 const beginningBytesMax = 300;
 const lineEnd = 0x0a;
+
+/** Values end with a line feed, except those of earlier releases (earlier-values.ts). */
+export function isCurrentValue(value: Uint8Array): boolean {
+  return value[value.byteLength - 1] === lineEnd;
+}
 
 /**
  * Whether a stored value has the fields that clients see. Versions and custom resources are converted first.
@@ -23,14 +28,12 @@ export function isStoredAsServed({ custom, storedAs }: KindInfo): boolean {
  */
 export function jsonOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
   // Not from the pool: watches and lists keep the result for long.
-  return withRevision(value, revision, (size) => Buffer.allocUnsafeSlow(size));
+  return withRevision(value, revision, (size) => Buffer.allocUnsafeSlow(size))?.subarray(0, -1);
 }
 
 /** Like jsonOfValue, with a line feed at the end: the body of a response. */
 function lineOfValue(value: Uint8Array, revision: number): Uint8Array | undefined {
-  const line = withRevision(value, revision, (size) => Buffer.allocUnsafe(size + 1));
-  if (line !== undefined) line[line.byteLength - 1] = lineEnd;
-  return line;
+  return withRevision(value, revision, (size) => Buffer.allocUnsafe(size));
 }
 
 function withRevision(
@@ -40,7 +43,8 @@ function withRevision(
 ): Buffer | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const start = beginning.exec(bytes.toString('latin1', 0, beginningBytesMax))?.[0].length;
-  if (start === undefined || bytes.includes(lineEnd) || bytes.includes('"resourceVersion"')) return undefined;
+  const isOneLine = bytes.indexOf(lineEnd) === bytes.byteLength - 1;
+  if (start === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
   return inserted(bytes, start, revision, allocate);
 }
 
@@ -60,7 +64,7 @@ export class WrittenValue {
   readonly #start: number | undefined;
   #line: { readonly revision: number; readonly bytes: Buffer } | undefined;
 
-  /** `text` is the JSON of an object, in one line and without its resourceVersion. */
+  /** `text` is the JSON of an object, as storedText() returns it. */
   constructor(text: string) {
     this.bytes = Buffer.from(text);
     this.#start = beginning.exec(text)?.[0].length;
@@ -70,8 +74,7 @@ export class WrittenValue {
   line(revision: number): Uint8Array | undefined {
     if (this.#start === undefined) return undefined;
     if (this.#line?.revision !== revision) {
-      const bytes = inserted(this.bytes, this.#start, revision, (size) => Buffer.allocUnsafeSlow(size + 1));
-      bytes[bytes.byteLength - 1] = lineEnd;
+      const bytes = inserted(this.bytes, this.#start, revision, (size) => Buffer.allocUnsafeSlow(size));
       this.#line = { revision, bytes };
     }
     return this.#line.bytes;

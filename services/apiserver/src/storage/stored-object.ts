@@ -1,17 +1,23 @@
 import {
   deepClone,
+  findKind,
   fromStored,
   isKubeObject,
+  type JsonObject,
   jsonText,
   type KindInfo,
   type KubeObject,
+  normalizeObject,
   parseExact,
   toStored,
+  withNulls,
+  withoutNulls,
 } from '@kubelab/api';
 import type { ConvertedValue } from './converted.js';
+import { upgradeObject } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
 import type { Pace } from './pace.js';
-import { jsonOfValue } from './stored-json.js';
+import { isCurrentValue, jsonOfValue } from './stored-json.js';
 
 /**
  * A value in the store is not an object: it is not JSON, or has another structure. Other
@@ -62,12 +68,14 @@ export class StoredObject {
   /** Returns an object that the caller may change. */
   copy(): KubeObject {
     if (this.#object !== undefined) return deepClone(this.#object);
-    return parsedObject(this.#kind, this.key, this.json);
+    return withoutNulls(this.#kind, parsedObject(this.#kind, this.key, this.json));
   }
 
   /** The JSON is encoded once and shared by the lists and watches of all clients. */
   get json(): Uint8Array {
-    this.#json ??= (this.#value && jsonOfValue(this.#value, this.revision)) ?? bytesOf(jsonText(this.object));
+    this.#json ??=
+      (this.#value && jsonOfValue(this.#value, this.revision)) ??
+      bytesOf(jsonText(servedForm(this.#kind, this.object)));
     return this.#json;
   }
 
@@ -112,7 +120,21 @@ export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
     return { ...converted, metadata: { ...converted.metadata, resourceVersion: String(modRevision) } };
   const value = parsedObject(kind, kv.key, kv.value);
   value.metadata.resourceVersion = String(kv.modRevision);
-  return fromStored(kind, value);
+  const object = fromStored(kind, withoutNulls(storedKind(kind), value));
+  if (!isCurrentValue(kv.value)) upgradeObject(kind, object);
+  else if (kind.storedAs !== undefined) normalizeObject(kind, object);
+  return object;
+}
+
+function storedKind(kind: KindInfo): KindInfo {
+  return (kind.storedAs && findKind({ kind: kind.kind, ...kind.storedAs })) ?? kind;
+}
+
+/** Returns the value to encode: with Go's nulls, and for built-in kinds with the kind and version first. */
+export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
+  if (kind.custom !== undefined) return object;
+  const { apiVersion, metadata } = object;
+  return Object.assign({ kind: object.kind, apiVersion, metadata }, withNulls(kind, object));
 }
 
 function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
@@ -164,8 +186,12 @@ export function encodeStored(kind: KindInfo, object: KubeObject): Uint8Array {
   return bytesOf(storedText(kind, object));
 }
 
+/** Returns the value for the store: JSON without the resourceVersion, and a line feed. */
 export function storedText(kind: KindInfo, object: KubeObject): string {
   const stored = toStored(kind, object);
-  if (stored.metadata.resourceVersion === undefined) return jsonText(stored);
-  return jsonText({ ...stored, metadata: { ...stored.metadata, resourceVersion: undefined } });
+  if (kind.storedAs !== undefined) normalizeObject(storedKind(kind), stored);
+  const value: JsonObject = servedForm(storedKind(kind), stored);
+  const { metadata } = stored;
+  if (metadata.resourceVersion !== undefined) value.metadata = { ...metadata, resourceVersion: undefined };
+  return `${jsonText(value)}\n`;
 }

@@ -1,4 +1,4 @@
-import { kinds, viewKinds } from '@kubelab/api';
+import { kinds, programName, viewKinds } from '@kubelab/api';
 import {
   type Message,
   noBytes,
@@ -138,8 +138,11 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
   const query: Record<string, string[]> = {};
   for (const [name, value] of Object.entries(isRecord(head.query) ? head.query : {}))
     query[name] = [String(value)];
+  const user = userOf(context.peer);
+  // A kubelet has the name of its node.
+  const component = user.name.startsWith('system:node:') ? 'kubelet' : context.from.replace(/-\d+$/, '');
   const headers: Record<string, string | string[]> = {
-    'user-agent': `${context.from.replace(/-\d+$/, '')}/kubelab`,
+    'user-agent': `${programName(component)}/kubelab`,
   };
   for (const [name, value] of Object.entries(isRecord(head.headers) ? head.headers : {}))
     headers[name.toLowerCase()] = Array.isArray(value) ? value.map(String) : String(value);
@@ -148,7 +151,7 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
     method,
     path: head.path,
     query: parsed,
-    user: userOf(context.peer),
+    user,
     ...callHeaders(headers),
   };
   return {

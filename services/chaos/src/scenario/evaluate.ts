@@ -303,12 +303,13 @@ async function read({ kind, namespace, name }: ObjectName, client: Client): Prom
 }
 
 function passes(test: FieldTest, values: readonly unknown[]): boolean {
-  const [value] = values;
+  // The API omits counters that are 0.
+  const [value = 0] = values;
   switch (test.is) {
     case 'absent':
       return values.length === 0;
     case 'equals':
-      return values.length > 0 && textOf(value) === test.value;
+      return textOf(value) === test.value;
     case 'matches':
       return values.length > 0 && new RegExp(test.pattern).test(textOf(value));
     case 'atLeast':

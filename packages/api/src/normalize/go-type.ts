@@ -1,0 +1,57 @@
+import { goFields } from '../generated/go-fields.js';
+import { type Field, type FieldType, objectType } from '../schema.js';
+
+/** A field of a built-in type, with the properties of its Go struct that show in JSON. */
+export interface GoField extends Field {
+  /** The field has `omitempty` and is no pointer, so '', 0 and false are omitted. */
+  readonly omitsZero: boolean;
+  /** Go writes the field even if it is not set. */
+  readonly unset: 'zero' | 'null' | undefined;
+  /** The type of the objects that the field contains, directly or in a list or map. */
+  readonly inner: string | undefined;
+}
+
+export interface GoType {
+  readonly fields: ReadonlyMap<string, GoField>;
+  /** The fields that every normalized object has. */
+  readonly present: readonly GoField[];
+}
+
+const types = new Map<string, GoType>();
+
+export function goType(typeName: string): GoType {
+  const known = types.get(typeName);
+  if (known !== undefined) return known;
+  const marked = new Set(goFields[typeName]?.split(' '));
+  const fields = [...objectType(typeName).values()].map((field) => goField(field, marked));
+  const type = {
+    fields: new Map(fields.map((field) => [field.name, field])),
+    present: fields.filter((field) => field.unset === 'zero' || isKeptEmpty(field)),
+  };
+  types.set(typeName, type);
+  return type;
+}
+
+/** A list that TypeScript's interface requires is empty where Go has null. */
+export function isKeptEmpty({ unset, required, type }: GoField): boolean {
+  return unset === 'null' && required && type.is === 'list';
+}
+
+/** Structs whose zero value is written as null. */
+const nullScalars = ['time', 'microTime', 'any'];
+
+function goField(field: Field, marked: ReadonlySet<string>): GoField {
+  const { name, type } = field;
+  const zero = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
+  const unset = marked.has(`?${name}`) ? 'null' : marked.has(`+${name}`) ? zero : undefined;
+  return { omitsZero: marked.has(`-${name}`), unset, inner: innerOf(type), ...field };
+}
+
+function innerOf(type: FieldType): string | undefined {
+  if (type.is === 'object') return type.name;
+  return type.is === 'scalar' ? undefined : innerOf(type.of);
+}
+
+export function isZero(value: unknown): boolean {
+  return value === '' || value === 0 || value === false;
+}

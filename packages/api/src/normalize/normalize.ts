@@ -1,0 +1,71 @@
+import type { KindInfo, KubeObject } from '../contract.js';
+import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
+import type { FieldType } from '../schema.js';
+import { type GoField, goType, isKeptEmpty, isZero } from './go-type.js';
+
+/**
+ * Gives a value of a built-in type the form that it has after a round trip through Kubernetes' Go structs,
+ * in place: `readyReplicas: 0` and `env: []` are removed, `lastState: {}` and `bootID: ""` are added. Nulls
+ * exist only in JSON (nulls.ts). Call this after defaulting, which may tell an empty list from none.
+ */
+export function normalize(typeName: string, object: JsonObject): void {
+  const { fields, present } = goType(typeName);
+  for (const { name, type } of present) object[name] ??= zeroOf(type);
+  for (const name in object) {
+    const value = object[name];
+    if (typeof value !== 'object' && !isZero(value)) continue;
+    // An empty managedFields has a meaning: it resets the ownership of fields.
+    const field = name === 'managedFields' ? undefined : fields.get(name);
+    if (field === undefined) continue;
+    if (isOmitted(field, value)) delete object[name];
+    else if (field.inner !== undefined) normalizeInside(field.type, value);
+  }
+}
+
+/** Like normalize(), for an object of any kind. Only the metadata of a custom resource is a Go struct. */
+export function normalizeObject(kind: KindInfo, object: KubeObject): void {
+  const { name } = object.metadata;
+  if (kind.custom === undefined) normalize(kind.schema, object);
+  else normalizeInside(metadataType, object.metadata);
+  // The name of an object with generateName is empty until after admission.
+  object.metadata.name = name;
+}
+
+const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' };
+
+/** Whether an apiserver stores two values of a built-in type in the same form. It applies no defaults. */
+export function sameStored(typeName: string, a: unknown, b: unknown): boolean {
+  const normalized = (value: unknown) => {
+    const copy = isObject(value) ? deepClone(value) : {};
+    normalize(typeName, copy);
+    return copy;
+  };
+  return deepEqual(a, b) || deepEqual(normalized(a), normalized(b));
+}
+
+/** Like sameStored(), for the statuses of a built-in kind. */
+export function sameStatus(kind: KindInfo, a: unknown, b: unknown): boolean {
+  return sameStored(goType(kind.schema).fields.get('status')?.inner ?? '', a, b);
+}
+
+function normalizeInside(type: FieldType, value: unknown): void {
+  if (type.is === 'object' && isObject(value)) normalize(type.name, value);
+  else if (type.is === 'list' && Array.isArray(value))
+    for (const item of value) normalizeInside(type.of, item);
+  else if (type.is === 'map' && isObject(value))
+    for (const key in value) normalizeInside(type.of, value[key]);
+}
+
+function isOmitted(field: GoField, value: unknown): boolean {
+  if (value === null) return true;
+  if (typeof value !== 'object') return field.omitsZero;
+  if (field.type.is === 'list') return Array.isArray(value) && value.length === 0 && !isKeptEmpty(field);
+  return field.type.is === 'map' && Object.keys(value).length === 0;
+}
+
+function zeroOf(type: FieldType): unknown {
+  if (type.is !== 'scalar') return type.is === 'list' ? [] : {};
+  if (type.scalar === 'string') return '';
+  if (type.scalar === 'boolean') return false;
+  return type.scalar === 'quantity' ? '0' : 0;
+}

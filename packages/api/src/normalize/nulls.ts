@@ -1,0 +1,82 @@
+import type { KindInfo } from '../contract.js';
+import { isObject, type JsonObject } from '../json/json.js';
+import { type GoField, goType, isKeptEmpty } from './go-type.js';
+
+/*
+ * Go writes null for some fields that are not set: `lastProbeTime: null`, `endpoints: null`. Our types have
+ * no null, so these are added when an object is encoded, and removed when it is decoded. Both functions copy
+ * only the parts that change, and leave custom resources as they are.
+ */
+
+export function withNulls<T extends JsonObject>(kind: KindInfo, object: T): T;
+export function withNulls(kind: KindInfo, object: JsonObject): unknown {
+  return isBuiltIn(kind) ? rewrite(planOf(kind.schema), object, addNulls) : object;
+}
+
+export function withoutNulls<T extends JsonObject>(kind: KindInfo, object: T): T;
+export function withoutNulls(kind: KindInfo, object: JsonObject): unknown {
+  return isBuiltIn(kind) ? rewrite(planOf(kind.schema), object, removeNulls) : object;
+}
+
+const isBuiltIn = ({ custom }: KindInfo) => custom === undefined;
+
+/** The fields of a type that may be null, and those that lead to further ones. */
+interface Plan {
+  readonly nullable: readonly GoField[];
+  readonly below: readonly { readonly name: string; readonly plan: Plan }[];
+}
+
+type Rewrite = (object: JsonObject, nullable: readonly GoField[]) => JsonObject;
+
+const plans = new Map<string, Plan>();
+
+function planOf(typeName: string): Plan {
+  const known = plans.get(typeName);
+  if (known !== undefined) return known;
+  plans.set(typeName, { nullable: [], below: [] }); // Ends the recursion for types that contain themselves.
+  const fields = [...goType(typeName).fields.values()];
+  const below = fields
+    .flatMap(({ name, inner, type }) =>
+      inner === undefined || type.is === 'map' ? [] : [{ name, plan: planOf(inner) }],
+    )
+    .filter(({ plan }) => plan.nullable.length + plan.below.length > 0);
+  const plan = { nullable: fields.filter(({ unset }) => unset === 'null'), below };
+  plans.set(typeName, plan);
+  return plan;
+}
+
+function rewrite(plan: Plan, value: unknown, change: Rewrite): unknown {
+  if (Array.isArray(value)) {
+    const items = value.map((item) => rewrite(plan, item, change));
+    return items.every((item, at) => item === value[at]) ? value : items;
+  }
+  if (!isObject(value)) return value;
+  let result = change(value, plan.nullable);
+  for (const { name, plan: inner } of plan.below) {
+    const before = result[name];
+    const after = before === undefined ? before : rewrite(inner, before, change);
+    if (after === before) continue;
+    if (result === value) result = { ...value };
+    result[name] = after;
+  }
+  return result;
+}
+
+const addNulls: Rewrite = (object, nullable) => {
+  let result = object;
+  for (const { name, type } of nullable) {
+    const value = object[name];
+    if (value !== undefined && !(type.is === 'list' && Array.isArray(value) && value.length === 0)) continue;
+    if (result === object) result = Object.assign({}, object);
+    result[name] = null;
+  }
+  return result;
+};
+
+const removeNulls: Rewrite = (object, nullable) => {
+  if (!nullable.some(({ name }) => object[name] === null)) return object;
+  const result: JsonObject = {};
+  for (const name in object) if (object[name] !== null) result[name] = object[name];
+  for (const field of nullable) if (isKeptEmpty(field)) result[field.name] ??= [];
+  return result;
+};

@@ -1,0 +1,90 @@
+import { deepEqual, getField, isObject, type JsonObject } from '../json/json.js';
+import { deducedType, type Field, type FieldType } from '../schema.js';
+import {
+  elementOf,
+  elementsOf,
+  emptySet,
+  type FieldSet,
+  isEmpty,
+  isLeaf,
+  metadataType,
+  self,
+  untracked,
+  untrackedMetadata,
+  valueSet,
+  without,
+} from './field-set.js';
+
+export interface Changes {
+  /** Paths that were added, or whose values differ. */
+  readonly changed: FieldSet;
+  readonly removed: FieldSet;
+}
+
+/** Compares two objects like structured-merge-diff. The order of map lists and sets does not count. */
+export function compareObjects(typeName: string, before: JsonObject, after: JsonObject): Changes {
+  const metadataOf = ({ metadata }: JsonObject) =>
+    isObject(metadata) ? without(metadata, untrackedMetadata) : {};
+  const found = new Comparison();
+  found.value('f:metadata', { is: 'object', name: metadataType }, undefined, [
+    metadataOf(before),
+    metadataOf(after),
+  ]);
+  found.fields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
+  return found;
+}
+
+/** The changes below one object, map or list. */
+class Comparison implements Changes {
+  readonly changed: Record<string, FieldSet> = {};
+  readonly removed: Record<string, FieldSet> = {};
+
+  fields(type: FieldType, before: JsonObject, after: JsonObject): void {
+    const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
+    const others = type.is === 'map' ? type.of : deducedType;
+    const compare = (name: string, was: unknown, is: unknown) => {
+      if (was === is) return;
+      const known = fields?.get(name);
+      this.value(known?.element ?? `f:${name}`, known?.field.type ?? others, known?.field, [was, is]);
+    };
+    for (const name in after) compare(name, getField(before, name), after[name]);
+    for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
+  }
+
+  value(
+    element: string,
+    type: FieldType,
+    field: Field | undefined,
+    [was, is]: readonly [unknown, unknown],
+  ): void {
+    if (was === undefined || is === undefined) {
+      const [set, value] = was === undefined ? [this.changed, is] : [this.removed, was];
+      set[element] = valueSet(type, field, value, 'all') ?? emptySet;
+      return;
+    }
+    if (deepEqual(was, is)) return;
+    const [wasLeaf, becomesLeaf] = [isLeaf(type, field, was), isLeaf(type, field, is)];
+    if (wasLeaf && becomesLeaf) {
+      this.changed[element] = emptySet;
+      return;
+    }
+    const inner = new Comparison();
+    if (type.is === 'list' && field !== undefined) inner.#items(type.of, field, [was, is]);
+    else inner.fields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
+    // A value without a schema may change between a map and a scalar. Null counts as an empty container.
+    if (wasLeaf !== becomesLeaf && was !== null && is !== null)
+      this.changed[element] = isEmpty(inner.changed) ? emptySet : { [self]: emptySet, ...inner.changed };
+    else if (!isEmpty(inner.changed)) this.changed[element] = inner.changed;
+    if (!isEmpty(inner.removed)) this.removed[element] = inner.removed;
+  }
+
+  #items(of: FieldType, field: Field, [before, after]: readonly [unknown, unknown]): void {
+    const byElement = (list: unknown) =>
+      new Map((Array.isArray(list) ? list : []).map((item) => [elementOf(field, item), item]));
+    const [was, is] = [byElement(before), byElement(after)];
+    const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : of;
+    for (const [element, item] of is) this.value(element, type, undefined, [was.get(element), item]);
+    for (const [element, item] of was)
+      if (!is.has(element)) this.value(element, type, undefined, [item, undefined]);
+  }
+}

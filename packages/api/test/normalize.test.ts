@@ -1,0 +1,52 @@
+import t from 'tap';
+import {
+  endpointSliceKind,
+  normalize,
+  podKind,
+  replicaSetKind,
+  sameStatus,
+  withNulls,
+  withoutNulls,
+} from '../src/index.js';
+
+t.test('an object gets the empty values that Go writes, and loses those that it omits', async (t) => {
+  const pod = {
+    metadata: { name: 'p', labels: {}, annotations: { a: '' }, finalizers: [] },
+    spec: {
+      containers: [{ name: 'c', env: [], tty: false }],
+      priority: 0,
+      volumes: [{ name: 'v', emptyDir: {} }],
+    },
+    status: { containerStatuses: [{ name: 'c' }] },
+  };
+  normalize(podKind.schema, pod);
+  t.strictSame(pod, {
+    metadata: { name: 'p', annotations: { a: '' } },
+    spec: { containers: [{ name: 'c', resources: {} }], priority: 0, volumes: [{ name: 'v', emptyDir: {} }] },
+    status: {
+      containerStatuses: [
+        { name: 'c', state: {}, lastState: {}, ready: false, restartCount: 0, image: '', imageID: '' },
+      ],
+    },
+  });
+});
+
+t.test('values without a schema are not changed', async (t) => {
+  const revision = { data: { list: [], map: {}, none: null }, revision: 1 };
+  normalize('io.k8s.api.apps.v1.ControllerRevision', revision);
+  t.strictSame(revision.data, { list: [], map: {}, none: null });
+});
+
+t.test('nulls are added to a copy, and removed again', async (t) => {
+  const pod = { status: { conditions: [{ type: 'Ready' }] } };
+  const served = withNulls(podKind, pod);
+  t.strictSame(served.status.conditions, [{ type: 'Ready', lastProbeTime: null, lastTransitionTime: null }]);
+  t.strictSame(withoutNulls(podKind, served), pod);
+  t.strictSame(withNulls(endpointSliceKind, { endpoints: [] }), { endpoints: null, ports: null });
+  t.strictSame(withoutNulls(podKind, { spec: { containers: null } }), { spec: { containers: [] } });
+});
+
+t.test('statuses are equal if they differ only in omitted zeros', async (t) => {
+  t.ok(sameStatus(replicaSetKind, { replicas: 0, readyReplicas: 0, conditions: [] }, { replicas: 0 }));
+  t.notOk(sameStatus(replicaSetKind, { replicas: 0, terminatingReplicas: 0 }, { replicas: 0 }));
+});

@@ -1,0 +1,37 @@
+import {
+  isObject,
+  type JsonObject,
+  type KindInfo,
+  type KubeObject,
+  normalizeObject,
+  programName,
+  setField,
+} from '@kubelab/api';
+
+/**
+ * Brings an object that an earlier release stored into the present form, in place. The store keeps its
+ * value until the next change, so an upgrade writes nothing and changes no resourceVersion.
+ */
+export function upgradeObject(kind: KindInfo, object: KubeObject): void {
+  normalizeObject(kind, object);
+  const { managedFields } = object.metadata;
+  for (const entry of Array.isArray(managedFields) ? managedFields : []) {
+    if (!isObject(entry)) continue;
+    if (isObject(entry.fieldsV1)) entry.fieldsV1 = withAtomicItems(entry.fieldsV1, kind.custom === undefined);
+    // Our components wrote built-in kinds under their own names, and never with an apply.
+    const isOurs = kind.custom === undefined && entry.operation === 'Update';
+    if (isOurs && typeof entry.manager === 'string') entry.manager = programName(entry.manager);
+  }
+}
+
+/** Lists whose items are owned as a whole. Earlier releases listed the fields of their items. */
+const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets'];
+
+function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
+  for (const [element, inner] of Object.entries(set)) {
+    if (!isObject(inner) || (!isBuiltIn && element !== 'f:metadata')) continue;
+    if (atomicLists.includes(element)) for (const item in inner) setField(inner, item, {});
+    else withAtomicItems(inner, true);
+  }
+  return set;
+}

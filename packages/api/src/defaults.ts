@@ -108,7 +108,7 @@ function filledFields(typeName: string): readonly { name: string; type: FieldTyp
 /** Fields that contain an object in every object of the type, even if it is empty. */
 function structs(typeName: string): readonly string[] {
   return goType(typeName).present.flatMap(({ name, type }) =>
-    type.is === 'object' && name !== 'metadata' ? [name] : [],
+    type.is === 'object' && name !== 'metadata' && name !== 'status' ? [name] : [],
   );
 }
 

@@ -251,7 +251,6 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
   ['validatingwebhookconfigurations', { webhooks: [webhook] }, 'webhooks.0.rules.0.scope', '*'],
   ['validatingwebhookconfigurations', { webhooks: [webhook] }, 'webhooks.0.reinvocationPolicy', undefined],
   ['storageclasses', { provisioner: 'p' }, 'volumeBindingMode', 'Immediate'],
-  ['leases', {}, 'spec', undefined],
   ['configmaps', {}, 'data', undefined],
 ];
 

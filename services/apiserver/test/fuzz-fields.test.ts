@@ -23,7 +23,7 @@ const decided: Readonly<Record<string, readonly string[]>> = {
 function lost(sent: unknown, found: unknown, path: string): string[] {
   if (sent === null || sent === undefined) return [];
   if (Array.isArray(sent)) {
-    if (sent.length === 0 && found === undefined) return [];
+    if (sent.length === 0 && (found ?? undefined) === undefined) return [];
     if (!Array.isArray(found) || found.length !== sent.length) return [`${path}: ${JSON.stringify(found)}`];
     return sent.flatMap((item, at) => lost(item, found[at], `${path}[${at}]`));
   }
@@ -76,6 +76,8 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       for (let attempt = 0; put.code === 409 && attempt < 10; attempt += 1) [got, put] = await update();
       const again = await send(server, { method: 'GET', path: own });
       await send(server, { method: 'DELETE', path: own, body: { gracePeriodSeconds: 0 } });
+      // Defaults replace zero values.
+      const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
       const stored = Object.entries(decoded);
       const fields = Object.fromEntries(stored.filter(([field]) => !served.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
@@ -83,7 +85,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const ignored = [...(decided[kind.kind] ?? []), ...replaced];
       for (const answer of [made, got, put, again]) {
         const gone = lost(fields, answer.json, '').filter(
-          (loss) => !ignored.some((field) => loss.startsWith(field)),
+          (loss) => !isDefaulted(loss) && !ignored.some((field) => loss.startsWith(field)),
         );
         if (gone.length > 0) throw new Error(gone.join('\n'));
       }

@@ -60,7 +60,7 @@ function checkObject(findings: Findings, typeName: string, object: JsonObject, p
     else {
       if (values !== undefined) add(findings, enumErrors(values, value, here));
       if (range !== undefined) add(findings, rangeErrors(range, value, here));
-      if (format !== undefined) add(findings, textErrors(format, value, here));
+      if (format !== undefined && value !== '') add(findings, textErrors(format, value, here));
       if (check === undefined) checkValue(findings, type, value, here);
       else add(findings, check(value, here));
     }

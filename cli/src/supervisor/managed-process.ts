@@ -1,14 +1,11 @@
-import { failureOf, type Logger, secondsText, type Tracer } from '@kubelab/telemetry';
+import { type Logger, type Tracer } from '@kubelab/telemetry';
 import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
 import type { ComponentSpec } from '../topology.js';
 import { environmentOf, memoryFlags } from './process-settings.js';
+import { recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
 
 export type ProcessState = 'running' | 'paused' | 'restarting' | 'stopped';
 
-/** The first delay before a restart. It doubles with each exit within `steadyMs` after the start. */
-const restartDelayMinMs = 250;
-const restartDelayMaxMs = 10_000;
-const steadyMs = 10_000;
 /** Limit of the error output that is kept to explain why the process ended. */
 const errorBytesMax = 2_000;
 /** Limit of the file with the error output of a running process. A larger file is emptied. */
@@ -168,10 +165,8 @@ export class ManagedProcess {
   async #exited(exit: ExitStatus): Promise<void> {
     const { world, log, tracer } = this.#host;
     const { name } = this.spec;
-    const subject = `component/${name}`;
     const how = exit.signal === null ? `with exit code ${exit.exitCode}` : `by ${exit.signal}`;
-    const text = `sees that the process of ${name} ended ${how}`;
-    tracer?.step({ kind: 'component.exited', subject, text, causes: [failureOf(name)] });
+    recordExit(tracer, name, how);
     this.#child = undefined;
     this.readyRole = undefined;
     this.#paused = false;
@@ -183,19 +178,12 @@ export class ManagedProcess {
     if (this.#stayDown) return;
     const steady = world.clock.monotonicMs() - this.#startedAtMs >= steadyMs;
     this.exitsInARow = steady ? 1 : this.exitsInARow + 1;
-    const delayMs = Math.min(restartDelayMaxMs, restartDelayMinMs * 2 ** (this.exitsInARow - 1));
+    const delayMs = restartDelayMs(this.exitsInARow);
     this.#restartTimer = world.timers.setTimeout(() => {
       this.restarts += 1;
-      const setting = "the supervisor's back-off";
-      const wait = {
-        setting,
-        value: secondsText(delayMs),
-        kubernetes: 'a static pod starts at once, then after 10 s',
-      };
-      const causes = [{ kind: 'component.exited', subject } as const];
       // `kubelab restart` has started it already.
       if (this.#child === undefined && this.#starting === undefined)
-        tracer?.step({ kind: 'component.restarted', subject, text: `starts ${name} again`, causes, wait });
+        recordRestart(tracer, name, delayMs);
       this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
     }, delayMs);
   }

@@ -1,12 +1,13 @@
 import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import { instanceNamed, namesOnNode } from '@kubelab/topology';
-import { noBytes, type WireContext, WireError, type WireService } from '@kubelab/wire';
+import type { Tracer } from '@kubelab/telemetry';
+import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import { restoreMethods } from '../backup/supervisor-methods.js';
 import { isRecord } from '../cluster-file.js';
 import { reshapeMethods } from '../reshape/wire-methods.js';
 import { recordCommand } from './command-steps.js';
-import { type ClusterStatus, type ControlAction, type Supervised, supervisorMethods } from './contract.js';
+import { type ClusterStatus, type ComponentStatus, type ControlAction, type Supervised, supervisorMethods } from './contract.js';
 import { instancesOf } from './targets.js';
 
 const controlActions: readonly ControlAction[] = [
@@ -35,18 +36,27 @@ export function supervisorService({ world, telemetry }: WireContext, cluster: Su
         head: described(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
         payload: noBytes,
       }),
-      [supervisorMethods.control]: async (request, { peer }) => {
-        const { name, action, wholeNode } = controlRequest(request.head);
-        const names = await affected(cluster, name, wholeNode);
-        recordCommand(telemetry.tracer, { action, targets: names, wholeNode, caller: peer });
-        const states = await cluster.control(names, action, wholeNode);
-        return { head: { names, states }, payload: noBytes };
-      },
+      [supervisorMethods.control]: controlHandler(telemetry.tracer, cluster),
       [supervisorMethods.shutdown]: async () => {
         cluster.shutdown();
         return { head: {}, payload: noBytes };
       },
     },
+  };
+}
+
+type Controlled = Pick<Supervised, 'status' | 'control'> & {
+  readonly specs: readonly Pick<ComponentStatus, 'name' | 'kind'>[];
+};
+
+/** Serves `supervisor.control`. */
+export function controlHandler(tracer: Tracer, cluster: Controlled): UnaryHandler {
+  return async (request, { peer }) => {
+    const { name, action, wholeNode } = controlRequest(request.head);
+    const names = await affected(cluster, name, wholeNode);
+    recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
+    const states = await cluster.control(names, action, wholeNode);
+    return { head: { names, states }, payload: noBytes };
   };
 }
 
@@ -61,7 +71,7 @@ function controlRequest(head: unknown): { name: string; action: ControlAction; w
   return { name: head.name, action, wholeNode: head.wholeNode === true };
 }
 
-async function affected(cluster: Supervised, name: string, wholeNode: boolean): Promise<string[]> {
+async function affected(cluster: Controlled, name: string, wholeNode: boolean): Promise<string[]> {
   // Only roles need the components' own answers, which take longer if one of them is silent.
   const isRole = roleOf(name) !== undefined;
   const all = isRole

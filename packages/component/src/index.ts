@@ -7,7 +7,8 @@ export { type DiskFault, type DnsFault, faultyWorld, type WorldFaults } from './
 export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
 export { keepHealthFiles } from './health-files.adapter.js';
 export { type JournalHead, journalMethod, journalStream } from './journal-service.js';
-export { withLifeSteps } from './life-steps.js';
+export { recordCrash, withLifeSteps } from './life-steps.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
 export { expiredFile, holdPortOffset } from './self-control.adapter.js';
 export { TableWatch } from './table-watch.js';
+export { sampleUsage } from './usage-samples.js';

@@ -3,6 +3,7 @@ export { Changing, currentOf, derived, type MayChange, onChange, PerEntry } from
 export { dialWire } from './client.js';
 export * from './contract.js';
 export { FailoverSteps } from './failover-steps.js';
+export { decodeFrames } from './frame.js';
 export { limits } from './limits.js';
 export { createLinks } from './links.js';
 export { serveWire } from './server.js';

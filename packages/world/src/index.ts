@@ -15,8 +15,9 @@ export { createRealWorld } from './real/index.js';
 export { ignoring, writeToPipe } from './real/named-pipe.adapter.js';
 export { identityOf } from './real/network.adapter.js';
 export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
+export { realClock, realTimers } from './real/time.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';
-export type { WireFaults } from './simulated/network.js';
+export type { Flight, WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
 export { findScript, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
 export {

@@ -79,6 +79,8 @@ export interface ApiserverConfig extends ComponentConfig {
   readonly tokens?: TokenConfig;
   /** Serves secureListen. The default is real HTTPS. Simulated worlds replace it. */
   readonly serveSecure?: typeof serveHttps;
+  /** Its store takes no writes. It creates no objects, and is no endpoint of the Service `kubernetes`. */
+  readonly isReader?: boolean;
 }
 
 const version = {
@@ -244,7 +246,7 @@ export async function serveApiserver(
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();
   void storage.loadRest();
-  bootstrap.start();
+  if (config.isReader !== true) bootstrap.start();
   const background = [custom, apiServices, flow, ...checks];
   for (const task of background) task.start();
   let stopped: Promise<void> | undefined;

@@ -1,17 +1,16 @@
-import { type ComponentConfig, operatorsGroup, type RunningComponent } from '@kubelab/component';
-import { connectStore, type Store } from '@kubelab/store';
+import { type ComponentConfig, type RunningComponent } from '@kubelab/component';
+import { connectStore } from '@kubelab/store';
 import { instanceNamed, portOf } from '@kubelab/topology';
-import { currentOf, derived, type MayChange, serveWire, WireError } from '@kubelab/wire';
+import { currentOf, derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
-import { type Calls, createCalls } from './calls.js';
-import { answerHistory, listTraces } from './history/history-service.js';
+import { createCalls } from './calls.js';
+import { answer, isOperator } from './answer.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
 import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
-import { createLive, type Live } from './live/live.js';
+import { createLive } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
-import { collectTrace } from './live/trace.js';
-import { createSessions, type Sessions, sessionTtlMs } from './sessions.js';
+import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {
   /** The folder of the built page. */
@@ -126,55 +125,3 @@ function plainAddress(text: string): Address | undefined {
   return host === undefined ? undefined : { host, port: Number(port) };
 }
 
-function isOperator(visitor: Identity): boolean {
-  return visitor.organizations.includes(operatorsGroup);
-}
-
-const noHistory = () => new WireError('unavailable', 'a test cluster has no history');
-
-interface Parts {
-  readonly calls: Calls;
-  readonly live: Live;
-  readonly sessions: Sessions;
-  /** The store of a test cluster has no address. */
-  readonly store: Store | undefined;
-  readonly isTestCluster: boolean | undefined;
-}
-
-/** Handles the page's own requests, by their path below /dashboard/. */
-async function answer(parts: Parts, path: string, body: unknown, visitor: Identity): Promise<unknown> {
-  if (path === 'session')
-    return {
-      user: visitor.commonName,
-      groups: visitor.organizations,
-      operator: isOperator(visitor),
-      isTestCluster: parts.isTestCluster,
-    };
-  if (path === 'token') return { token: parts.sessions.mint(visitor) };
-  if (path.startsWith('past/') && parts.isTestCluster === true) throw noHistory();
-  if (path.startsWith('past/')) return parts.calls.askHistory(path.slice('past/'.length), body, visitor);
-  if (!isOperator(visitor))
-    throw new WireError(
-      'permissionDenied',
-      `this is for members of ${operatorsGroup}; you are ${visitor.commonName}`,
-    );
-  if (path === 'components') return { components: await parts.live.freshStates() };
-  const ask = (method: string, request: object) => parts.calls.askHistory(method, request, visitor);
-  if (path === 'traces') return listTraces({ ask });
-  if (path.startsWith('traces/')) return collectTrace(parts.calls, path.slice('traces/'.length), visitor);
-  if (path.startsWith('history/')) {
-    if (parts.store === undefined) throw noHistory();
-    return answerHistory({ store: parts.store, ask }, path.slice('history/'.length), body);
-  }
-  if (path !== 'call') return undefined;
-  const { component, method, head } = callOf(body);
-  return { answer: await parts.calls.call(component, method, head) };
-}
-
-function callOf(body: unknown): { component: string; method: string; head: unknown } {
-  if (typeof body === 'object' && body !== null) {
-    const { component, method, head = {} }: { component?: unknown; method?: unknown; head?: unknown } = body;
-    if (typeof component === 'string' && typeof method === 'string') return { component, method, head };
-  }
-  throw new WireError('invalidArgument', 'expected { component, method, head }');
-}

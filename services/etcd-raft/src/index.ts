@@ -7,3 +7,4 @@ export type { RaftObservation } from './server/replication/raft-node.js';
 export type { AutoCompaction } from './server/requests/auto-compaction.js';
 export { type EtcdRaftConfig, type ReplicatedState, startEtcdRaft } from './server/start.js';
 export { createCheapPasswordHasher, type PasswordHasher } from './state/passwords.adapter.js';
+export { describe as describeRaftMessage } from './server/peers/raft-transport.js';

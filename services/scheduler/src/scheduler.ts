@@ -166,7 +166,8 @@ export class Scheduler {
               profile: { ...profile, percentageOfNodesToScore: 100 },
               snapshot: this.#snapshot,
               nominations: this.#nominator,
-              random: this.#parts.world.random,
+              // A question must not use up random numbers: a simulated run would take another course.
+              random: { int: () => 0 },
               start: { index: 0 },
               dryRun: true,
             },

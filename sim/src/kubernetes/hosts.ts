@@ -1,25 +1,15 @@
-import { ownTokenConfig, type RunningApiserver, startApiserver } from '@kubelab/apiserver';
+import { ownTokenConfig, type RunningApiserver } from '@kubelab/apiserver';
 import { Client, connectApiserver } from '@kubelab/client';
 import { type ComponentConfig, operatorsGroup, type RunningComponent } from '@kubelab/component';
-import { nodeMonitorGraceMsDefault, startControllerManager } from '@kubelab/controller-manager';
-import { startHistory } from '@kubelab/history-service';
-import { startScheduler } from '@kubelab/scheduler';
+import type { startControllerManager } from '@kubelab/controller-manager';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
-import { nameOf, SimulatedStore } from '../cluster.js';
+import { SimulatedStore } from '../cluster.js';
 import { type ComponentParts, type Observation, runSimulated } from '../component-parts.js';
+import { apiservers, startSimulatedApiserver, startSimulatedControllers, startSimulatedHistory, startSimulatedScheduler, tlsOf, wireAddressOf } from './control-plane.js';
 import { type Machine, startHollowKubelet } from './hollow-kubelet.js';
 import type { ClusterSettings } from './settings.js';
-
-export const wirePort = 6_444;
-const memberPort = 2_380;
-const defaultTolerationSeconds = 30;
-
-/** The simulated network uses only the identity, without cryptography. */
-export function tlsOf(commonName: string, organizations: readonly string[] = []): TlsMaterial {
-  return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations } };
-}
 
 type Start = (world: World, parts: ComponentParts) => Promise<RunningComponent>;
 
@@ -159,18 +149,14 @@ export class SimulatedCluster {
   person(name: string): { readonly world: World; readonly client: Client } {
     const world = this.#simulation.world(name);
     const tls = tlsOf('kubernetes-admin', ['system:masters']);
-    return { world, client: this.#client(world, tls, this.#apiservers()) };
+    return { world, client: this.#client(world, tls, apiservers) };
   }
 
   #add(name: string, component: string, start: Start): void {
     this.#hosts.set(name, { component, start, starts: 0, running: undefined });
   }
 
-  #apiservers(): Address[] {
-    return [0, 1].map((index) => ({ host: `apiserver-${index}`, port: wirePort }));
-  }
-
-  #client(world: World, tls: TlsMaterial, addresses: Address[]): Client {
+  #client(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {
     const telemetry = silentTelemetry(world, 'client', world.host);
     this.#options.recorder?.follow(telemetry);
     return new Client(connectApiserver({ world, telemetry, links: createLinks() }, { addresses, tls }));
@@ -178,43 +164,17 @@ export class SimulatedCluster {
 
   #startApiserver(world: World, parts: ComponentParts): Promise<RunningApiserver> {
     tokens ??= ownTokenConfig();
-    const tls = tlsOf(world.host, ['kubelab:apiservers']);
-    const secureListen = { host: world.host, port: 6_443 };
-    return startApiserver(world, {
-      ...configOf(parts, tls),
-      secureListen,
-      advertise: secureListen,
-      serviceCidr: '10.96.0.0/16',
-      defaultTolerationSeconds,
-      tokens,
-      serveSecure: async () => ({ address: secureListen, close: async () => undefined }),
-      store: {
-        type: 'kubelab',
-        tls,
-        servers: Array.from({ length: this.#options.settings.members }, (_, at) => ({
-          host: nameOf(at),
-          port: memberPort,
-        })),
-      },
-    });
+    const config = configOf(parts, tlsOf(world.host, ['kubelab:apiservers']));
+    return startSimulatedApiserver(world, config, { tokens, members: this.#options.settings.members });
   }
 
   #startControllerManager(world: World, parts: ComponentParts): Promise<RunningComponent> {
-    const start = this.#options.startControllerManager ?? startControllerManager;
-    return start(world, {
-      ...configOf(parts, tlsOf('system:kube-controller-manager')),
-      apiservers: this.#apiservers(),
-      controllers: ['*'],
-      nodeMonitorGraceMs: nodeMonitorGraceMsDefault,
-      localVolumeDir: '/volumes',
-    });
+    const config = configOf(parts, tlsOf('system:kube-controller-manager'));
+    return startSimulatedControllers(world, config, this.#options.startControllerManager);
   }
 
   #startScheduler(world: World, parts: ComponentParts): Promise<RunningComponent> {
-    return startScheduler(world, {
-      ...configOf(parts, tlsOf('system:kube-scheduler')),
-      apiservers: this.#apiservers(),
-    });
+    return startSimulatedScheduler(world, configOf(parts, tlsOf('system:kube-scheduler')));
   }
 
   async #startKubelet(world: World, parts: ComponentParts, machine: Machine): Promise<RunningComponent> {
@@ -223,7 +183,7 @@ export class SimulatedCluster {
       tlsOf(`system:node:${world.host}`, ['system:nodes']),
     );
     const context = { world, telemetry, links };
-    const client = new Client(connectApiserver(context, { addresses: this.#apiservers(), tls }));
+    const client = new Client(connectApiserver(context, { addresses: apiservers, tls }));
     // An open port shows that the node is alive.
     const { address } = await serveWire(context, { address: listen, tls, services: [debug] });
     return startHollowKubelet({
@@ -238,17 +198,11 @@ export class SimulatedCluster {
 
   #startHistory(world: World, parts: ComponentParts): Promise<RunningComponent> {
     const others = this.hosts().filter((name) => name !== world.host);
-    const addressOf = (host: string) => ({ host, port: this.#hosts.has(host) ? wirePort : memberPort });
-    return startHistory(world, {
-      ...configOf(parts, tlsOf('kubelab:history', [operatorsGroup])),
-      components: Object.fromEntries(others.map((name) => [name, addressOf(name)])),
-      apiservers: this.#apiservers(),
-      dataDirectory: '/history',
-      limits: { bytesMax: 2 ** 30, ageMaxMs: 24 * 3_600_000 },
-    });
+    const config = configOf(parts, tlsOf('kubelab:history', [operatorsGroup]));
+    return startSimulatedHistory(world, config, { others, bytesMax: 2 ** 30 });
   }
 }
 
 function configOf(parts: ComponentParts, tls: TlsMaterial): ComponentConfig {
-  return { ...parts, listen: { host: parts.name, port: wirePort }, tls };
+  return { ...parts, listen: wireAddressOf(parts.name), tls };
 }

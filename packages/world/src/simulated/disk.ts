@@ -35,6 +35,8 @@ type NameChange = readonly { readonly path: string; readonly file: FileState | u
  */
 export class SimulatedDisk {
   readonly faults: DiskFaults = { failing: false, full: false, syncMsMax: 2 };
+  /** Calls take no time. */
+  isInstant = false;
   readonly #kernel: Kernel;
   #names = new Map<string, FileState>();
   #durableNames = new Map<string, FileState>();
@@ -114,7 +116,7 @@ export class SimulatedDisk {
       writeFileAtomic: (path, data) =>
         this.#io(async () => {
           this.#mayWrite(path);
-          await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           this.#mayWrite(path);
           const content = typeof data === 'string' ? new TextEncoder().encode(data) : data.slice();
           const file = { content, synced: content.slice(), dirty: [] };
@@ -144,7 +146,7 @@ export class SimulatedDisk {
       syncDirectory: (path) =>
         this.#io(async () => {
           this.#mayWrite(path);
-          await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           this.#mayWrite(path);
           const inside = (name: string) => name.startsWith(`${path}/`);
           const touches = (change: NameChange) => change.some(({ path: name }) => inside(name));
@@ -163,7 +165,7 @@ export class SimulatedDisk {
   }
 
   async #io<T>(work: () => Promise<T>): Promise<T> {
-    await this.#kernel.delay(0.02 + this.#kernel.random.next() * 0.1);
+    if (!this.isInstant) await this.#kernel.delay(0.02 + this.#kernel.random.next() * 0.1);
     return work();
   }
 
@@ -245,7 +247,7 @@ export class SimulatedDisk {
         this.#io(async () => {
           const upTo = file.dirty.length;
           const content = file.content;
-          await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
           // If the sync fails, its writes stay unsynced, and the next crash decides which of them survive.
           this.#mayWrite(path);
           const written = file.dirty

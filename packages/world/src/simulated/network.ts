@@ -7,6 +7,7 @@ import {
   type ListenOptions,
   type Network,
   NetworkError,
+  type Random,
 } from '../world.js';
 import type { Kernel } from './kernel.js';
 
@@ -20,6 +21,18 @@ export interface WireFaults {
   lossRate?: number;
   duplicateRate?: number;
   reorderRate?: number;
+}
+
+/** A message on its way. */
+export interface Flight {
+  readonly from: string;
+  readonly to: string;
+  readonly data: Uint8Array;
+  readonly isDatagram: boolean;
+  readonly sentAtMs: number;
+  readonly arrivesAtMs: number;
+  /** Loses a datagram. Other messages cannot be lost alone, so their connection breaks. */
+  drop(): void;
 }
 
 const baseDelayMs = 0.1;
@@ -45,8 +58,14 @@ export class SimulatedNetwork {
   readonly #aliases = new Map<string, string>();
   #nextPort = 40_000;
 
-  constructor(kernel: Kernel) {
+  /** Called for each message that is sent. */
+  onSend: ((flight: Flight) => void) | undefined;
+  /** Returns the generator for the delays and losses of a link. */
+  readonly randomOf: (from: string, to: string) => Random;
+
+  constructor(kernel: Kernel, randomOf: SimulatedNetwork['randomOf'] = () => kernel.random) {
     this.#kernel = kernel;
+    this.randomOf = randomOf;
   }
 
   /** Connections to `address` reach `host`. A Node's InternalIP needs this. */
@@ -80,7 +99,7 @@ export class SimulatedNetwork {
 
   delayMs(from: string, to: string): number {
     const { delayMs = 0, jitterMs = 0 } = this.faults(from, to);
-    return baseDelayMs + this.#kernel.random.next() * (baseJitterMs + jitterMs) + delayMs;
+    return baseDelayMs + this.randomOf(from, to).next() * (baseJitterMs + jitterMs) + delayMs;
   }
 
   /** The network as one host sees it. */
@@ -183,6 +202,7 @@ class End implements Connection {
   readonly #network: SimulatedNetwork;
   readonly #pipe: Pipe;
   readonly #otherHost: string;
+  readonly #random: Random;
   #handlers: ConnectionHandlers | undefined;
   #early: Uint8Array[] = [];
   #closed: { readonly code: number; readonly reason: string } | undefined;
@@ -199,6 +219,7 @@ class End implements Connection {
     this.#pipe = pipe;
     this.host = own.host;
     this.#otherHost = other.host;
+    this.#random = network.randomOf(own.host, other.host);
     this.peer = other.identity;
     this.remote = other.host;
   }
@@ -221,13 +242,13 @@ class End implements Connection {
   }
 
   #sendDatagram(data: Uint8Array): void {
-    const { random } = this.#kernel;
+    const random = this.#random;
     const faults = this.#network.faults(this.host, this.#otherHost);
     if (faults.blocked === true || random.next() < (faults.lossRate ?? 0)) return;
     const copies = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copies; copy += 1) {
       const late = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderMs : 0;
-      this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + late);
+      this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + late, true);
     }
   }
 
@@ -238,11 +259,11 @@ class End implements Connection {
       this.#stall();
       return;
     }
-    const { random, nowMs } = this.#kernel;
-    const lost = random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
+    const { nowMs } = this.#kernel;
+    const lost = this.#random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
     const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (lost ? reorderMs : 0);
     this.#arrivalMs = Math.max(this.#arrivalMs, nowMs + delayMs);
-    this.#deliver(data, this.#arrivalMs - nowMs);
+    this.#deliver(data, this.#arrivalMs - nowMs, false);
   }
 
   #stall(): void {
@@ -266,9 +287,28 @@ class End implements Connection {
     this.#kernel.schedule(retryMs, look);
   }
 
-  #deliver(data: Uint8Array, delayMs: number): void {
+  #deliver(data: Uint8Array, delayMs: number, isDatagram: boolean): void {
     const other = this.#pipe.other(this);
-    this.#kernel.scheduleOn(this.#otherHost, delayMs, () => other.receive(data), data);
+    let isDropped = false;
+    const arrive = () => {
+      if (!isDropped) other.receive(data);
+      else if (!isDatagram) {
+        other.endFromPeer(1006, '');
+        this.breakLater();
+      }
+    };
+    this.#kernel.scheduleOn(this.#otherHost, delayMs, arrive, data);
+    this.#network.onSend?.({
+      from: this.host,
+      to: this.#otherHost,
+      data,
+      isDatagram,
+      sentAtMs: this.#kernel.nowMs,
+      arrivesAtMs: this.#kernel.nowMs + delayMs,
+      drop: () => {
+        isDropped = true;
+      },
+    });
   }
 
   receive(data: Uint8Array): void {
@@ -297,7 +337,7 @@ class End implements Connection {
   breakLater(): void {
     this.#kernel.scheduleOn(
       this.host,
-      this.#network.delayMs(this.#otherHost, this.host) + this.#kernel.random.next() * 50,
+      this.#network.delayMs(this.#otherHost, this.host) + this.#random.next() * 50,
       () => this.#end(1006, ''),
     );
   }

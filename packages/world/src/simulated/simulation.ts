@@ -12,6 +12,8 @@ const startMsDefault = Date.UTC(2026, 0, 1);
 export interface SimulationOptions {
   readonly seed: number;
   readonly startMs?: number;
+  /** Each link has its own random numbers, so that more messages on one link change no delay on another. */
+  readonly independentLinks?: boolean;
 }
 
 interface Host {
@@ -50,6 +52,7 @@ export class Simulation {
     this.random = new SeededRandom(options.seed, 'schedule');
     this.network = new SimulatedNetwork(
       this.#kernelFor(undefined, new SeededRandom(options.seed, 'network')),
+      options.independentLinks === true ? randomPerLink(options.seed) : undefined,
     );
   }
 
@@ -87,6 +90,11 @@ export class Simulation {
 
   diskFaults(name: string): DiskFaults {
     return this.#host(name).disk.faults;
+  }
+
+  /** Lets the host's disk answer without virtual time and without random numbers. */
+  makeDiskInstant(name: string): void {
+    this.#host(name).disk.isInstant = true;
   }
 
   /** Flips a bit on the host's disk; see SimulatedDisk.rot(). */
@@ -233,6 +241,16 @@ export class Simulation {
     this.#fold(data.byteLength);
     for (let at = 0; at < data.byteLength; at += 1) this.#fold(data[at] ?? 0);
   }
+}
+
+function randomPerLink(seed: number): (from: string, to: string) => Random {
+  const generators = new Map<string, Random>();
+  return (from, to) => {
+    const link = `${from}>${to}`;
+    const random = generators.get(link) ?? new SeededRandom(seed, link);
+    generators.set(link, random);
+    return random;
+  };
 }
 
 export function createSimulation(options: SimulationOptions): Simulation {

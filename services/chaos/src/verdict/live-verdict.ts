@@ -46,6 +46,7 @@ const convergenceMaxMs = 120_000;
 const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictParts {
+  readonly httpFailure?: typeof httpFailure | undefined;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
   /** All components of the cluster. */
@@ -127,7 +128,7 @@ export class LiveVerdict {
       client,
       failures,
       namespace: verdictNamespace,
-      request: httpFailure,
+      request: this.#parts.httpFailure ?? httpFailure,
       // Other nodes, such as one that joined by kubeadm, need not have a kube-proxy.
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
       service: (key) => controllers.service(key),

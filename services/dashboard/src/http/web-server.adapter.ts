@@ -18,6 +18,7 @@ import {
   serveHttpSafely,
   type TlsMaterial,
 } from '@kubelab/world';
+import { failureAnswer } from '../answer.js';
 import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, bestEncoding } from './assets.js';
@@ -187,23 +188,11 @@ async function serve(
       : json(response, 200, answer);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const { code, message, retryable } = error;
-    return json(response, statusOf[code] ?? 500, { code, message, retryable });
+    const { status, body } = failureAnswer(error);
+    return json(response, status, body);
   }
 }
 
-const statusOf: Readonly<Partial<Record<WireError['code'], number>>> = {
-  invalidArgument: 400,
-  unauthenticated: 401,
-  permissionDenied: 403,
-  notFound: 404,
-  alreadyExists: 409,
-  failedPrecondition: 409,
-  resourceExhausted: 429,
-  unimplemented: 501,
-  unavailable: 503,
-  deadlineExceeded: 504,
-};
 
 function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
   const visit = visitOf(options, request);

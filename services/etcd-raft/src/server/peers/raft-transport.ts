@@ -227,7 +227,7 @@ function wholeNumber(head: unknown, name: string): number {
   throw new WireError('invalidArgument', `snapshot: ${name} must be a whole number`);
 }
 
-function describe(method: string, message: Message): { kind: string; key: string } {
+export function describe(method: string, message: Message): { kind: string; key: string } {
   if (method === snapshotMethod) return { kind: 'InstallSnapshot', key: '' };
   try {
     return describeMessage(fromWire(message).fields);

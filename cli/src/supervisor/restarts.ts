@@ -1,0 +1,27 @@
+import { failureOf, secondsText, type Tracer } from '@kubelab/telemetry';
+
+const restartDelayMinMs = 250;
+const restartDelayMaxMs = 10_000;
+/** After a process has run for this long, its next end counts as the first in a row. */
+export const steadyMs = 10_000;
+
+export function restartDelayMs(exitsInARow: number): number {
+  return Math.min(restartDelayMaxMs, restartDelayMinMs * 2 ** (exitsInARow - 1));
+}
+
+/** `how` is `by SIGKILL` or `with exit code 1`. */
+export function recordExit(tracer: Tracer | undefined, name: string, how: string): void {
+  const text = `sees that the process of ${name} ended ${how}`;
+  tracer?.step({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
+}
+
+export function recordRestart(tracer: Tracer | undefined, name: string, delayMs: number): void {
+  const subject = `component/${name}`;
+  const wait = {
+    setting: "the supervisor's back-off",
+    value: secondsText(delayMs),
+    kubernetes: 'a static pod starts at once, then after 10 s',
+  };
+  const causes = [{ kind: 'component.exited', subject } as const];
+  tracer?.step({ kind: 'component.restarted', subject, text: `starts ${name} again`, causes, wait });
+}

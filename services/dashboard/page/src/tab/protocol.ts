@@ -1,0 +1,60 @@
+import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
+
+export type * from './contract.js';
+
+/* The messages between the page and its worker. */
+
+/** The content of site.json, which `kubelab site` writes. */
+export interface Site {
+  /** The version of kubelab. */
+  readonly version: string;
+  /** A hash of the worker's code and of `files`. Equal builds give equal runs. */
+  readonly build: string;
+  /** Texts by path: labs, exercises and manifests. */
+  readonly files: readonly (readonly [path: string, text: string])[];
+}
+
+export interface PageRequest {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /** Path and query. */
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
+export type Beginning =
+  | { readonly seed: number }
+  /** `moment` is the text of a link. */
+  | { readonly moment: string; readonly paused: boolean; readonly speed: number };
+
+export interface WorkerCalls extends TabCalls {
+  /** Returns the text for a link to the present, or to an earlier time. */
+  moment(atMs?: number): Promise<string>;
+  /** Time stands still while the tab is hidden. */
+  setHidden(isHidden: boolean): Promise<void>;
+}
+
+/** An exchange is a call, a request or a socket. The page numbers them. */
+export type ToWorker =
+  | { readonly type: 'begin'; readonly site: Site; readonly beginning: Beginning }
+  | ({ readonly id: number } & (
+      | { readonly type: 'call'; readonly name: keyof WorkerCalls; readonly args: readonly unknown[] }
+      | { readonly type: 'request'; readonly request: PageRequest }
+      | { readonly type: 'socket'; readonly url: string }
+      | { readonly type: 'send'; readonly text: string }
+      | { readonly type: 'close' }
+    ));
+
+/** A request or a socket gets `head`, any number of `data`, and `end`. A call gets only `end`. */
+export type Reply =
+  | { readonly type: 'head'; readonly status: number; readonly headers: Readonly<Record<string, string>> }
+  | { readonly type: 'data'; readonly text: string }
+  | { readonly type: 'end'; readonly value?: unknown; readonly error?: string };
+
+export type FromWorker =
+  | { readonly type: 'reply'; readonly id: number; readonly reply: Reply }
+  | { readonly type: 'phase'; readonly phase: Phase }
+  /** `rate` is the speed that the machine reaches. The page stores `moment` for a reload. */
+  | { readonly type: 'time'; readonly time: TimeState; readonly rate: number; readonly moment: string }
+  | { readonly type: 'input'; readonly mark: InputMark }
+  | { readonly type: 'shell'; readonly event: ShellEvent };

@@ -1,0 +1,80 @@
+import { operatorsGroup } from '@kubelab/component';
+import type { Store } from '@kubelab/store';
+import { WireError } from '@kubelab/wire';
+import type { Identity } from '@kubelab/world';
+import type { Calls } from './calls.js';
+import { answerHistory, listTraces } from './history/history-service.js';
+import type { Live } from './live/live.js';
+import { collectTrace } from './live/trace.js';
+import type { Sessions } from './sessions.js';
+
+export function isOperator(visitor: Identity): boolean {
+  return visitor.organizations.includes(operatorsGroup);
+}
+
+const noHistory = () => new WireError('unavailable', 'a test cluster has no history');
+
+interface Parts {
+  readonly calls: Calls;
+  readonly live: Live;
+  readonly sessions: Pick<Sessions, 'mint'>;
+  /** The store of a test cluster has no address. */
+  readonly store: Store | undefined;
+  readonly isTestCluster: boolean | undefined;
+}
+
+/** Handles the page's own requests, by their path below /dashboard/. */
+export async function answer(parts: Parts, path: string, body: unknown, visitor: Identity): Promise<unknown> {
+  if (path === 'session')
+    return {
+      user: visitor.commonName,
+      groups: visitor.organizations,
+      operator: isOperator(visitor),
+      isTestCluster: parts.isTestCluster,
+    };
+  if (path === 'token') return { token: parts.sessions.mint(visitor) };
+  if (path.startsWith('past/') && parts.isTestCluster === true) throw noHistory();
+  if (path.startsWith('past/')) return parts.calls.askHistory(path.slice('past/'.length), body, visitor);
+  if (!isOperator(visitor))
+    throw new WireError(
+      'permissionDenied',
+      `this is for members of ${operatorsGroup}; you are ${visitor.commonName}`,
+    );
+  if (path === 'components') return { components: await parts.live.freshStates() };
+  const ask = (method: string, request: object) => parts.calls.askHistory(method, request, visitor);
+  if (path === 'traces') return listTraces({ ask });
+  if (path.startsWith('traces/')) return collectTrace(parts.calls, path.slice('traces/'.length), visitor);
+  if (path.startsWith('history/')) {
+    if (parts.store === undefined) throw noHistory();
+    return answerHistory({ store: parts.store, ask }, path.slice('history/'.length), body);
+  }
+  if (path !== 'call') return undefined;
+  const { component, method, head } = callOf(body);
+  return { answer: await parts.calls.call(component, method, head) };
+}
+
+export function callOf(body: unknown): { component: string; method: string; head: unknown } {
+  if (typeof body === 'object' && body !== null) {
+    const { component, method, head = {} }: { component?: unknown; method?: unknown; head?: unknown } = body;
+    if (typeof component === 'string' && typeof method === 'string') return { component, method, head };
+  }
+  throw new WireError('invalidArgument', 'expected { component, method, head }');
+}
+
+const statusOf: Readonly<Partial<Record<WireError['code'], number>>> = {
+  invalidArgument: 400,
+  unauthenticated: 401,
+  permissionDenied: 403,
+  notFound: 404,
+  alreadyExists: 409,
+  failedPrecondition: 409,
+  resourceExhausted: 429,
+  unimplemented: 501,
+  unavailable: 503,
+  deadlineExceeded: 504,
+};
+
+/** Returns the HTTP response for a request that has failed. */
+export function failureAnswer({ code, message, retryable }: WireError): { status: number; body: object } {
+  return { status: statusOf[code] ?? 500, body: { code, message, retryable } };
+}

@@ -1,0 +1,82 @@
+import { type ApiserverConfig, type RunningApiserver, startApiserver } from '@kubelab/apiserver';
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { nodeMonitorGraceMsDefault, startControllerManager } from '@kubelab/controller-manager';
+import { startHistory } from '@kubelab/history-service';
+import { startScheduler } from '@kubelab/scheduler';
+import type { Address, TlsMaterial, World } from '@kubelab/world';
+
+/* The control plane on simulated hosts, for the simulation and for the browser tab. */
+
+export const wirePort = 6_444;
+const memberPort = 2_380;
+
+/** Each component has a host of its own name. */
+export function wireAddressOf(host: string): Address {
+  return { host, port: host.startsWith('etcd-raft-') ? memberPort : wirePort };
+}
+
+export function wireAddressesOf(hosts: readonly string[]): Record<string, Address> {
+  return Object.fromEntries(hosts.map((host) => [host, wireAddressOf(host)]));
+}
+
+export const apiservers: readonly Address[] = ['apiserver-0', 'apiserver-1'].map(wireAddressOf);
+
+/** The simulated network uses only the identity, without cryptography. */
+export function tlsOf(commonName: string, organizations: readonly string[] = []): TlsMaterial {
+  return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations } };
+}
+
+/** Returns the configuration of an apiserver without HTTPS. */
+export function simulatedApiserverConfig(config: ComponentConfig): ApiserverConfig {
+  const secureListen = { host: config.name, port: 6_443 };
+  return {
+    ...config,
+    secureListen,
+    advertise: secureListen,
+    serviceCidr: '10.96.0.0/16',
+    defaultTolerationSeconds: 30,
+    serveSecure: async () => ({ address: secureListen, close: async () => undefined }),
+  };
+}
+
+export function startSimulatedApiserver(
+  world: World,
+  config: ComponentConfig,
+  { members, ...settings }: Partial<ApiserverConfig> & { readonly members: number },
+): Promise<RunningApiserver> {
+  const servers = Array.from({ length: members }, (_, at) => wireAddressOf(`etcd-raft-${at}`));
+  const store = { type: 'kubelab', tls: config.tls, servers } as const;
+  return startApiserver(world, { ...simulatedApiserverConfig(config), ...settings, store });
+}
+
+export function startSimulatedControllers(
+  world: World,
+  config: ComponentConfig,
+  start = startControllerManager,
+): Promise<RunningComponent> {
+  return start(world, {
+    ...config,
+    apiservers,
+    controllers: ['*'],
+    nodeMonitorGraceMs: nodeMonitorGraceMsDefault,
+    localVolumeDir: '/volumes',
+  });
+}
+
+export function startSimulatedScheduler(world: World, config: ComponentConfig): Promise<RunningComponent> {
+  return startScheduler(world, { ...config, apiservers });
+}
+
+export function startSimulatedHistory(
+  world: World,
+  config: ComponentConfig,
+  { others, bytesMax }: { readonly others: readonly string[]; readonly bytesMax: number },
+): Promise<RunningComponent> {
+  return startHistory(world, {
+    ...config,
+    components: wireAddressesOf(others),
+    apiservers,
+    dataDirectory: '/history',
+    limits: { bytesMax, ageMaxMs: 24 * 3_600_000 },
+  });
+}

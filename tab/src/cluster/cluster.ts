@@ -1,0 +1,95 @@
+import { connectApiserver } from '@kubelab/client';
+import type { Site } from '@kubelab/dashboard/tab';
+import { apiservers, tlsOf, wireAddressesOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import { silentTelemetry, type Telemetry } from '@kubelab/telemetry';
+import { groups } from '@kubelab/topology';
+import { createLinks, type WireContext } from '@kubelab/wire';
+import { type Network, NetworkError, Simulation, type World } from '@kubelab/world';
+import type { ShellContext } from '../contract.js';
+import { chaosHost, componentsOf, supervisorHost } from './components.js';
+import { telemetryOf } from './process-parts.js';
+import { type Machine, SimulatedProcess } from './simulated-process.js';
+import { StoreMirror } from './store-mirror.js';
+import { serveSupervisor } from './supervisor.js';
+import { ViewingNetwork } from './viewing-network.js';
+
+export const userHost = 'kubectl';
+
+/** All hosts of a tab: the components, their supervisor, and the user's machine. */
+export class Cluster implements Machine {
+  readonly simulation: Simulation;
+  readonly viewing = new ViewingNetwork();
+  readonly mirror = new StoreMirror();
+  readonly expired = new Map<string, string>();
+  readonly supervisor: WireContext;
+  readonly processes: readonly SimulatedProcess[];
+  readonly user: ShellContext;
+  #pid = 100;
+
+  constructor(seed: number) {
+    this.simulation = new Simulation({ seed, independentLinks: true });
+    const world = this.simulation.world(supervisorHost);
+    this.supervisor = { world, telemetry: telemetryOf(world, supervisorHost), links: createLinks() };
+    this.processes = componentsOf(this.mirror).map((definition) => new SimulatedProcess(this, definition));
+    // The page reads labs, logs and the history during a pause. Only the store's disks matter for timing.
+    for (const { definition } of this.processes)
+      if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
+    this.user = this.#userMachine();
+  }
+
+  /** The components become ready as the simulation runs. */
+  async start(files: Site['files']): Promise<void> {
+    const { disk } = this.simulation.world(chaosHost);
+    for (const [path, text] of files) {
+      await disk.writeFileAtomic(`/${path}`, text);
+      if (/^examples\/[^/]+$/.test(path)) this.user.files.set(path, text);
+    }
+    void serveSupervisor(this, this.processes, () => undefined);
+    for (const component of this.processes) component.start();
+  }
+
+  nextPid(): number {
+    this.#pid += 1;
+    return this.#pid;
+  }
+
+  boot(name: string): World {
+    const world = this.simulation.world(name);
+    const listen: Network['listen'] = async (options) => {
+      const listener = await world.network.listen(options);
+      this.viewing.offer(name, { ...options, address: listener.address });
+      return listener;
+    };
+    return { ...world, network: { listen, connect: this.checkingCertificates(name, world.network) } };
+  }
+
+  /** Returns a connect() that fails if the certificate of either side has expired. */
+  checkingCertificates(name: string, network: Network): Network['connect'] {
+    return async (options) => {
+      const { host, port } = options.address;
+      if (this.expired.has(name) || this.expired.has(host))
+        throw new NetworkError('tls', `${host}:${port}: x509: certificate has expired or is not yet valid`);
+      return network.connect({ ...options, address: { host, port } });
+    };
+  }
+
+  telemetryOf(host: string): Telemetry | undefined {
+    if (host === userHost) return this.user.wire.telemetry;
+    if (host === supervisorHost) return this.supervisor.telemetry;
+    return this.processes.find(({ definition }) => definition.name === host)?.telemetry;
+  }
+
+  #userMachine(): ShellContext {
+    const world = this.boot(userHost);
+    const wire = { world, telemetry: silentTelemetry(world, userHost, userHost), links: createLinks() };
+    const tls = tlsOf('kubernetes-admin', [groups.masters, groups.operators]);
+    return {
+      wire,
+      tls,
+      api: connectApiserver(wire, { addresses: apiservers, tls }),
+      components: wireAddressesOf(this.processes.map(({ definition }) => definition.name)),
+      supervisor: wireAddressOf(supervisorHost),
+      files: new Map(),
+    };
+  }
+}

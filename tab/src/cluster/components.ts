@@ -1,0 +1,80 @@
+import { statusErrors } from '@kubelab/api';
+import { type ApiserverConfig, ownTokenConfig } from '@kubelab/apiserver';
+import { startChaos } from '@kubelab/chaos-engine';
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
+import { startEtcdRaft } from '@kubelab/etcd-raft';
+import { apiservers, startSimulatedApiserver, startSimulatedControllers, startSimulatedHistory, startSimulatedScheduler, wireAddressesOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import type { ComponentKind } from '@kubelab/topology';
+import type { World } from '@kubelab/world';
+import type { StoreMirror } from './store-mirror.js';
+
+export interface ComponentDefinition {
+  readonly name: string;
+  readonly kind: ComponentKind;
+  start(world: World, config: ComponentConfig): Promise<RunningComponent>;
+}
+
+export const supervisorHost = 'supervisor';
+export const historyHost = 'history-0';
+export const chaosHost = 'chaos-0';
+const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const historyBytesMax = 64 * 2 ** 20;
+
+/** A browser's cryptography is asynchronous and random, and a tab can call no server. */
+export const apiserverSettings: Partial<ApiserverConfig> = {
+  defaultTolerationSeconds: 5,
+  tokens: ownTokenConfig({
+    publicKeys: [],
+    get signingKey(): never {
+      throw statusErrors.serviceUnavailable('a cluster in a browser tab has no key to sign tokens');
+    },
+  }),
+  callWebhook: () => Promise.reject(new Error('a cluster in a browser tab cannot call webhooks')),
+};
+
+/** Returns the components, with the settings that `kubelab up` gives them. */
+export function componentsOf(mirror: StoreMirror): ComponentDefinition[] {
+  const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
+    names.map((name) => ({ name, kind, start }));
+  const pair = (kind: ComponentKind, start: ComponentDefinition['start']) => define(kind, [`${kind}-0`, `${kind}-1`], start);
+  const othersThan = (own: string) => all.map(({ name }) => name).filter((name) => name !== own);
+  const all: ComponentDefinition[] = [
+    ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
+    ...pair('apiserver', (world, config) =>
+      startSimulatedApiserver(world, config, { ...apiserverSettings, members: members.length }),
+    ),
+    ...pair('controller-manager', startSimulatedControllers),
+    ...pair('scheduler', startSimulatedScheduler),
+    ...define('chaos', [chaosHost], (world, config) =>
+      startChaos(world, {
+        ...config,
+        components: wireAddressesOf(othersThan(chaosHost)),
+        apiservers,
+        supervisor: wireAddressOf(supervisorHost),
+        dataDirectory: '/own',
+        labsDirectory: '/examples/labs',
+        httpFailure: async () => 'the cluster has no nodes',
+      }),
+    ),
+    ...define('history', [historyHost], (world, config) =>
+      startSimulatedHistory(world, config, {
+        others: [...othersThan(historyHost), supervisorHost],
+        bytesMax: historyBytesMax,
+      }),
+    ),
+  ];
+  return all;
+}
+
+function startMember(world: World, config: ComponentConfig, mirror: StoreMirror): Promise<RunningComponent> {
+  return startEtcdRaft(world, {
+    ...config,
+    dataDirectory: '/data',
+    initialCluster: wireAddressesOf(members),
+    initialClusterState: 'new',
+    electionTimeoutMs: 1_000,
+    heartbeatIntervalMs: 250,
+    snapshotEntries: 10_000,
+    observeServer: (server) => mirror.follow(server),
+  });
+}

@@ -1,0 +1,64 @@
+import { type ComponentConfig, type DebugOptions, debugService, faultyWorld } from '@kubelab/component';
+import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import { createTelemetry, type MessageRecord, type Telemetry } from '@kubelab/telemetry';
+import { descriptionOf } from '@kubelab/topology';
+import { createLinks, type WireService } from '@kubelab/wire';
+import { realTimers, type World } from '@kubelab/world';
+import { viewerName } from './viewing-network.js';
+
+const feedMethod = 'debug.messages';
+const feedBatchMs = 100;
+
+/** Logs go only to history-0. The reads of the page leave no records. */
+export function telemetryOf(world: World, component: string): Telemetry {
+  const destination = { write: () => undefined };
+  const telemetry = createTelemetry({ component, instance: world.host, world, destination, keepsJournal: true });
+  const record = (message: MessageRecord) => {
+    if (message.from !== viewerName && message.to !== viewerName) telemetry.messages.record(message);
+  };
+  return { ...telemetry, messages: { ...telemetry.messages, record } };
+}
+
+/** Creates what runComponent() gives to a real process. */
+export function processParts(
+  host: World,
+  about: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
+): { readonly world: World; readonly config: ComponentConfig } {
+  const { world, faults } = faultyWorld(host);
+  const name = world.host;
+  const { user, groups } = descriptionOf(about.component).identity;
+  const parts = { name, telemetry: telemetryOf(host, about.component), links: createLinks() };
+  const config = {
+    ...parts,
+    listen: wireAddressOf(name),
+    tls: tlsOf(user?.(name) ?? name, groups),
+    debug: viewableDebugService({ ...about, ...parts, world, worldFaults: faults }),
+    dnsFaults: () => faults.dns ?? [],
+  };
+  return { world, config };
+}
+
+/** The page gets its batches of messages in real time, so that they also arrive in slow motion. */
+function viewableDebugService(options: DebugOptions): WireService {
+  const inRun = debugService(options);
+  const timers = { ...realTimers, sleep: nextBatch };
+  const forPage = debugService({ ...options, world: { ...options.world, timers } });
+  return {
+    ...inRun,
+    stream: {
+      ...inRun.stream,
+      [feedMethod]: (stream, request, context) =>
+        (context.from === viewerName ? forPage : inRun).stream?.[feedMethod]?.(stream, request, context),
+    },
+  };
+}
+
+let batchDue: Promise<void> | undefined;
+
+/** All components share one timer, because each wakeup of a worker is expensive. */
+function nextBatch(): Promise<void> {
+  batchDue ??= realTimers.sleep(feedBatchMs).then(() => {
+    batchDue = undefined;
+  });
+  return batchDue;
+}

@@ -1,0 +1,91 @@
+import type { Caller, EtcdServer } from '@kubelab/etcd-raft';
+import { type Store, StoreError, type StoreWatch, storeError, type WatchRequest, type WatchResponse } from '@kubelab/store';
+
+const caller: Caller = {
+  identity: undefined,
+  token: undefined,
+  trace: undefined,
+  signal: new AbortController().signal,
+};
+const allKeys = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/**
+ * Shows the latest state that any member has applied, without a message. Each member has one watch for this,
+ * whether or not anybody reads.
+ */
+export class StoreMirror {
+  readonly #listeners = new Set<(response: WatchResponse) => void>();
+  #revision = 1;
+  /** A member that has reached `#revision`. Its memory can still be read after it was killed. */
+  #source: EtcdServer | undefined;
+
+  follow(server: EtcdServer): void {
+    server.watch({ ...allKeys, startRevision: this.#revision + 1 }, caller, {
+      deliver: ({ header, events }) => {
+        if (header.revision >= this.#revision) this.#source = server;
+        if (header.revision <= this.#revision) return true;
+        const news = events.filter(({ kv }) => kv.modRevision > this.#revision);
+        this.#revision = header.revision;
+        for (const listener of this.#listeners) listener({ header, events: news });
+        return true;
+      },
+      writable: async () => undefined,
+      canceled: ({ compactRevision }) => {
+        if (compactRevision > 0) this.follow(server);
+      },
+    });
+  }
+
+  /** Returns a store that refuses writes. Its watches report all keys, and cannot begin in the past. */
+  reader(): Store {
+    const refuse = () => Promise.reject(new StoreError('unavailable', 'this store can only be read'));
+    return {
+      range: async (request) => this.#server().range({ ...request, serializable: true }, caller),
+      status: async () => this.#server().status(caller),
+      watch: (request) => this.#watch(request),
+      txn: refuse,
+      compact: refuse,
+      leaseGrant: refuse,
+      leaseRevoke: refuse,
+      leaseKeepAlive: refuse,
+      leaseTimeToLive: refuse,
+      leaseLeases: refuse,
+      close: async () => undefined,
+    };
+  }
+
+  #server(): EtcdServer {
+    if (this.#source === undefined) throw storeError('noLeader');
+    return this.#source;
+  }
+
+  #watch({ startRevision = this.#revision + 1 }: WatchRequest): StoreWatch {
+    const compactRevision = this.#revision + 1;
+    const listeners = this.#listeners;
+    const waiting: WatchResponse[] = [];
+    let wake = () => {};
+    const listener = (response: WatchResponse) => {
+      waiting.push(response);
+      wake();
+    };
+    listeners.add(listener);
+    return {
+      // Every revision is reported anyway.
+      requestProgress: () => undefined,
+      close: () => {
+        listeners.delete(listener);
+        wake();
+      },
+      async *[Symbol.asyncIterator]() {
+        if (startRevision < compactRevision) throw storeError('compacted', { compactRevision });
+        while (listeners.has(listener)) {
+          if (waiting.length === 0)
+            await new Promise<void>((resolve) => {
+              wake = resolve;
+            });
+          yield* waiting.splice(0);
+        }
+      },
+    };
+  }
+}

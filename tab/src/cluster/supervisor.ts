@@ -1,0 +1,49 @@
+import { journalMethod, journalStream, operatorsGroup, requireOperator } from '@kubelab/component';
+import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
+import { type ClusterStatus, type ControlAction, controlHandler, supervisorMethods } from 'kubelab/supervisor';
+import type { Machine, SimulatedProcess } from './simulated-process.js';
+
+/** Serves the methods of the supervisor of `kubelab up` that report and control processes. */
+export function serveSupervisor(
+  machine: Machine,
+  processes: readonly SimulatedProcess[],
+  endPods: (host: string) => void,
+): Promise<WireServer> {
+  const { world, telemetry } = machine.supervisor;
+  const status = async (): Promise<ClusterStatus> => ({
+    ready: processes.every(({ isReady }) => isReady),
+    api: 'this browser tab',
+    components: processes.map((target) => target.status()),
+  });
+  const control = async (names: readonly string[], action: ControlAction, wholeNode: boolean) => {
+    const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
+    const states = targets.map(({ state }) => state);
+    for (const target of targets) await perform(machine, target, action, wholeNode);
+    if (wholeNode && (action === 'kill' || action === 'stop'))
+      for (const { definition } of targets) if (definition.kind === 'kubelet') endPods(definition.name);
+    return states;
+  };
+  const specs = processes.map(({ definition }) => definition);
+  const service = {
+    authorize: requireOperator,
+    stream: { [journalMethod]: journalStream(world, telemetry.journal) },
+    unary: {
+      [supervisorMethods.status]: async () => ({ head: await status(), payload: noBytes }),
+      [supervisorMethods.control]: controlHandler(telemetry.tracer, { specs, status, control }),
+    },
+  };
+  const tls = tlsOf(world.host, [operatorsGroup]);
+  return serveWire(machine.supervisor, { address: wireAddressOf(world.host), tls, services: [service] });
+}
+
+async function perform(machine: Machine, target: SimulatedProcess, action: ControlAction, wholeNode: boolean): Promise<void> {
+  if (action === 'kill') return target.kill({ stayDown: wholeNode });
+  if (action !== 'restart' && action !== 'renew' && action !== 'expire') return target[action]();
+  const { name } = target.definition;
+  const staysDown = action !== 'restart' && target.state === 'stopped';
+  await target.stop();
+  if (action === 'renew') machine.expired.delete(name);
+  if (action === 'expire') machine.expired.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
+  if (!staysDown) target.start();
+}

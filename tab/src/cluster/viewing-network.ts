@@ -1,0 +1,63 @@
+import { type Connection, createInProcessNetwork, type Listener, type ListenOptions, type Network, realTimers } from '@kubelab/world';
+
+/** The name of the page's server. history-0 lets it ask for the visitor. */
+export const viewerName = 'dashboard-0';
+
+interface Host {
+  readonly listeners: Promise<Listener>[];
+  /** Set while the host is paused: the connections whose messages it has missed. */
+  missed: Set<Connection> | undefined;
+}
+
+/**
+ * A second network, outside of the simulation, on which the page's server reads the components. It takes no
+ * virtual time and no random numbers, so it works during a pause and leaves the run as it is.
+ */
+export class ViewingNetwork {
+  readonly network: Network = createInProcessNetwork(realTimers);
+  readonly #hosts = new Map<string, Host>();
+
+  /** Offers a listener of the simulation on this network too. */
+  offer(name: string, options: ListenOptions): void {
+    const host = this.#hosts.get(name) ?? { listeners: [], missed: undefined };
+    this.#hosts.set(name, host);
+    const accept = (connection: Connection) => options.accept(deafWhilePaused(host, connection));
+    host.listeners.push(this.network.listen({ ...options, accept }));
+  }
+
+  pause(name: string): void {
+    const host = this.#hosts.get(name);
+    if (host !== undefined) host.missed ??= new Set();
+  }
+
+  resume(name: string): void {
+    const host = this.#hosts.get(name);
+    if (host?.missed === undefined) return;
+    for (const connection of host.missed) connection.close(1001, 'messages were lost during a pause');
+    host.missed = undefined;
+  }
+
+  crash(name: string): void {
+    this.pause(name);
+    for (const listening of this.#hosts.get(name)?.listeners ?? [])
+      void listening.then((listener) => listener.close());
+    this.#hosts.delete(name);
+  }
+}
+
+function deafWhilePaused(host: Host, connection: Connection): Connection {
+  return {
+    peer: connection.peer,
+    remote: connection.remote,
+    get bufferedBytes() {
+      return connection.bufferedBytes;
+    },
+    send: (parts) => connection.send(parts),
+    close: (code, reason) => connection.close(code, reason),
+    start: (handlers) =>
+      connection.start({
+        ...handlers,
+        message: (data) => (host.missed === undefined ? handlers.message(data) : host.missed.add(connection)),
+      }),
+  };
+}

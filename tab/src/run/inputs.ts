@@ -1,0 +1,88 @@
+import { isObject } from '@kubelab/api';
+import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
+
+/** An action of the user. `of` is the position of an earlier input in the log. */
+export type Input =
+  | { readonly type: 'command'; readonly line: string }
+  | { readonly type: 'edited'; readonly of: number; readonly text: string | null }
+  | { readonly type: 'file'; readonly name: string; readonly text: string | null }
+  | ({ readonly type: 'request' } & PageRequest)
+  | ({ readonly type: 'call' } & OpenStream)
+  | ({ readonly type: 'stream' } & OpenStream)
+  /** Interrupts a command, or closes a stream. */
+  | { readonly type: 'cancel'; readonly of: number }
+  | { readonly type: 'drop'; readonly message: number };
+
+/** An input takes effect after all events up to its time, which is in whole microseconds. */
+export interface TimedInput {
+  readonly atUs: number;
+  readonly input: Input;
+}
+
+/** They hold for a run as for a link, so that every run can be opened again. */
+export const limits = {
+  inputsMax: 5_000,
+  /** All inputs together, as JSON. */
+  inputBytesMax: 512 * 1024,
+  runUsMax: 4 * 3_600e6,
+};
+
+/** A refusal whose message is for the user. */
+export class TabError extends Error {
+  override readonly name = 'TabError';
+}
+
+type Check = (value: unknown) => boolean;
+
+export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+const isText: Check = (value) => typeof value === 'string';
+const isTextOrNull: Check = (value) => value === null || isText(value);
+const wireCall = { component: isText, method: isText, head: isObject };
+
+const fieldsByType = new Map<unknown, Readonly<Record<string, Check>>>(
+  Object.entries({
+    command: { line: isText },
+    edited: { of: isCount, text: isTextOrNull },
+    file: { name: isText, text: isTextOrNull },
+    request: {
+      method: (value) => ['POST', 'PUT', 'PATCH', 'DELETE'].some((method) => method === value),
+      url: (value) => typeof value === 'string' && value.startsWith('/api'),
+      headers: (value) => isObject(value) && Object.values(value).every(isText),
+      body: (value) => value === undefined || isText(value),
+    },
+    call: wireCall,
+    stream: wireCall,
+    cancel: { of: isCount },
+    drop: { message: isCount },
+  } satisfies Record<Input['type'], Record<string, Check>>),
+);
+
+export function isInput(value: unknown): value is Input {
+  if (!isObject(value)) return false;
+  const fields = fieldsByType.get(value.type);
+  return fields !== undefined && Object.entries(fields).every(([name, check]) => check(value[name]));
+}
+
+/** Returns a few words for the list of moments to which the user can rewind. */
+export function labelOf(input: Input): string {
+  switch (input.type) {
+    case 'command':
+      return input.line.split('\n', 1).join('');
+    case 'edited':
+      return input.text === null ? 'cancel the edit' : 'save the edit';
+    case 'file':
+      return `${input.text === null ? 'remove' : 'save'} ${input.name}`;
+    case 'request':
+      return `${input.method} ${input.url.split('?', 1).join('')}`;
+    case 'call':
+    case 'stream': {
+      const { fault, lab, name } = Object(input.head);
+      const words = isObject(fault) ? [fault.kind, fault.target] : [input.method.replace('.', ' '), lab, name];
+      return words.filter(isText).join(' ');
+    }
+    case 'cancel':
+      return 'interrupt';
+    case 'drop':
+      return 'drop a message';
+  }
+}

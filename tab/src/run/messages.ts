@@ -1,0 +1,123 @@
+import type { MessageFilter, PendingMessage } from '@kubelab/dashboard/tab';
+import { describeRaftMessage } from '@kubelab/etcd-raft';
+import { decodeFrames } from '@kubelab/wire';
+import type { Flight } from '@kubelab/world';
+import type { Cluster } from '../cluster/cluster.js';
+import { historyHost } from '../cluster/components.js';
+
+/** Messages that have arrived are forgotten after this many further ones. */
+const tidyEvery = 64;
+const raftKinds = /^((PreVote|RequestVote|AppendEntries)(Reply)?|TimeoutNow|Commit|InstallSnapshot)$/;
+
+interface Sent {
+  readonly flight: Flight;
+  /** Made when somebody looks. `null`: it only serves the protocol, like a ping. */
+  description?: PendingMessage | null;
+}
+
+/**
+ * Numbers and hashes the messages of a run, and knows those on their way. Those of history-0 do not count:
+ * they contain stack traces, which differ between browsers, and no component waits for them.
+ */
+export class Messages {
+  readonly #cluster: Cluster;
+  readonly #sent = new Map<number, Sent>();
+  #count = 0;
+  #hash = 0x811c9dc5;
+  /** The latest election that somebody has looked at, and the first entry of its winner. */
+  #election: { readonly term: number; firstIndex?: number } | undefined;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    cluster.simulation.network.onSend = (flight) => {
+      if (flight.from !== historyHost && flight.to !== historyHost) this.#add(flight);
+    };
+  }
+
+  get hash(): string {
+    return (this.#hash >>> 0).toString(16).padStart(8, '0');
+  }
+
+  pending(filter: MessageFilter): PendingMessage[] {
+    this.#forgetArrived();
+    const found: PendingMessage[] = [];
+    for (const [id, sent] of this.#sent) {
+      if (filter !== 'all' && !sent.flight.isDatagram) continue;
+      const message = this.find(id);
+      if (message !== undefined && this.#passes(message, filter)) found.push(message);
+    }
+    return found.sort((a, b) => a.arrivesAtMs - b.arrivesAtMs);
+  }
+
+  /** Returns undefined unless the message is on its way. */
+  find(id: number): PendingMessage | undefined {
+    const sent = this.#sent.get(id);
+    if (sent === undefined || sent.flight.arrivesAtMs <= this.#cluster.simulation.nowMs) return undefined;
+    if (sent.description === undefined) sent.description = this.#describe(id, sent.flight);
+    return sent.description ?? undefined;
+  }
+
+  drop(id: number): void {
+    if (this.find(id) === undefined) return;
+    this.#sent.get(id)?.flight.drop();
+    this.#sent.delete(id);
+  }
+
+  /** The hash is FNV-1a of each message's time of arrival and bytes. */
+  #add(flight: Flight): void {
+    const { data, arrivesAtMs } = flight;
+    let hash = Math.imul(this.#hash ^ Math.round(arrivesAtMs * 1_000), 0x01000193);
+    for (let at = 0; at < data.length; at += 1) hash = Math.imul(hash ^ (data[at] ?? 0), 0x01000193);
+    this.#hash = hash;
+    this.#count += 1;
+    this.#sent.set(this.#count, { flight });
+    if (this.#count % tidyEvery === 0) this.#forgetArrived();
+  }
+
+  #forgetArrived(): void {
+    const { nowMs } = this.#cluster.simulation;
+    for (const [id, { flight }] of this.#sent) if (flight.arrivesAtMs <= nowMs) this.#sent.delete(id);
+  }
+
+  /** Only the sender's record says which request a response belongs to. It is found by the frame's size. */
+  #describe(id: number, { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight): PendingMessage | null {
+    const frames = [...decodeFrames(data)].filter(({ frame }) => 'message' in frame || 'error' in frame);
+    const [first] = frames;
+    if (first === undefined) return null;
+    const latestMs = this.#cluster.simulation.startMs + sentAtMs;
+    const label = first.frame.type === 'datagram' ? describeRaftMessage(first.frame.method, first.frame.message) : this.#cluster
+      .telemetryOf(from)
+      ?.messages.recent()
+      .findLast((record) => record.to === to && record.bytes === first.bytes && record.timeMs <= latestMs);
+    const { kind, key } = label ?? { kind: first.frame.type, key: '' };
+    const more = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
+    const facts = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };
+    return { ...facts, kind, key: key + more, ...(isDatagram && { raft: raftFactsOf(key) }) };
+  }
+
+  #passes(message: PendingMessage, filter: MessageFilter): boolean {
+    if (filter === 'all') return !/^(debug\.|supervisor\.status)/.test(message.kind);
+    return raftKinds.test(message.kind) && (this.#isOfElection(message) || filter === 'raft');
+  }
+
+  #isOfElection({ kind, key, raft }: PendingMessage): boolean {
+    const term = raft?.term ?? 0;
+    if (/Vote|TimeoutNow/.test(kind)) {
+      if (kind.startsWith('RequestVote') && term > (this.#election?.term ?? 0)) this.#election = { term };
+      return true;
+    }
+    const [, index] = /(?:idx|match) (\d+)/.exec(key) ?? [];
+    if (index === undefined || this.#election?.term !== term) return false;
+    this.#election.firstIndex ??= Number(index);
+    return this.#election.firstIndex === Number(index);
+  }
+}
+
+/** Reads a label such as `term 3 idx 17..20` or `term 3 refused`. */
+function raftFactsOf(key: string): NonNullable<PendingMessage['raft']> {
+  const [, term, word = '', first, last] = /^term (\d+) ?(\w+)? ?(\d+)?(?:\.\.(\d+))?/.exec(key) ?? [];
+  const facts = { term: Number(term) };
+  if (word === 'idx') return { ...facts, entries: Number(last) - Number(first) + 1 };
+  if (word === 'granted' || word === 'match') return { ...facts, rejected: false };
+  return word === 'refused' || word === 'rejected' ? { ...facts, rejected: true } : facts;
+}

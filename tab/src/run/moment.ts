@@ -1,0 +1,88 @@
+import { deflateSync, Inflate } from 'fflate';
+import { isCount, isInput, limits, TabError, type TimedInput } from './inputs.js';
+
+/**
+ * Everything that a link holds. Its text is `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON
+ * `[[microseconds since the previous input, input], ...]`, deflated, in base64url.
+ */
+export interface Moment {
+  readonly version: string;
+  readonly build: string;
+  readonly seed: number;
+  readonly atUs: number;
+  /** The hash that a replay must reach. Empty if it is not known. */
+  readonly hash: string;
+  readonly inputs: readonly TimedInput[];
+}
+
+const format = '1';
+export const momentLengthMax = 1_000_000;
+/** Each input has a time and brackets besides its own JSON. */
+const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
+/** Inflating a piece gives at most about 1 MiB. */
+const pieceBytes = 1_024;
+const form = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
+
+/** The time changes much more often than the inputs. */
+const packed = new WeakMap<Moment['inputs'], string>();
+
+export function encodeMoment({ version, build, seed, atUs, hash, inputs }: Moment): string {
+  const text = packed.get(inputs) ?? pack(inputs);
+  packed.set(inputs, text);
+  return [format, version, build, seed, atUs, hash, text].join('~');
+}
+
+function pack(inputs: Moment['inputs']): string {
+  const pairs = inputs.map(({ atUs, input }, index) => [atUs - (inputs[index - 1]?.atUs ?? 0), input]);
+  return Buffer.from(deflateSync(Buffer.from(JSON.stringify(pairs)), { level: 9 })).toString('base64url');
+}
+
+/** The text is untrusted. Throws TabError. */
+export function decodeMoment(text: string): Moment {
+  if (text.length > momentLengthMax) throw tooLarge(`${momentLengthMax} characters`);
+  if (/^\d+~/.test(text) && !text.startsWith(`${format}~`))
+    throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');
+  const [, version = '', build = '', seed, time, hash = '', data] = form.exec(text) ?? [];
+  if (data === undefined) throw damaged();
+  const atUs = Number(time);
+  if (atUs > limits.runUsMax) throw tooLarge(`${limits.runUsMax / 3_600e6} hours`);
+  return { version, build, seed: Number(seed), atUs, hash, inputs: inputsOf(unpack(data), atUs) };
+}
+
+function unpack(data: string): unknown {
+  const deflated = Buffer.from(data, 'base64url');
+  const pieces: Uint8Array[] = [];
+  let bytes = 0;
+  const inflate = new Inflate((piece) => {
+    bytes += piece.length;
+    if (bytes > jsonBytesMax) throw tooLarge(`${limits.inputBytesMax / 1024} KiB of inputs`);
+    pieces.push(piece);
+  });
+  try {
+    for (let at = 0; at < deflated.length; at += pieceBytes)
+      inflate.push(deflated.subarray(at, at + pieceBytes), at + pieceBytes >= deflated.length);
+    return JSON.parse(Buffer.concat(pieces).toString());
+  } catch (error) {
+    throw error instanceof TabError ? error : damaged(error);
+  }
+}
+
+function inputsOf(pairs: unknown, endUs: number): TimedInput[] {
+  if (!Array.isArray(pairs)) throw damaged();
+  if (pairs.length > limits.inputsMax) throw tooLarge(`${limits.inputsMax} inputs`);
+  let atUs = 0;
+  return pairs.map((pair: unknown) => {
+    const [afterUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
+    if (!isCount(afterUs) || !isInput(input) || atUs + afterUs > endUs) throw damaged();
+    atUs += afterUs;
+    return { atUs, input };
+  });
+}
+
+function damaged(cause?: unknown): TabError {
+  return new TabError('This link is damaged. Perhaps only a part of it was copied.', { cause });
+}
+
+function tooLarge(limit: string): TabError {
+  return new TabError(`This link is too large. A link holds at most ${limit}.`);
+}

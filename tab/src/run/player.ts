@@ -1,0 +1,96 @@
+import type { TimeState } from '@kubelab/dashboard/tab';
+import type { Timer, World } from '@kubelab/world';
+import { limits, TabError } from './inputs.js';
+import type { Run } from './run.js';
+
+/** Real time between two advances. Each wakeup costs more than the events of an idle cluster. */
+const tickMs = 100;
+/** A slow machine gives up the rest of an advance after this long, so that the user's calls get their turn. */
+const workMsMax = 100;
+/** A longer gap between two ticks, as after the machine has slept, is not made up. */
+const gapMsMax = 500;
+const speeds = { min: 0.001, max: 100 };
+
+export interface PlayerListener {
+  /** `rate` is the speed that was reached. */
+  changed(time: TimeState, rate: number): void;
+  /** The run has reached its longest duration. */
+  ended(): void;
+  failed(error: unknown): void;
+}
+
+/** Lets the time of a run pass with the real time, and gives other work its turns in between. */
+export class Player {
+  readonly #real: Pick<World, 'clock' | 'timers'>;
+  readonly #run: Run;
+  readonly #listener: PlayerListener;
+  #settings = { paused: true, hidden: false, speed: 1 };
+  #rate = 1;
+  #tickedAtMs = 0;
+  #timer: Timer | undefined;
+  #lastTurn: Promise<unknown> = Promise.resolve();
+
+  constructor(real: Pick<World, 'clock' | 'timers'>, run: Run, listener: PlayerListener) {
+    this.#real = real;
+    this.#run = run;
+    this.#listener = listener;
+  }
+
+  /** Runs `work` while nothing else uses the run, and reports the time afterwards. */
+  inTurn<T>(work: () => Promise<T> | T): Promise<T> {
+    const result = this.#lastTurn.then(work).finally(() => this.#report());
+    this.#lastTurn = Promise.allSettled([result]);
+    return result;
+  }
+
+  set(changes: { paused?: boolean; hidden?: boolean; speed?: number }): Promise<void> {
+    return this.inTurn(() => {
+      const settings = { ...this.#settings, ...changes };
+      if (!(settings.speed >= speeds.min && settings.speed <= speeds.max))
+        throw new TabError(`The speed must be between ${speeds.min} and ${speeds.max}.`);
+      this.#settings = settings;
+      this.#rate = settings.speed;
+      this.#tickedAtMs = this.#real.clock.monotonicMs();
+      this.#schedule();
+    });
+  }
+
+  get #isPlaying(): boolean {
+    return !this.#settings.paused && !this.#settings.hidden;
+  }
+
+  #schedule(): void {
+    const { clock, timers } = this.#real;
+    this.#timer?.cancel();
+    if (!this.#isPlaying) return;
+    const tick = () => this.inTurn(() => this.#tick()).catch(this.#listener.failed);
+    this.#timer = timers.setTimeout(tick, Math.max(0, this.#tickedAtMs + tickMs - clock.monotonicMs()));
+  }
+
+  async #tick(): Promise<void> {
+    if (!this.#isPlaying) return;
+    const { clock } = this.#real;
+    const { speed } = this.#settings;
+    const beganAtMs = clock.monotonicMs();
+    const gapMs = Math.min(gapMsMax, beganAtMs - this.#tickedAtMs);
+    this.#tickedAtMs = beganAtMs;
+    const fromUs = this.#run.nowUs;
+    // Whole milliseconds make links shorter.
+    const unitUs = speed >= 1 ? 1_000 : 1;
+    const toUs = Math.round((fromUs + gapMs * speed * 1_000) / unitUs) * unitUs;
+    const isLate = await this.#run.advanceTo(toUs, () => clock.monotonicMs() - beganAtMs > workMsMax);
+    this.#rate = isLate ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workMsMax) : speed;
+    if (this.#run.nowUs >= limits.runUsMax) {
+      this.#settings.paused = true;
+      this.#listener.ended();
+    }
+    this.#schedule();
+  }
+
+  #report(): void {
+    const { cluster, nowUs, readyAtUs, messages } = this.#run;
+    const { paused, speed } = this.#settings;
+    const times = { startMs: cluster.simulation.startMs, elapsedMs: nowUs / 1_000, readyAtMs: readyAtUs / 1_000 };
+    this.#listener.changed({ ...times, paused, speed, hash: messages.hash }, this.#isPlaying ? this.#rate : 0);
+  }
+}

@@ -1,0 +1,56 @@
+import { ApiError } from '@kubelab/api';
+import type { ApiRequest, ApiTransport } from '@kubelab/client';
+import { failureAnswer } from '@kubelab/dashboard';
+import type { PageRequest, Reply } from '@kubelab/dashboard/tab';
+import { WireError } from '@kubelab/wire';
+
+/** Sends the parts of one answer to the page. */
+export type Replier = (reply: Reply) => void;
+
+export function splitUrl(url: string): { path: string; query: Record<string, string> } {
+  const [path = '', ...rest] = url.split('?');
+  return { path, query: Object.fromEntries(new URLSearchParams(rest.join('?'))) };
+}
+
+function apiRequestOf({ method, url, headers, body = '' }: PageRequest): ApiRequest {
+  const { traceparent: trace, ...others } = headers;
+  return { method, ...splitUrl(url), headers: others, body: Buffer.from(body), trace };
+}
+
+function replyWhole(reply: Replier, status: number, text: string, headers = {}): void {
+  reply({ type: 'head', status, headers });
+  reply({ type: 'data', text });
+  reply({ type: 'end' });
+}
+
+/** Answers as the page's server does. `undefined` means that there is no such path. */
+export async function replyJson(reply: Replier, work: () => Promise<unknown>): Promise<void> {
+  try {
+    const value = await work();
+    if (value === undefined) throw new WireError('notFound', 'there is no such path');
+    replyWhole(reply, 200, JSON.stringify(value));
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    const { status, body } = failureAnswer(error);
+    replyWhole(reply, status, JSON.stringify(body));
+  }
+}
+
+export async function replyToWrite(reply: Replier, api: ApiTransport, request: PageRequest): Promise<void> {
+  try {
+    const { code, headers, body } = await api.request(apiRequestOf(request));
+    replyWhole(reply, code, new TextDecoder().decode(body), headers);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    replyWhole(reply, error.code, JSON.stringify({ reason: error.reason, message: error.message }));
+  }
+}
+
+/** Passes on the body as it arrives, because watches and logs may never end. */
+export async function replyToRead(reply: Replier, api: ApiTransport, request: PageRequest, signal: AbortSignal): Promise<void> {
+  const stream = await api.stream({ ...apiRequestOf(request), signal });
+  reply({ type: 'head', status: stream.code, headers: stream.headers });
+  const decoder = new TextDecoder();
+  for await (const { bytes } of stream) reply({ type: 'data', text: decoder.decode(bytes, { stream: true }) });
+  reply({ type: 'end' });
+}

@@ -1,0 +1,135 @@
+import type { InputMark, MessageFilter, ShellEvent, Site, Step } from '@kubelab/dashboard/tab';
+import { Cluster } from '../cluster/cluster.js';
+import type { Shell } from '../contract.js';
+import { type Input, isInput, labelOf, limits, TabError, type TimedInput } from './inputs.js';
+import { Messages } from './messages.js';
+import type { Moment } from './moment.js';
+import type { Replier } from './replies.js';
+import { User } from './user.js';
+
+const startUsMax = 60e6;
+const readyCheckUs = 50_000;
+const stepUsMax = 15e6;
+const replayPieceUs = 250_000;
+const labelLengthMax = 120;
+
+/**
+ * A cluster with the log of its inputs. Its state is a function of the seed, the inputs and the time, no
+ * matter in which pieces the time has passed. Callers must await each method before they call the next.
+ */
+export class Run {
+  readonly cluster: Cluster;
+  readonly messages: Messages;
+  readonly shell: Shell;
+  readonly user: User;
+  readonly shellListeners = new Set<(event: ShellEvent) => void>();
+  onInput: ((mark: InputMark) => void) | undefined;
+  readonly #site: Site;
+  readonly #seed: number;
+  #inputs: readonly TimedInput[] = [];
+  #inputBytes = 0;
+  #nowUs = 0;
+  #readyAtUs = 0;
+
+  constructor(site: Site, seed: number) {
+    this.#site = site;
+    this.#seed = seed;
+    this.cluster = new Cluster(seed);
+    this.messages = new Messages(this.cluster);
+    this.shell = { run: async () => 127, complete: async () => [] };
+    this.user = new User(this.cluster.user, this.shell, (event) => {
+      for (const listener of this.shellListeners) listener(event);
+    });
+  }
+
+  /** All events up to this time have happened. */
+  get nowUs(): number {
+    return this.#nowUs;
+  }
+
+  get readyAtUs(): number {
+    return this.#readyAtUs;
+  }
+
+  /** Runs until all components are ready. */
+  async start(): Promise<void> {
+    await this.cluster.start(this.#site.files);
+    const unready = () => this.cluster.processes.filter(({ isReady }) => !isReady).map((late) => late.status());
+    while (unready().length > 0 && this.#nowUs < startUsMax) await this.advanceTo(this.#nowUs + readyCheckUs);
+    const problems = unready().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
+    if (problems.length > 0) throw new Error(`the cluster does not start. ${problems.join('; ')}`);
+    this.#readyAtUs = this.#nowUs;
+  }
+
+  /** Returns true if it stops earlier, at the end of the microsecond in which `until` holds. */
+  async advanceTo(timeUs: number, until?: () => boolean): Promise<boolean> {
+    const { simulation } = this.cluster;
+    let endUs = Math.max(this.#nowUs, Math.min(timeUs, limits.runUsMax));
+    const holds = await simulation.run({ untilMs: endUs / 1_000, ...(until && { until }) });
+    if (holds) {
+      endUs = microsecondOf(simulation.nowMs);
+      await simulation.run({ untilMs: endUs / 1_000 });
+    }
+    this.#nowUs = endUs;
+    return holds;
+  }
+
+  /** Records an input and begins to carry it out. Returns its position. Throws TabError beyond the limits. */
+  async apply(given: Input, reader?: Replier): Promise<number> {
+    // A replay gets the input from JSON, so this run must get exactly the same.
+    const json = JSON.stringify(given);
+    const input: unknown = JSON.parse(json);
+    if (!isInput(input)) throw new TabError('A cluster in a browser tab does not take this request.');
+    const id = this.#inputs.length;
+    const bytes = this.#inputBytes + Buffer.byteLength(json);
+    if (id >= limits.inputsMax || bytes > limits.inputBytesMax)
+      throw new TabError(
+        `A cluster in a tab takes at most ${limits.inputsMax} inputs with ${limits.inputBytesMax / 1024} KiB in all. Rewind it, or start over.`,
+      );
+    this.#inputBytes = bytes;
+    this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];
+    this.onInput?.({ atMs: this.#nowUs / 1_000, label: labelOf(input).slice(0, labelLengthMax) });
+    if (input.type === 'drop') this.messages.drop(input.message);
+    else void this.user.perform(id, input, reader);
+    await this.advanceTo(this.#nowUs);
+    return id;
+  }
+
+  /** See TabCalls. */
+  async step(filter: MessageFilter): Promise<Step> {
+    const before = this.messages.pending(filter);
+    if (before[0] !== undefined) await this.advanceTo(microsecondOf(before[0].arrivesAtMs));
+    await this.advanceTo(this.#nowUs + stepUsMax, () => this.messages.pending(filter).length > 0);
+    const delivered = before.filter(({ id }) => this.messages.find(id) === undefined);
+    return { delivered, pending: this.messages.pending(filter) };
+  }
+
+  /** Repeats the inputs of a moment. `mayGoOn` is asked often. Returns false if it has refused. */
+  async replay({ inputs, atUs }: Moment, mayGoOn: () => boolean = () => true): Promise<boolean> {
+    for (const next of [...inputs, { atUs, input: undefined }]) {
+      do {
+        if (!mayGoOn()) return false;
+        await this.advanceTo(Math.min(next.atUs, this.#nowUs + replayPieceUs));
+      } while (this.#nowUs < next.atUs);
+      if (next.input !== undefined) await this.apply(next.input);
+    }
+    return true;
+  }
+
+  moment(): Moment {
+    const { version, build } = this.#site;
+    return { version, build, seed: this.#seed, atUs: this.#nowUs, hash: this.messages.hash, inputs: this.#inputs };
+  }
+
+  /** Returns an earlier moment, before the inputs of that time. */
+  momentAt(timeUs: number): Moment {
+    const atUs = Math.max(this.#readyAtUs, Math.min(timeUs, this.#nowUs));
+    return { ...this.moment(), atUs, hash: '', inputs: this.#inputs.filter((input) => input.atUs < atUs) };
+  }
+}
+
+/** Returns the first whole microsecond that is not before this time, despite errors of rounding. */
+function microsecondOf(timeMs: number): number {
+  const nearest = Math.round(timeMs * 1_000);
+  return nearest / 1_000 >= timeMs ? nearest : nearest + 1;
+}

@@ -1,0 +1,120 @@
+import { type Calls, createCalls, relay } from '@kubelab/dashboard';
+import type { OpenStream, Reply, ShellEvent } from '@kubelab/dashboard/tab';
+import { chaosHost } from '../cluster/components.js';
+import type { Shell, ShellContext } from '../contract.js';
+import type { Input } from './inputs.js';
+import { type Replier, replyJson, replyToWrite } from './replies.js';
+import { wireAddressesOf } from '@kubelab/sim/control-plane';
+
+/** A page that attaches to a longer stream misses its later messages up to that moment. */
+const keptRepliesMax = 2_000;
+
+interface Stream {
+  readonly about: OpenStream;
+  readonly replies: Reply[];
+  /** Undefined after a replay, until the page attaches. */
+  reader: Replier | undefined;
+}
+
+/** Carries out inputs on the user's machine, within the simulation. They are known by their position. */
+export class User {
+  readonly #context: ShellContext;
+  readonly #shell: Shell;
+  readonly #report: (event: ShellEvent) => void;
+  readonly #calls: Calls;
+  readonly #cancels = new Map<number, () => void>();
+  readonly #edits = new Map<number, (text: string | undefined) => void>();
+  readonly #streams = new Map<number, Stream>();
+
+  constructor(context: ShellContext, shell: Shell, report: (event: ShellEvent) => void) {
+    this.#context = context;
+    this.#shell = shell;
+    this.#report = report;
+    this.#calls = createCalls(context.wire, context.tls, wireAddressesOf([chaosHost]));
+  }
+
+  async perform(id: number, input: Exclude<Input, { type: 'drop' }>, reader: Replier | undefined): Promise<void> {
+    const reply: Replier = (part) => reader?.(part);
+    switch (input.type) {
+      case 'command':
+        return this.#command(id, input.line);
+      case 'edited':
+        return this.#finishEdit(input.of, input.text ?? undefined);
+      case 'file':
+        if (input.text === null) this.#context.files.delete(input.name);
+        else this.#context.files.set(input.name, input.text);
+        return;
+      case 'request':
+        return replyToWrite(reply, this.#context.api, input);
+      case 'call':
+        return replyJson(reply, async () => ({ answer: await this.#calls.call(input.component, input.method, input.head) }));
+      case 'stream':
+        return this.#stream(id, input, reader);
+      case 'cancel':
+        this.#cancels.get(input.of)?.();
+        return this.#finishEdit(input.of, undefined);
+    }
+  }
+
+  isRunning(id: number): boolean {
+    return this.#cancels.has(id);
+  }
+
+  unattachedStreams(): OpenStream[] {
+    return [...this.#streams.values()].flatMap(({ about, reader }) => (reader === undefined ? [about] : []));
+  }
+
+  /** Gives the page a stream that a replay has opened. Returns undefined if there is none. */
+  attach({ component, method, head }: OpenStream, reader: Replier): number | undefined {
+    const wanted = JSON.stringify({ component, method, head });
+    for (const [id, stream] of this.#streams) {
+      if (stream.reader !== undefined || JSON.stringify(stream.about) !== wanted) continue;
+      stream.reader = reader;
+      for (const reply of stream.replies.splice(0)) reader(reply);
+      return id;
+    }
+    return undefined;
+  }
+
+  async #command(id: number, line: string): Promise<void> {
+    const interrupt = new AbortController();
+    this.#cancels.set(id, () => interrupt.abort());
+    const writer = (stream: 'stdout' | 'stderr') => (text: string) => this.#report({ id, type: 'output', stream, text });
+    const edit = (name: string, text: string) =>
+      new Promise<string | undefined>((resolve) => {
+        this.#edits.set(id, resolve);
+        this.#report({ id, type: 'edit', name, text });
+      });
+    this.#report({ id, type: 'command', line });
+    const io = { stdout: writer('stdout'), stderr: writer('stderr'), signal: interrupt.signal, edit };
+    const code = await this.#shell.run(line, io).catch((error: unknown) => {
+      io.stderr(`${String(error)}\n`);
+      return 1;
+    });
+    this.#cancels.delete(id);
+    this.#report({ id, type: 'exit', code });
+  }
+
+  #finishEdit(id: number, text: string | undefined): void {
+    this.#edits.get(id)?.(text);
+    if (this.#edits.delete(id)) this.#report({ id, type: 'edited' });
+  }
+
+  #stream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {
+    const stream: Stream = { about: { component, method, head }, replies: [], reader };
+    const socket = relay(this.#calls, component, method);
+    this.#streams.set(id, stream);
+    this.#cancels.set(id, () => socket.closed());
+    const send = (text: string) => {
+      if (stream.reader !== undefined) stream.reader({ type: 'data', text });
+      else if (stream.replies.length < keptRepliesMax) stream.replies.push({ type: 'data', text });
+      return true;
+    };
+    socket.opened(send, () => {
+      this.#streams.delete(id);
+      this.#cancels.delete(id);
+      stream.reader?.({ type: 'end' });
+    });
+    socket.message(head);
+  }
+}

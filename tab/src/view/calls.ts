@@ -1,0 +1,34 @@
+import type { WorkerCalls } from '@kubelab/dashboard/tab';
+import { type Input, TabError } from '../run/inputs.js';
+import { encodeMoment } from '../run/moment.js';
+import type { Playing } from './routes.js';
+
+/** Returns the calls that the page can make once the cluster is ready. */
+export function callsOf({ run, player, viewer }: Playing): Omit<WorkerCalls, 'stopReplay'> {
+  const record = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
+  return {
+    pause: () => player.set({ paused: true }),
+    resume: () => player.set({ paused: false }),
+    setSpeed: (speed) => player.set({ speed }),
+    setHidden: (hidden) => player.set({ hidden }),
+    step: async (filter) => {
+      await player.set({ paused: true });
+      return player.inTurn(() => run.step(filter));
+    },
+    pending: async (filter) => run.messages.pending(filter),
+    drop: (message) =>
+      player.inTurn(async () => {
+        if (run.messages.find(message) === undefined) throw new TabError('This message has already arrived.');
+        await run.apply({ type: 'drop', message });
+      }),
+    run: (line) => player.inTurn(() => run.apply({ type: 'command', line })),
+    interrupt: (id) => record({ type: 'cancel', of: id }),
+    finishEdit: (id, text) => record({ type: 'edited', of: id, text }),
+    complete: (line) => run.shell.complete(line, viewer.api),
+    files: async () => [...run.cluster.user.files].map(([name, text]) => ({ name, text })),
+    saveFile: (name, text) => record({ type: 'file', name, text }),
+    openStreams: async () => run.user.unattachedStreams(),
+    moment: (atMs) =>
+      player.inTurn(() => encodeMoment(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000)))),
+  };
+}

@@ -1,0 +1,73 @@
+import { callOf, type SocketHandler } from '@kubelab/dashboard';
+import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
+import { aborted } from '@kubelab/world';
+import { TabError } from '../run/inputs.js';
+import type { Player } from '../run/player.js';
+import { type Replier, replyJson, replyToRead, splitUrl } from '../run/replies.js';
+import type { Run } from '../run/run.js';
+import type { Viewer } from './viewer.js';
+
+/* Each request of the page either only reads and goes to the viewer, or becomes an input of the run. */
+
+/** These wire methods send no message, draw no random number, and change nothing. */
+const readingMethods = /\.(list|status|follow|read|get)$|^debug\.(spans|raft|decisions|whatIf)$/;
+const ownPrefix = '/dashboard/';
+
+export interface Playing {
+  readonly run: Run;
+  readonly player: Player;
+  readonly viewer: Viewer;
+}
+
+export interface Exchange {
+  readonly reply: Replier;
+  /** Aborts when either side has ended the exchange. */
+  readonly signal: AbortSignal;
+  /** Receives the page's messages on a socket. */
+  receive?: (value: unknown) => Promise<void> | void;
+}
+
+export async function serveRequest({ run, player, viewer }: Playing, request: PageRequest, { reply, signal }: Exchange): Promise<void> {
+  const { path } = splitUrl(request.url);
+  if (!path.startsWith(ownPrefix)) {
+    if (request.method === 'GET') return replyToRead(reply, viewer.api, request, signal);
+    await player.inTurn(() => run.apply({ type: 'request', ...request }, reply));
+    return;
+  }
+  const body: unknown = JSON.parse(request.body ?? '{}');
+  const call = path === `${ownPrefix}call` ? callOf(body) : undefined;
+  if (call === undefined || readingMethods.test(call.method))
+    return replyJson(reply, () => viewer.answer(path.slice(ownPrefix.length), body));
+  await player.inTurn(() => run.apply({ type: 'call', ...call, head: Object(call.head) }, reply));
+}
+
+export async function serveSocket(playing: Playing, url: string, exchange: Exchange): Promise<void> {
+  const { api, live } = playing.viewer;
+  const { path, query } = splitUrl(url);
+  const { component = '', method = '', watch, 'kubelab.accept': accept = 'application/json' } = query;
+  if (watch === 'true') return replyToRead(exchange.reply, api, { method: 'GET', url, headers: { accept } }, exchange.signal);
+  if (path !== `${ownPrefix}live` && path !== `${ownPrefix}stream`)
+    throw new TabError("Simulated pods have no terminal. Use 'kubectl exec POD -- COMMAND'.");
+  exchange.reply({ type: 'head', status: 200, headers: {} });
+  if (path === `${ownPrefix}live`) connect(live.join(), exchange);
+  else if (readingMethods.test(method)) connect(live.relay(component, method), exchange);
+  else exchange.receive = (head) => recordStream(playing, { component, method, head: Object(head) }, exchange);
+}
+
+function connect(handler: SocketHandler, exchange: Exchange): void {
+  const send = (text: string) => {
+    exchange.reply({ type: 'data', text });
+    return true;
+  };
+  exchange.receive = (value) => handler.message(value);
+  exchange.signal.addEventListener('abort', () => handler.closed());
+  handler.opened(send, () => exchange.reply({ type: 'end' }));
+}
+
+async function recordStream({ run, player }: Playing, stream: OpenStream, { reply, signal }: Exchange): Promise<void> {
+  const id = await player.inTurn(() => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply));
+  await aborted(signal);
+  await player.inTurn(async () => {
+    if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });
+  });
+}

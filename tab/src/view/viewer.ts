@@ -1,0 +1,60 @@
+import { createInProcessTransport, serveApiserver } from '@kubelab/apiserver';
+import type { ApiTransport } from '@kubelab/client';
+import { answer, createCalls, createLive, type Live } from '@kubelab/dashboard';
+import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { groups } from '@kubelab/topology';
+import { createLinks, WireError } from '@kubelab/wire';
+import { realClock, realTimers, type World } from '@kubelab/world';
+import type { Cluster } from '../cluster/cluster.js';
+import { apiserverSettings } from '../cluster/components.js';
+import { viewerName } from '../cluster/viewing-network.js';
+
+/** The page's server, as far as it reads. It is outside of the run, and its timers are real. */
+export interface Viewer {
+  /** An apiserver of its own, on the mirror of the store. */
+  readonly api: ApiTransport;
+  readonly live: Live;
+  /** Answers a request below /dashboard/. The caller has checked that it only reads. */
+  answer(path: string, body: unknown): Promise<unknown>;
+  stop(): Promise<void>;
+}
+
+export async function startViewer(cluster: Cluster): Promise<Viewer> {
+  const world = worldOf(cluster);
+  const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
+  // Kubelets give logs and usage only to apiservers.
+  const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
+  const store = cluster.mirror.reader();
+  const config = simulatedApiserverConfig({ ...context, name: viewerName, listen: wireAddressOf(viewerName), tls, debug: {} });
+  const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
+  const calls = createCalls(context, tls, cluster.user.components);
+  const live = createLive(context, calls, () => undefined);
+  const visitor = cluster.user.tls.identity;
+  const user = { name: visitor.commonName, groups: [...visitor.organizations, 'system:authenticated'] };
+  const mint = () => {
+    throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
+  };
+  const parts = { calls, live, store, sessions: { mint }, isTestCluster: undefined };
+  return {
+    api: createInProcessTransport(world, apiserver.handler, user),
+    live,
+    answer: (path, body) => answer(parts, path, body, visitor),
+    stop: async () => {
+      live.stop();
+      await Promise.all([calls.close(), apiserver.stop()]);
+    },
+  };
+}
+
+/** Timestamps come from the cluster's clock, and intervals from the real one. */
+function worldOf(cluster: Cluster): World {
+  const simulated = cluster.simulation.world(viewerName);
+  const { network } = cluster.viewing;
+  return {
+    ...simulated,
+    clock: { nowMs: simulated.clock.nowMs, monotonicMs: realClock.monotonicMs },
+    timers: realTimers,
+    network: { listen: network.listen, connect: cluster.checkingCertificates(viewerName, network) },
+  };
+}

@@ -1,0 +1,72 @@
+import { fileURLToPath } from 'node:url';
+import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
+import { createRealWorld } from '@kubelab/world';
+import { readSiteFiles } from 'kubelab/site';
+import type { Input } from '../src/run/inputs.js';
+import { Run } from '../src/run/run.js';
+
+export const root = fileURLToPath(new URL('../../..', import.meta.url));
+const waitUsMax = 600e6;
+
+export async function testSite(): Promise<Site> {
+  return { version: '0.0.0', build: 'test', files: await readSiteFiles(createRealWorld('test').disk, root, {}) };
+}
+
+/** Returns a ready cluster. It has no real timers, so nothing has to stop it. */
+export async function startRun(seed = 1): Promise<Run> {
+  const run = new Run(await testSite(), seed);
+  await run.start();
+  return run;
+}
+
+export async function pass(run: Run, durationMs: number): Promise<void> {
+  await run.advanceTo(run.nowUs + durationMs * 1_000);
+}
+
+export async function until(run: Run, condition: () => boolean): Promise<void> {
+  if (!(await run.advanceTo(run.nowUs + waitUsMax, condition))) throw new Error(`timed out: ${condition}`);
+}
+
+/** Lets time pass until work within the simulation has ended, such as a request of `run.cluster.user.api`. */
+export async function settle<T>(run: Run, work: Promise<T>): Promise<T> {
+  let isSettled = false;
+  void Promise.allSettled([work]).then(() => {
+    isSettled = true;
+  });
+  await until(run, () => isSettled);
+  return work;
+}
+
+/** Applies a request, a call or a stream, and returns the texts of its answer. */
+export async function perform(run: Run, input: Input): Promise<string[]> {
+  const texts: string[] = [];
+  let status = 200;
+  let isOver = false;
+  await run.apply(input, (reply) => {
+    if (reply.type === 'head') status = reply.status;
+    else if (reply.type === 'data') texts.push(reply.text);
+    else isOver = true;
+  });
+  await until(run, () => isOver);
+  if (status >= 300) throw new Error(`${status}: ${texts.join('')}`);
+  return texts;
+}
+
+export async function call<T>(run: Run, component: string, method: string, head: object = {}): Promise<T> {
+  return JSON.parse((await perform(run, { type: 'call', component, method, head })).join('')).answer;
+}
+
+/** Runs a command to its end. `output` has both of its streams. */
+export async function shell(run: Run, line: string): Promise<{ code: number; output: string }> {
+  const events: ShellEvent[] = [];
+  const listener = (event: ShellEvent) => void events.push(event);
+  run.shellListeners.add(listener);
+  const id = await run.apply({ type: 'command', line });
+  await until(run, () => !run.user.isRunning(id));
+  run.shellListeners.delete(listener);
+  const own = events.filter((event) => event.id === id);
+  return {
+    code: own.find((event) => event.type === 'exit')?.code ?? -1,
+    output: own.map((event) => (event.type === 'output' ? event.text : '')).join(''),
+  };
+}

@@ -22,6 +22,7 @@ export function prepare() {
     );
     run(process.execPath, [join(root, 'scripts/build-programs.mjs')], 'the programs cannot be built');
     run(process.execPath, [join(root, 'scripts/build-types.mjs')], "the library's types cannot be built");
+    run(process.execPath, [join(root, 'scripts/build-tab.mjs')], "the browser tab's worker cannot be built");
   });
   // The stamp may be there although somebody deleted the output.
   if (!existsSync(join(root, 'services/dashboard/dist/site/index.html')))
@@ -103,7 +104,7 @@ function sources() {
   const found = [
     join(root, 'package-lock.json'),
     join(root, 'tsconfig.base.json'),
-    ...['build-programs.mjs', 'licenses.mjs', 'load-program.cjs', 'stacks.mjs'].map((name) =>
+    ...['build-programs.mjs', 'build-tab.mjs', 'licenses.mjs', 'load-program.cjs', 'stacks.mjs'].map((name) =>
       join(root, 'scripts', name),
     ),
   ];

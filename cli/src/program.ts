@@ -34,6 +34,7 @@ import { duration, wholeNumber } from './option-values.js';
 import { UsageError } from './output.js';
 import { addReshape } from './reshape/command.js';
 import { addShake } from './shake/command.js';
+import { addSite } from './site/command.js';
 import type { ControlAction } from './supervisor/contract.js';
 import { addTest } from './test-run/command.js';
 import { refuseTestsInContainer } from './test-run/not-in-container.js';
@@ -117,6 +118,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   addShake(program, host, data, withCode);
   for (const add of [addReshape, addBackup, addAddons, addByHand, addJoin, addRoles, addTest, addEnvtest])
     add(program, host, data, withCode);
+  addSite(program, host, data, withCode);
   addComposeFile(program, host);
   addCommandsInContainers(program, host, data);
   addCommandsInNamespaces(program, host, data);

@@ -13,8 +13,8 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { isReady } from '../src/kubernetes/hollow-kubelet.js';
 import { tlsOf, wirePort } from '../src/kubernetes/control-plane.js';
+import { isReady } from '../src/kubernetes/hollow-kubelet.js';
 import { SimulatedCluster } from '../src/kubernetes/hosts.js';
 import { deployment } from '../src/kubernetes/manifests.js';
 

@@ -10,6 +10,7 @@ declare const self: {
 let server: PageServer | undefined;
 
 self.onmessage = ({ data }) => {
-  if (data.type === 'begin') server = new PageServer(data.site, data.beginning, (reply) => self.postMessage(reply));
+  if (data.type === 'begin')
+    server = new PageServer(data.site, data.beginning, (reply) => self.postMessage(reply));
   else server?.receive(data);
 };

@@ -9,7 +9,11 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const waitUsMax = 600e6;
 
 export async function testSite(): Promise<Site> {
-  return { version: '0.0.0', build: 'test', files: await readSiteFiles(createRealWorld('test').disk, root, {}) };
+  return {
+    version: '0.0.0',
+    build: 'test',
+    files: await readSiteFiles(createRealWorld({ host: 'test' }).disk, root, {}),
+  };
 }
 
 /** Returns a ready cluster. It has no real timers, so nothing has to stop it. */

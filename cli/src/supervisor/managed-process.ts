@@ -1,4 +1,4 @@
-import { type Logger, type Tracer } from '@kubelab/telemetry';
+import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
 import type { ComponentSpec } from '../topology.js';
 import { environmentOf, memoryFlags } from './process-settings.js';
@@ -182,8 +182,7 @@ export class ManagedProcess {
     this.#restartTimer = world.timers.setTimeout(() => {
       this.restarts += 1;
       // `kubelab restart` has started it already.
-      if (this.#child === undefined && this.#starting === undefined)
-        recordRestart(tracer, name, delayMs);
+      if (this.#child === undefined && this.#starting === undefined) recordRestart(tracer, name, delayMs);
       this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
     }, delayMs);
   }

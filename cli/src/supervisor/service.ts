@@ -1,13 +1,19 @@
 import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
-import { instanceNamed, namesOnNode } from '@kubelab/topology';
 import type { Tracer } from '@kubelab/telemetry';
+import { instanceNamed, namesOnNode } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import { restoreMethods } from '../backup/supervisor-methods.js';
 import { isRecord } from '../cluster-file.js';
 import { reshapeMethods } from '../reshape/wire-methods.js';
 import { recordCommand } from './command-steps.js';
-import { type ClusterStatus, type ComponentStatus, type ControlAction, type Supervised, supervisorMethods } from './contract.js';
+import {
+  type ClusterStatus,
+  type ComponentStatus,
+  type ControlAction,
+  type Supervised,
+  supervisorMethods,
+} from './contract.js';
 import { instancesOf } from './targets.js';
 
 const controlActions: readonly ControlAction[] = [

@@ -1,6 +1,6 @@
-export { type DashboardConfig, type RunningDashboard, startDashboard } from './start.js';
 export { answer, callOf, failureAnswer } from './answer.js';
 export { type Calls, createCalls } from './calls.js';
 export { createLive, type Live } from './live/live.js';
 export { relay } from './live/relay.js';
 export type { SocketHandler } from './live/socket.adapter.js';
+export { type DashboardConfig, type RunningDashboard, startDashboard } from './start.js';

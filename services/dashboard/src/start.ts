@@ -1,10 +1,10 @@
-import { type ComponentConfig, type RunningComponent } from '@kubelab/component';
+import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
 import { instanceNamed, portOf } from '@kubelab/topology';
 import { currentOf, derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
-import { createCalls } from './calls.js';
 import { answer, isOperator } from './answer.js';
+import { createCalls } from './calls.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
 import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
@@ -124,4 +124,3 @@ function plainAddress(text: string): Address | undefined {
   const [, host, port] = /^(.+):(\d+)$/.exec(text) ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }
-

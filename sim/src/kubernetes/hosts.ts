@@ -7,7 +7,15 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
 import { SimulatedStore } from '../cluster.js';
 import { type ComponentParts, type Observation, runSimulated } from '../component-parts.js';
-import { apiservers, startSimulatedApiserver, startSimulatedControllers, startSimulatedHistory, startSimulatedScheduler, tlsOf, wireAddressOf } from './control-plane.js';
+import {
+  apiservers,
+  startSimulatedApiserver,
+  startSimulatedControllers,
+  startSimulatedHistory,
+  startSimulatedScheduler,
+  tlsOf,
+  wireAddressOf,
+} from './control-plane.js';
 import { type Machine, startHollowKubelet } from './hollow-kubelet.js';
 import type { ClusterSettings } from './settings.js';
 

@@ -3,7 +3,15 @@ import { type ApiserverConfig, ownTokenConfig } from '@kubelab/apiserver';
 import { startChaos } from '@kubelab/chaos-engine';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
-import { apiservers, startSimulatedApiserver, startSimulatedControllers, startSimulatedHistory, startSimulatedScheduler, wireAddressesOf, wireAddressOf } from '@kubelab/sim/control-plane';
+import {
+  apiservers,
+  startSimulatedApiserver,
+  startSimulatedControllers,
+  startSimulatedHistory,
+  startSimulatedScheduler,
+  wireAddressesOf,
+  wireAddressOf,
+} from '@kubelab/sim/control-plane';
 import type { ComponentKind } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { StoreMirror } from './store-mirror.js';
@@ -36,7 +44,8 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
 export function componentsOf(mirror: StoreMirror): ComponentDefinition[] {
   const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
-  const pair = (kind: ComponentKind, start: ComponentDefinition['start']) => define(kind, [`${kind}-0`, `${kind}-1`], start);
+  const pair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
+    define(kind, [`${kind}-0`, `${kind}-1`], start);
   const othersThan = (own: string) => all.map(({ name }) => name).filter((name) => name !== own);
   const all: ComponentDefinition[] = [
     ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),

@@ -12,7 +12,13 @@ const feedBatchMs = 100;
 /** Logs go only to history-0. The reads of the page leave no records. */
 export function telemetryOf(world: World, component: string): Telemetry {
   const destination = { write: () => undefined };
-  const telemetry = createTelemetry({ component, instance: world.host, world, destination, keepsJournal: true });
+  const telemetry = createTelemetry({
+    component,
+    instance: world.host,
+    world,
+    destination,
+    keepsJournal: true,
+  });
   const record = (message: MessageRecord) => {
     if (message.from !== viewerName && message.to !== viewerName) telemetry.messages.record(message);
   };

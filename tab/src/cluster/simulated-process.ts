@@ -3,7 +3,14 @@ import { wireAddressOf } from '@kubelab/sim/control-plane';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import type { Simulation, Timer, World } from '@kubelab/world';
-import { type ComponentStatus, type ProcessState, recordExit, recordRestart, restartDelayMs, steadyMs } from 'kubelab/supervisor';
+import {
+  type ComponentStatus,
+  type ProcessState,
+  recordExit,
+  recordRestart,
+  restartDelayMs,
+  steadyMs,
+} from 'kubelab/supervisor';
 import type { ComponentDefinition } from './components.js';
 import { processParts } from './process-parts.js';
 import type { ViewingNetwork } from './viewing-network.js';

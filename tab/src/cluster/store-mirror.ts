@@ -1,5 +1,12 @@
 import type { Caller, EtcdServer } from '@kubelab/etcd-raft';
-import { type Store, StoreError, type StoreWatch, storeError, type WatchRequest, type WatchResponse } from '@kubelab/store';
+import {
+  type Store,
+  StoreError,
+  type StoreWatch,
+  storeError,
+  type WatchRequest,
+  type WatchResponse,
+} from '@kubelab/store';
 
 const caller: Caller = {
   identity: undefined,

@@ -1,7 +1,12 @@
 import { journalMethod, journalStream, operatorsGroup, requireOperator } from '@kubelab/component';
 import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
-import { type ClusterStatus, type ControlAction, controlHandler, supervisorMethods } from 'kubelab/supervisor';
+import {
+  type ClusterStatus,
+  type ControlAction,
+  controlHandler,
+  supervisorMethods,
+} from 'kubelab/supervisor';
 import type { Machine, SimulatedProcess } from './simulated-process.js';
 
 /** Serves the methods of the supervisor of `kubelab up` that report and control processes. */
@@ -37,13 +42,19 @@ export function serveSupervisor(
   return serveWire(machine.supervisor, { address: wireAddressOf(world.host), tls, services: [service] });
 }
 
-async function perform(machine: Machine, target: SimulatedProcess, action: ControlAction, wholeNode: boolean): Promise<void> {
+async function perform(
+  machine: Machine,
+  target: SimulatedProcess,
+  action: ControlAction,
+  wholeNode: boolean,
+): Promise<void> {
   if (action === 'kill') return target.kill({ stayDown: wholeNode });
   if (action !== 'restart' && action !== 'renew' && action !== 'expire') return target[action]();
   const { name } = target.definition;
   const staysDown = action !== 'restart' && target.state === 'stopped';
   await target.stop();
   if (action === 'renew') machine.expired.delete(name);
-  if (action === 'expire') machine.expired.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
+  if (action === 'expire')
+    machine.expired.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
   if (!staysDown) target.start();
 }

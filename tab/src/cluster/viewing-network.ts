@@ -1,4 +1,11 @@
-import { type Connection, createInProcessNetwork, type Listener, type ListenOptions, type Network, realTimers } from '@kubelab/world';
+import {
+  type Connection,
+  createInProcessNetwork,
+  type Listener,
+  type ListenOptions,
+  type Network,
+  realTimers,
+} from '@kubelab/world';
 
 /** The name of the page's server. history-0 lets it ask for the visitor. */
 export const viewerName = 'dashboard-0';

@@ -40,7 +40,7 @@ const isTextOrNull: Check = (value) => value === null || isText(value);
 const wireCall = { component: isText, method: isText, head: isObject };
 
 const fieldsByType = new Map<unknown, Readonly<Record<string, Check>>>(
-  Object.entries({
+  Object.entries<Record<string, Check>>({
     command: { line: isText },
     edited: { of: isCount, text: isTextOrNull },
     file: { name: isText, text: isTextOrNull },
@@ -77,7 +77,9 @@ export function labelOf(input: Input): string {
     case 'call':
     case 'stream': {
       const { fault, lab, name } = Object(input.head);
-      const words = isObject(fault) ? [fault.kind, fault.target] : [input.method.replace('.', ' '), lab, name];
+      const words = isObject(fault)
+        ? [fault.kind, fault.target]
+        : [input.method.replace('.', ' '), lab, name];
       return words.filter(isText).join(' ');
     }
     case 'cancel':

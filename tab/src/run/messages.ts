@@ -80,15 +80,23 @@ export class Messages {
   }
 
   /** Only the sender's record says which request a response belongs to. It is found by the frame's size. */
-  #describe(id: number, { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight): PendingMessage | null {
+  #describe(
+    id: number,
+    { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight,
+  ): PendingMessage | null {
     const frames = [...decodeFrames(data)].filter(({ frame }) => 'message' in frame || 'error' in frame);
     const [first] = frames;
     if (first === undefined) return null;
     const latestMs = this.#cluster.simulation.startMs + sentAtMs;
-    const label = first.frame.type === 'datagram' ? describeRaftMessage(first.frame.method, first.frame.message) : this.#cluster
-      .telemetryOf(from)
-      ?.messages.recent()
-      .findLast((record) => record.to === to && record.bytes === first.bytes && record.timeMs <= latestMs);
+    const label =
+      first.frame.type === 'datagram'
+        ? describeRaftMessage(first.frame.method, first.frame.message)
+        : this.#cluster
+            .telemetryOf(from)
+            ?.messages.recent()
+            .findLast(
+              (record) => record.to === to && record.bytes === first.bytes && record.timeMs <= latestMs,
+            );
     const { kind, key } = label ?? { kind: first.frame.type, key: '' };
     const more = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
     const facts = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };

@@ -90,7 +90,14 @@ export class Player {
   #report(): void {
     const { cluster, nowUs, readyAtUs, messages } = this.#run;
     const { paused, speed } = this.#settings;
-    const times = { startMs: cluster.simulation.startMs, elapsedMs: nowUs / 1_000, readyAtMs: readyAtUs / 1_000 };
-    this.#listener.changed({ ...times, paused, speed, hash: messages.hash }, this.#isPlaying ? this.#rate : 0);
+    const times = {
+      startMs: cluster.simulation.startMs,
+      elapsedMs: nowUs / 1_000,
+      readyAtMs: readyAtUs / 1_000,
+    };
+    this.#listener.changed(
+      { ...times, paused, speed, hash: messages.hash },
+      this.#isPlaying ? this.#rate : 0,
+    );
   }
 }

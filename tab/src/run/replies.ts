@@ -17,8 +17,8 @@ function apiRequestOf({ method, url, headers, body = '' }: PageRequest): ApiRequ
   return { method, ...splitUrl(url), headers: others, body: Buffer.from(body), trace };
 }
 
-function replyWhole(reply: Replier, status: number, text: string, headers = {}): void {
-  reply({ type: 'head', status, headers });
+function replyWhole(reply: Replier, status: number, text: string): void {
+  reply({ type: 'head', status });
   reply({ type: 'data', text });
   reply({ type: 'end' });
 }
@@ -38,8 +38,8 @@ export async function replyJson(reply: Replier, work: () => Promise<unknown>): P
 
 export async function replyToWrite(reply: Replier, api: ApiTransport, request: PageRequest): Promise<void> {
   try {
-    const { code, headers, body } = await api.request(apiRequestOf(request));
-    replyWhole(reply, code, new TextDecoder().decode(body), headers);
+    const { code, body } = await api.request(apiRequestOf(request));
+    replyWhole(reply, code, new TextDecoder().decode(body));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     replyWhole(reply, error.code, JSON.stringify({ reason: error.reason, message: error.message }));
@@ -47,10 +47,16 @@ export async function replyToWrite(reply: Replier, api: ApiTransport, request: P
 }
 
 /** Passes on the body as it arrives, because watches and logs may never end. */
-export async function replyToRead(reply: Replier, api: ApiTransport, request: PageRequest, signal: AbortSignal): Promise<void> {
+export async function replyToRead(
+  reply: Replier,
+  api: ApiTransport,
+  request: PageRequest,
+  signal: AbortSignal,
+): Promise<void> {
   const stream = await api.stream({ ...apiRequestOf(request), signal });
-  reply({ type: 'head', status: stream.code, headers: stream.headers });
+  reply({ type: 'head', status: stream.code });
   const decoder = new TextDecoder();
-  for await (const { bytes } of stream) reply({ type: 'data', text: decoder.decode(bytes, { stream: true }) });
+  for await (const { bytes } of stream)
+    reply({ type: 'data', text: decoder.decode(bytes, { stream: true }) });
   reply({ type: 'end' });
 }

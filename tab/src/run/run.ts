@@ -54,7 +54,8 @@ export class Run {
   /** Runs until all components are ready. */
   async start(): Promise<void> {
     await this.cluster.start(this.#site.files);
-    const unready = () => this.cluster.processes.filter(({ isReady }) => !isReady).map((late) => late.status());
+    const unready = () =>
+      this.cluster.processes.filter(({ isReady }) => !isReady).map((late) => late.status());
     while (unready().length > 0 && this.#nowUs < startUsMax) await this.advanceTo(this.#nowUs + readyCheckUs);
     const problems = unready().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
     if (problems.length > 0) throw new Error(`the cluster does not start. ${problems.join('; ')}`);
@@ -118,7 +119,14 @@ export class Run {
 
   moment(): Moment {
     const { version, build } = this.#site;
-    return { version, build, seed: this.#seed, atUs: this.#nowUs, hash: this.messages.hash, inputs: this.#inputs };
+    return {
+      version,
+      build,
+      seed: this.#seed,
+      atUs: this.#nowUs,
+      hash: this.messages.hash,
+      inputs: this.#inputs,
+    };
   }
 
   /** Returns an earlier moment, before the inputs of that time. */

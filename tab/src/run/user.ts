@@ -1,10 +1,10 @@
 import { type Calls, createCalls, relay } from '@kubelab/dashboard';
 import type { OpenStream, Reply, ShellEvent } from '@kubelab/dashboard/tab';
+import { wireAddressesOf } from '@kubelab/sim/control-plane';
 import { chaosHost } from '../cluster/components.js';
 import type { Shell, ShellContext } from '../contract.js';
 import type { Input } from './inputs.js';
 import { type Replier, replyJson, replyToWrite } from './replies.js';
-import { wireAddressesOf } from '@kubelab/sim/control-plane';
 
 /** A page that attaches to a longer stream misses its later messages up to that moment. */
 const keptRepliesMax = 2_000;
@@ -33,7 +33,11 @@ export class User {
     this.#calls = createCalls(context.wire, context.tls, wireAddressesOf([chaosHost]));
   }
 
-  async perform(id: number, input: Exclude<Input, { type: 'drop' }>, reader: Replier | undefined): Promise<void> {
+  async perform(
+    id: number,
+    input: Exclude<Input, { type: 'drop' }>,
+    reader: Replier | undefined,
+  ): Promise<void> {
     const reply: Replier = (part) => reader?.(part);
     switch (input.type) {
       case 'command':
@@ -47,7 +51,9 @@ export class User {
       case 'request':
         return replyToWrite(reply, this.#context.api, input);
       case 'call':
-        return replyJson(reply, async () => ({ answer: await this.#calls.call(input.component, input.method, input.head) }));
+        return replyJson(reply, async () => ({
+          answer: await this.#calls.call(input.component, input.method, input.head),
+        }));
       case 'stream':
         return this.#stream(id, input, reader);
       case 'cancel':
@@ -79,7 +85,8 @@ export class User {
   async #command(id: number, line: string): Promise<void> {
     const interrupt = new AbortController();
     this.#cancels.set(id, () => interrupt.abort());
-    const writer = (stream: 'stdout' | 'stderr') => (text: string) => this.#report({ id, type: 'output', stream, text });
+    const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
+      this.#report({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>
       new Promise<string | undefined>((resolve) => {
         this.#edits.set(id, resolve);

@@ -29,6 +29,8 @@ export function callsOf({ run, player, viewer }: Playing): Omit<WorkerCalls, 'st
     saveFile: (name, text) => record({ type: 'file', name, text }),
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
-      player.inTurn(() => encodeMoment(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000)))),
+      player.inTurn(() =>
+        encodeMoment(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000))),
+      ),
   };
 }

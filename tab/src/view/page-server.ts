@@ -31,7 +31,9 @@ export class PageServer {
     const isFollowUp = message.type === 'send' || message.type === 'close';
     const exchange = isFollowUp ? this.#exchanges.get(message.id) : this.#open(message.id);
     if (exchange === undefined) return;
-    this.#serve(message, exchange).catch((error: unknown) => exchange.reply({ type: 'end', error: textOf(error) }));
+    this.#serve(message, exchange).catch((error: unknown) =>
+      exchange.reply({ type: 'end', error: textOf(error) }),
+    );
   }
 
   async stop(): Promise<void> {
@@ -63,7 +65,8 @@ export class PageServer {
     switch (message.type) {
       case 'call': {
         const { name, args } = message;
-        const value = name === 'stopReplay' ? undefined : await Reflect.apply(callsOf(playing)[name], undefined, args);
+        const value =
+          name === 'stopReplay' ? undefined : await Reflect.apply(callsOf(playing)[name], undefined, args);
         return exchange.reply({ type: 'end', value });
       }
       case 'request':
@@ -78,12 +81,12 @@ export class PageServer {
   }
 
   async #begin(site: Site, beginning: Beginning): Promise<Playing> {
-    const origin = 'moment' in beginning ? decodeMoment(beginning.moment) : beginning;
-    const run = new Run(site, origin.seed);
+    const moment = 'moment' in beginning ? decodeMoment(beginning.moment) : undefined;
+    const run = new Run(site, 'seed' in beginning ? beginning.seed : (moment?.seed ?? 0));
     run.shellListeners.add((event) => this.#post({ type: 'shell', event }));
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     await run.start();
-    const notice = 'inputs' in origin ? await this.#replay(run, origin) : undefined;
+    const notice = moment && (await this.#replay(run, moment));
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
       ended: () => this.#enter({ type: 'ready', notice: endNotice }),
@@ -108,7 +111,10 @@ export class PageServer {
     });
     const { version, build, hash } = run.moment();
     if (build !== moment.build) {
-      const outcome = hash === moment.hash ? 'The cluster is the same.' : 'Its inputs were repeated, but the cluster may differ.';
+      const outcome =
+        hash === moment.hash
+          ? 'The cluster is the same.'
+          : 'Its inputs were repeated, but the cluster may differ.';
       return `This moment is from another version (kubelab ${moment.version}, build ${moment.build}). This site has kubelab ${version}, build ${build}. ${outcome}`;
     }
     if (!isComplete || moment.hash === '' || moment.hash === hash) return undefined;

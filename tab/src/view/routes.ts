@@ -27,7 +27,11 @@ export interface Exchange {
   receive?: (value: unknown) => Promise<void> | void;
 }
 
-export async function serveRequest({ run, player, viewer }: Playing, request: PageRequest, { reply, signal }: Exchange): Promise<void> {
+export async function serveRequest(
+  { run, player, viewer }: Playing,
+  request: PageRequest,
+  { reply, signal }: Exchange,
+): Promise<void> {
   const { path } = splitUrl(request.url);
   if (!path.startsWith(ownPrefix)) {
     if (request.method === 'GET') return replyToRead(reply, viewer.api, request, signal);
@@ -45,13 +49,15 @@ export async function serveSocket(playing: Playing, url: string, exchange: Excha
   const { api, live } = playing.viewer;
   const { path, query } = splitUrl(url);
   const { component = '', method = '', watch, 'kubelab.accept': accept = 'application/json' } = query;
-  if (watch === 'true') return replyToRead(exchange.reply, api, { method: 'GET', url, headers: { accept } }, exchange.signal);
+  if (watch === 'true')
+    return replyToRead(exchange.reply, api, { method: 'GET', url, headers: { accept } }, exchange.signal);
   if (path !== `${ownPrefix}live` && path !== `${ownPrefix}stream`)
     throw new TabError("Simulated pods have no terminal. Use 'kubectl exec POD -- COMMAND'.");
-  exchange.reply({ type: 'head', status: 200, headers: {} });
+  exchange.reply({ type: 'head', status: 200 });
   if (path === `${ownPrefix}live`) connect(live.join(), exchange);
   else if (readingMethods.test(method)) connect(live.relay(component, method), exchange);
-  else exchange.receive = (head) => recordStream(playing, { component, method, head: Object(head) }, exchange);
+  else
+    exchange.receive = (head) => recordStream(playing, { component, method, head: Object(head) }, exchange);
 }
 
 function connect(handler: SocketHandler, exchange: Exchange): void {
@@ -64,8 +70,14 @@ function connect(handler: SocketHandler, exchange: Exchange): void {
   handler.opened(send, () => exchange.reply({ type: 'end' }));
 }
 
-async function recordStream({ run, player }: Playing, stream: OpenStream, { reply, signal }: Exchange): Promise<void> {
-  const id = await player.inTurn(() => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply));
+async function recordStream(
+  { run, player }: Playing,
+  stream: OpenStream,
+  { reply, signal }: Exchange,
+): Promise<void> {
+  const id = await player.inTurn(
+    () => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply),
+  );
   await aborted(signal);
   await player.inTurn(async () => {
     if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });

@@ -26,7 +26,13 @@ export async function startViewer(cluster: Cluster): Promise<Viewer> {
   // Kubelets give logs and usage only to apiservers.
   const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
   const store = cluster.mirror.reader();
-  const config = simulatedApiserverConfig({ ...context, name: viewerName, listen: wireAddressOf(viewerName), tls, debug: {} });
+  const config = simulatedApiserverConfig({
+    ...context,
+    name: viewerName,
+    listen: wireAddressOf(viewerName),
+    tls,
+    debug: {},
+  });
   const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
   const calls = createCalls(context, tls, cluster.user.components);
   const live = createLive(context, calls, () => undefined);

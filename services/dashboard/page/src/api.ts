@@ -1,8 +1,8 @@
-import { authorization, openSocket } from './credentials.js';
+import { transport } from './transport.js';
 
 /**
- * Requests to the Kubernetes API and to the dashboard's own service, both on the page's origin, with the
- * session of credentials.ts. Objects are unchecked JSON; each view reads the fields that it needs.
+ * Requests to the Kubernetes API and to the dashboard's own service. Objects are unchecked JSON;
+ * each view reads the fields that it needs.
  */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 export type JsonObject = { readonly [name: string]: Json };
@@ -84,11 +84,10 @@ export async function request(path: string, options: RequestOptions = {}): Promi
     traceparent,
     signal,
   } = options;
-  const response = await fetch(urlOf(path, options.query), {
+  const response = await transport.fetch(urlOf(path, options.query), {
     method,
     headers: {
       accept,
-      ...authorization(),
       ...(body === undefined ? {} : { 'content-type': contentType }),
       ...(traceparent === undefined ? {} : { traceparent }),
     },
@@ -190,7 +189,7 @@ export function exec(
   });
   if (options.container !== undefined) query.set('container', options.container);
   for (const part of options.command) query.append('command', part);
-  const socket = openSocket(`${path}/exec?${query}`, ['v5.channel.k8s.io', 'v4.channel.k8s.io']);
+  const socket = transport.openSocket(`${path}/exec?${query}`, ['v5.channel.k8s.io', 'v4.channel.k8s.io']);
   socket.binaryType = 'arraybuffer';
   const typedAhead: Uint8Array<ArrayBuffer>[] = [];
   socket.addEventListener('open', () => {
@@ -262,7 +261,7 @@ export function follow<T>(
   handlers: { readonly message: (head: T) => void; readonly closed: (error: string | undefined) => void },
 ): () => void {
   const query = new URLSearchParams({ component, method });
-  const socket = openSocket(`/dashboard/stream?${query}`);
+  const socket = transport.openSocket(`/dashboard/stream?${query}`);
   let end: { error: string | undefined } | undefined;
   socket.addEventListener('open', () => socket.send(JSON.stringify(head)));
   socket.addEventListener('message', ({ data }: MessageEvent<string>) => {

@@ -16,7 +16,7 @@ export function authorization(): { readonly authorization?: string } {
 }
 
 /** Opens a WebSocket to this server with the current session. */
-export function openSocket(path: string, protocols: readonly string[] = []): WebSocket {
+export function openServerSocket(path: string, protocols: readonly string[] = []): WebSocket {
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${path}`;
   const token = localStorage.getItem(storageKey);
   // Without a session, a client certificate may be sufficient.

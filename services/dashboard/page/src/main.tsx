@@ -7,11 +7,14 @@ import { App } from './app.js';
 import { fetchView } from './lazy.js';
 import { route } from './router.js';
 import { loadSession } from './session.js';
+import { startTab } from './tab/start.js';
 import { startTheme } from './theme.js';
 import { viewOf } from './views.js';
 
+// `kubelab site` adds this element.
+const build = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
-void loadSession();
+void (build === undefined ? loadSession() : startTab(build).then(loadSession));
 fetchView(viewOf(route.value.path));
 startTheme();
 const root = document.getElementById('app');

@@ -193,7 +193,6 @@ async function serve(
   }
 }
 
-
 function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
   const visit = visitOf(options, request);
   const refuse = (code: number) => refuseUpgrade(socket, code);

@@ -2,8 +2,8 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
 import { clockSpeed, setClusterClock } from '../cluster-clock.js';
-import { openSocket } from '../credentials.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
+import { type Socket, transport } from '../transport.js';
 
 /** The page's connection for live data. It reconnects after an interruption and keeps the previous data. */
 export interface ComponentState {
@@ -50,7 +50,7 @@ type MessagesListener = (records: readonly MessageRecord[]) => void;
 const flowListeners = new Set<FlowListener>();
 const raftListeners = new Set<RaftListener>();
 let reader = new FlowReader();
-let socket: WebSocket | undefined;
+let socket: Socket | undefined;
 let watched: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
 
 /** Whether the cluster is known to have no component of this kind. */
@@ -86,7 +86,7 @@ function ask(): void {
 
 export function startLive(): void {
   if (socket !== undefined) return;
-  const open = openSocket('/dashboard/live');
+  const open = transport.openSocket('/dashboard/live');
   socket = open;
   reader = new FlowReader();
   open.addEventListener('open', () => {

@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import { ApiError, json } from '../api.js';
-import { openSocket } from '../credentials.js';
+import { type Socket, transport } from '../transport.js';
 import { atNextDraw, later, poll } from './clock.js';
 import { Collection } from './model/collection.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
@@ -47,7 +47,7 @@ export class Feed<Item extends { readonly key: string }> {
   readonly #version: Signal<number> = signal(0);
   readonly #gone = new AbortController();
   #revision = '';
-  #socket: WebSocket | undefined;
+  #socket: Socket | undefined;
   #cancel = () => {};
   #retryMs = retryMinMs;
 
@@ -135,7 +135,7 @@ export class Feed<Item extends { readonly key: string }> {
     };
     const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
     const text = new URLSearchParams([...given, ['kubelab.accept', tableForm]]);
-    const socket = openSocket(`${this.#options.path}?${text}`);
+    const socket = transport.openSocket(`${this.#options.path}?${text}`);
     let opened = false;
     let expired = false;
     this.#socket = socket;

@@ -4,7 +4,7 @@ export type * from './contract.js';
 
 /* The messages between the page and its worker. */
 
-/** The content of site.json, which `kubelab site` writes. */
+/** The content of a site, which `kubelab site` writes as JSON. */
 export interface Site {
   /** The version of kubelab. */
   readonly version: string;
@@ -47,7 +47,7 @@ export type ToWorker =
 
 /** A request or a socket gets `head`, any number of `data`, and `end`. A call gets only `end`. */
 export type Reply =
-  | { readonly type: 'head'; readonly status: number; readonly headers: Readonly<Record<string, string>> }
+  | { readonly type: 'head'; readonly status: number }
   | { readonly type: 'data'; readonly text: string }
   | { readonly type: 'end'; readonly value?: unknown; readonly error?: string };
 

@@ -1,0 +1,18 @@
+import type { AddCommands } from '../command-host.js';
+import { examples } from '../help.js';
+import type { OwnFolders } from './site-files.js';
+
+export const addSite: AddCommands = (program, host) => {
+  program
+    .command('site')
+    .description('write static files that run a whole cluster in a browser tab')
+    .argument('<folder>', 'a new or empty folder, or one that this command wrote before')
+    .option('--exercises <folder>', 'add your own exercises: NAME.yaml')
+    .option('--labs <folder>', 'add your own labs: NAME/lab.yaml')
+    .addHelpText('after', examples('kubelab site public', 'kubelab site public --exercises my-exercises'))
+    .action(async (folder: string, own: OwnFolders) => {
+      const { writeSite } = await import('./write-site.js');
+      const [exercises, labs] = [own.exercises, own.labs].map((path) => path && host.resolvePath(path));
+      await writeSite(host, host.resolvePath(folder), { exercises, labs });
+    });
+};

@@ -1,0 +1,69 @@
+import { dirname, join, posix } from 'node:path';
+import { readScenarioFile } from '@kubelab/chaos-engine';
+import { type Disk, readUserFile } from '@kubelab/world';
+import { UsageError } from '../output.js';
+
+/** Every visitor loads all of them. */
+const filesBytesMax = 4 * 2 ** 20;
+
+export interface OwnFolders {
+  readonly exercises?: string | undefined;
+  readonly labs?: string | undefined;
+}
+
+type SiteFile = readonly [path: string, text: string];
+
+interface Format {
+  /** For messages. */
+  readonly pattern: string;
+  /** Returns the main file for an entry of the folder. */
+  mainFile(entry: string): string | undefined;
+  read(disk: Disk, path: string): Promise<{ text: string; files: Readonly<Record<string, string>> }>;
+}
+
+const lab: Format = {
+  pattern: 'NAME/lab.yaml',
+  mainFile: (entry) => `${entry}/lab.yaml`,
+  read: readScenarioFile,
+};
+
+/**
+ * Returns the labs, exercises and manifests of a site, by their paths in the tab. Of a user's folder it takes
+ * only the scenarios and the files that they apply. Rejects if one of them is invalid.
+ */
+export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): Promise<SiteFile[]> {
+  const files = new Map<string, string>();
+  const examples = join(root, 'examples');
+  for (const name of await disk.list(examples))
+    if (name.endsWith('.yaml')) files.set(`examples/${name}`, await readUserFile(disk, join(examples, name)));
+  const folders = [
+    [join(examples, 'labs'), lab, 'examples/labs'],
+    [own.labs, lab, 'examples/labs'],
+  ] as const;
+  for (const [folder, format, place] of folders)
+    for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))
+      files.set(posix.join(place, path), text);
+  if ([...files.values()].reduce((sum, text) => sum + Buffer.byteLength(text), 0) > filesBytesMax)
+    throw new UsageError(`the labs and exercises of a site may have ${filesBytesMax / 2 ** 20} MiB in all`);
+  return [...files];
+}
+
+async function readFolder(disk: Disk, folder: string, format: Format): Promise<SiteFile[]> {
+  const found: SiteFile[] = [];
+  for (const entry of await disk.list(folder)) {
+    const main = format.mainFile(entry);
+    if (main === undefined || !(await disk.exists(join(folder, main)))) continue;
+    const { text, files } = await format.read(disk, join(folder, main));
+    found.push([main, text]);
+    for (const [name, applied] of Object.entries(files)) {
+      const path = posix.join(dirname(main), name);
+      if (path.startsWith('../'))
+        throw new UsageError(
+          `${join(folder, main)} applies ${name}; a site publishes only files within ${folder}`,
+        );
+      found.push([path, applied]);
+    }
+  }
+  if (found.length === 0) throw new UsageError(`${folder} has no ${format.pattern}`);
+  return found;
+}

@@ -1,0 +1,55 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { Site } from '@kubelab/dashboard/tab';
+import { type Disk, readUserFile } from '@kubelab/world';
+import type { CommandHost } from '../command-host.js';
+import { UsageError } from '../output.js';
+import { type OwnFolders, readSiteFiles } from './site-files.js';
+
+const licensesFile = 'THIRD_PARTY_LICENSES.txt';
+/** The page runs its cluster in the tab if it finds this element. */
+const marker = '<meta name="kubelab-tab"';
+const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
+
+/** Writes the web page, the worker and the labs. It replaces only its own files of an earlier site. */
+export async function writeSite(host: CommandHost, folder: string, own: OwnFolders): Promise<void> {
+  const { disk } = host.world;
+  const page = join(host.root, 'services/dashboard/dist/site');
+  const bundle = join(host.root, 'tab/dist/worker');
+  await requireOwnFolder(disk, folder);
+  const files = await readSiteFiles(disk, host.root, own);
+  const worker = await disk.readFile(join(bundle, 'worker.js'));
+  const build = createHash('sha256').update(worker).update(JSON.stringify(files)).digest('hex').slice(0, 8);
+  const site: Site = { version: host.version, build, files };
+  const write = (name: string, data: string | Uint8Array) => disk.writeFileAtomic(join(folder, name), data);
+
+  await disk.remove(join(folder, 'assets'));
+  await disk.makeDirectory(join(folder, 'assets'));
+  const head = `<meta http-equiv="content-security-policy" content="${policy}" />\n    ${marker} content="${build}" />`;
+  const html = await readUserFile(disk, join(page, 'index.html'));
+  await write('index.html', html.replace('<title>', `${head}\n    <title>`));
+  for (const name of await disk.list(join(page, 'assets')))
+    if (!/\.(br|gz)$/.test(name))
+      await write(`assets/${name}`, await disk.readFile(join(page, 'assets', name)));
+  await write(`assets/worker-${build}.js`, worker);
+  await write(`assets/site-${build}.json`, JSON.stringify(site));
+  const licenses = await Promise.all(
+    [page, bundle].map((from) => readUserFile(disk, join(from, licensesFile))),
+  );
+  await write(licensesFile, licenses.join('\n'));
+  await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
+  host.terminal.print(`Wrote the site to ${folder} (build ${build}). Put it on any file server.`);
+  host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");
+}
+
+/** Hidden files such as `.git` do not count. */
+async function requireOwnFolder(disk: Disk, folder: string): Promise<void> {
+  const names = (await disk.exists(folder)) ? await disk.list(folder) : [];
+  if (names.every((name) => name.startsWith('.'))) return;
+  if (
+    names.includes('index.html') &&
+    Buffer.from(await disk.readFile(join(folder, 'index.html'))).includes(marker)
+  )
+    return;
+  throw new UsageError(`${folder} has other files; name a new or empty folder`);
+}

@@ -1,0 +1,87 @@
+// Bundles the cluster for a Web Worker: tab/dist/worker/worker.js. Modules of Node.js are replaced by those in
+// tab/src/substitutes. All their other functions throw when they are called. `--sizes` lists the largest
+// parts, and `--readable` keeps the names for a profiler.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { rolldown } from 'rolldown';
+import { licensesFile, licensesOf } from './licenses.mjs';
+
+const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const folder = join(root, 'tab/dist/worker');
+const substituteOf = (name) => join(root, `tab/dist/src/substitutes/${name}.js`);
+const standIn = '\0stand-in:';
+const unloaded = '\0unloaded';
+/** Packages that need Node.js. */
+const replacedPackages = ['pino', 'ws', '@grpc/grpc-js', 'protobufjs'];
+
+const substitutes = {
+  name: 'substitutes',
+  resolveId(id, _importer, { kind }) {
+    // Loading takes real time, so a run cannot use such a module.
+    if (kind === 'dynamic-import') return unloaded;
+    return isBuiltin(id) || replacedPackages.includes(id) ? standIn + id.replace('node:', '') : null;
+  },
+  load: {
+    filter: { id: [/stand-in:|unloaded$/, /descriptions\/texts\.js$/] },
+    handler(id) {
+      if (id === unloaded) return "throw new Error('this is not available in a browser tab');";
+      if (id.startsWith(standIn)) return standInFor(id.slice(standIn.length));
+      // Without its own require(), the bundler includes the texts of `kubectl explain`.
+      return readFileSync(id, 'utf8').replace(/^const require = .*$/m, '');
+    },
+  },
+};
+
+async function standInFor(name) {
+  const path = substituteOf(name);
+  const offered = existsSync(path) ? Object.keys(await import(pathToFileURL(path))) : [];
+  const missing = Object.keys(await import(name)).filter(
+    (key) => /^\w+$/.test(key) && !offered.includes(key),
+  );
+  return [
+    `import { unavailable } from ${JSON.stringify(substituteOf('unavailable'))};`,
+    offered.length === 0 ? '' : `export { ${offered.join(', ')} } from ${JSON.stringify(path)};`,
+    ...missing.map(
+      (key) => `const _${key} = /* @__PURE__ */ unavailable('${name}.${key}'); export { _${key} as ${key} };`,
+    ),
+  ].join('\n');
+}
+
+const globals = substituteOf('globals.adapter');
+const bundle = await rolldown({
+  input: join(root, 'tab/dist/src/worker-main.js'),
+  platform: 'browser',
+  plugins: [substitutes],
+  checks: { bundlerTimings: false },
+  transform: {
+    target: 'es2023',
+    inject: {
+      Buffer: [substituteOf('buffer'), 'Buffer'],
+      ...Object.fromEntries(
+        ['process', 'setImmediate', 'clearImmediate'].map((name) => [name, [globals, name]]),
+      ),
+    },
+  },
+  treeshake: { moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)/, sideEffects: false }] },
+});
+const { output } = await bundle.write({
+  file: join(folder, 'worker.js'),
+  codeSplitting: false,
+  minify: !process.argv.includes('--readable'),
+});
+await bundle.close();
+const modules = Object.entries(output[0].modules).filter(([, { renderedLength }]) => renderedLength > 0);
+writeFileSync(join(folder, licensesFile), licensesOf(modules.map(([id]) => id)));
+if (process.argv.includes('--sizes')) printSizes();
+
+function printSizes() {
+  const sizes = new Map();
+  for (const [id, { renderedLength }] of modules) {
+    const part = dirname(relative(root, id)).replace('/dist/src', '').split('/').slice(0, 3).join('/');
+    sizes.set(part, (sizes.get(part) ?? 0) + renderedLength);
+  }
+  for (const [part, bytes] of [...sizes].sort(([, a], [, b]) => b - a).slice(0, 50))
+    console.log(`${String(Math.round(bytes / 1024)).padStart(5)} KiB  ${part}`);
+}

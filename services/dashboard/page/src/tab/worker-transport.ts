@@ -1,0 +1,105 @@
+import type { Socket, Transport, TransportRequest } from '../transport.js';
+import type { Reply, ToWorker, WorkerCalls } from './protocol.js';
+
+/** Carries the page's requests, sockets and calls to the worker. */
+export class WorkerTransport implements Transport {
+  readonly post: (message: ToWorker) => void;
+  readonly #readers = new Map<number, (reply: Reply) => void>();
+  #lastId = 0;
+
+  constructor(post: (message: ToWorker) => void) {
+    this.post = post;
+  }
+
+  /** Returns the id of a new exchange. */
+  open(reader: (reply: Reply) => void): number {
+    this.#lastId += 1;
+    this.#readers.set(this.#lastId, reader);
+    return this.#lastId;
+  }
+
+  receive(id: number, reply: Reply): void {
+    this.#readers.get(id)?.(reply);
+    if (reply.type === 'end') this.#readers.delete(id);
+  }
+
+  /** Returns a function that calls the worker's function of this name. */
+  remote<Name extends keyof WorkerCalls>(name: Name) {
+    return (...args: Parameters<WorkerCalls[Name]>) =>
+      new Promise<Awaited<ReturnType<WorkerCalls[Name]>>>((resolve, reject) => {
+        const id = this.open((reply) => {
+          const { value, error } = Object(reply);
+          if (error === undefined) resolve(value);
+          else reject(new Error(error));
+        });
+        this.post({ type: 'call', id, name, args });
+      });
+  }
+
+  fetch(url: string, { signal, ...request }: TransportRequest): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      let writer: ReadableStreamDefaultController<Uint8Array> | undefined;
+      const fail = (error: unknown) => {
+        this.#readers.delete(id);
+        this.post({ type: 'close', id });
+        writer?.error(error);
+        reject(error);
+      };
+      const abort = () => fail(signal?.reason);
+      const start = (controller: ReadableStreamDefaultController<Uint8Array>) => {
+        writer = controller;
+      };
+      const id = this.open((reply) => {
+        if (reply.type === 'head')
+          return resolve(new Response(new ReadableStream({ start, cancel: fail }), { status: reply.status }));
+        if (reply.type === 'data') return writer?.enqueue(new TextEncoder().encode(reply.text));
+        signal?.removeEventListener('abort', abort);
+        return reply.error === undefined ? writer?.close() : fail(new TypeError(reply.error));
+      });
+      signal?.addEventListener('abort', abort);
+      this.post({ type: 'request', id, request: { ...request, url } });
+    });
+  }
+
+  openSocket(url: string): Socket {
+    return new WorkerSocket(this, url);
+  }
+}
+
+class WorkerSocket extends EventTarget implements Socket {
+  binaryType: BinaryType = 'arraybuffer';
+  readyState: Socket['readyState'] = WebSocket.CONNECTING;
+  readonly #transport: WorkerTransport;
+  readonly #id: number;
+
+  constructor(transport: WorkerTransport, url: string) {
+    super();
+    this.#transport = transport;
+    this.#id = transport.open((reply) => this.#receive(reply));
+    transport.post({ type: 'socket', id: this.#id, url });
+  }
+
+  send(text: unknown): void {
+    this.#transport.post({ type: 'send', id: this.#id, text: String(text) });
+  }
+
+  close(): void {
+    if (this.readyState === WebSocket.CLOSED) return;
+    this.readyState = WebSocket.CLOSING;
+    this.#transport.post({ type: 'close', id: this.#id });
+  }
+
+  #receive(reply: Reply): void {
+    if (reply.type === 'end') {
+      this.readyState = WebSocket.CLOSED;
+      this.dispatchEvent(new CloseEvent('close', { reason: reply.error ?? '' }));
+    } else if (reply.type === 'data') {
+      if (this.readyState === WebSocket.OPEN)
+        this.dispatchEvent(new MessageEvent('message', { data: reply.text }));
+    } else if (reply.status === 200 && this.readyState === WebSocket.CONNECTING) {
+      this.readyState = WebSocket.OPEN;
+      this.dispatchEvent(new Event('open'));
+    }
+  }
+}

@@ -1,0 +1,28 @@
+import { authorization, openServerSocket } from './credentials.js';
+
+/** The part of a WebSocket that the page uses. */
+export type Socket = Pick<WebSocket, 'addEventListener' | 'binaryType' | 'readyState' | 'send' | 'close'>;
+
+export interface TransportRequest {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly signal?: AbortSignal;
+}
+
+/** All data of the page passes through here. Paths begin with `/api` or `/dashboard`. */
+export interface Transport {
+  /** Rejects like the browser's fetch(). */
+  fetch(path: string, request: TransportRequest): Promise<Response>;
+  openSocket(path: string, protocols?: readonly string[]): Socket;
+}
+
+/** Reaches the server that the page came from, unless the cluster runs in this tab. */
+export let transport: Transport = {
+  fetch: (path, request) => fetch(path, { ...request, headers: { ...request.headers, ...authorization() } }),
+  openSocket: openServerSocket,
+};
+
+export function replaceTransport(other: Transport): void {
+  transport = other;
+}

@@ -1,0 +1,41 @@
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha1 } from '@noble/hashes/legacy.js';
+import { sha256, sha512 } from '@noble/hashes/sha2.js';
+import type { CHash } from '@noble/hashes/utils.js';
+
+/* The hashes of node:crypto. Those of the browser are asynchronous, which would change the order of events. */
+
+const algorithms = new Map<string, CHash>(Object.entries({ sha1, sha256, sha512 }));
+
+interface Hash {
+  update(data: string | Uint8Array): Hash;
+  digest(encoding?: BufferEncoding): string | Buffer;
+}
+
+export function createHash(name: string): Hash {
+  return wrap(algorithmOf(name).create());
+}
+
+export function createHmac(name: string, key: string | Uint8Array): Hash {
+  return wrap(hmac.create(algorithmOf(name), Buffer.from(key)));
+}
+
+function algorithmOf(name: string): CHash {
+  const algorithm = algorithms.get(name);
+  if (algorithm === undefined) throw new Error(`the hash ${name} is not available in a browser tab`);
+  return algorithm;
+}
+
+function wrap(state: { update(data: Uint8Array): unknown; digest(): Uint8Array }): Hash {
+  const hash: Hash = {
+    update: (data) => {
+      state.update(typeof data === 'string' ? Buffer.from(data) : data);
+      return hash;
+    },
+    digest: (encoding) => {
+      const bytes = Buffer.from(state.digest());
+      return encoding === undefined ? bytes : bytes.toString(encoding);
+    },
+  };
+  return hash;
+}

@@ -1,0 +1,12 @@
+export {
+  basename,
+  dirname,
+  extname,
+  isAbsolute,
+  join,
+  normalize,
+  posix,
+  relative,
+  resolve,
+  sep,
+} from 'pathe';

@@ -1,0 +1,36 @@
+/* The part of pino that packages/telemetry uses. pino's own variant for browsers writes other lines. */
+
+const levels = ['debug', 'info', 'warn', 'error', 'silent'];
+
+interface Options {
+  readonly level: string;
+  readonly base: object;
+  /** Returns `,"time":"..."`. */
+  timestamp(): string;
+}
+
+type Write = (fields: object, message: string) => void;
+
+interface Logger extends Record<'debug' | 'info' | 'warn' | 'error', Write> {
+  isLevelEnabled(level: string): boolean;
+  child(fields: object): Logger;
+}
+
+export function pino(options: Options, sink: { write(line: string): void }): Logger {
+  const writer =
+    (level: string): Write =>
+    (fields, msg) => {
+      const rest = JSON.stringify({ ...options.base, ...fields, msg }, (_, value) =>
+        typeof value === 'bigint' ? String(value) : value,
+      );
+      sink.write(`{"level":"${level}"${options.timestamp()},${rest.slice(1)}\n`);
+    };
+  return {
+    debug: writer('debug'),
+    info: writer('info'),
+    warn: writer('warn'),
+    error: writer('error'),
+    isLevelEnabled: (level) => levels.indexOf(level) >= levels.indexOf(options.level),
+    child: (fields) => pino({ ...options, base: { ...options.base, ...fields } }, sink),
+  };
+}

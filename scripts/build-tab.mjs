@@ -64,7 +64,9 @@ const bundle = await rolldown({
       ),
     },
   },
-  treeshake: { moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)/, sideEffects: false }] },
+  treeshake: {
+    moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)|\/node_modules\//, sideEffects: false }],
+  },
 });
 const { output } = await bundle.write({
   file: join(folder, 'worker.js'),

@@ -115,10 +115,9 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
   addVerdict(program, host, data, withCode);
   addExercise(program, host, data, withCode);
   addChaos(program, host, data, withCode);
-  addShake(program, host, data, withCode);
+  for (const add of [addSite, addShake]) add(program, host, data, withCode);
   for (const add of [addReshape, addBackup, addAddons, addByHand, addJoin, addRoles, addTest, addEnvtest])
     add(program, host, data, withCode);
-  addSite(program, host, data, withCode);
   addComposeFile(program, host);
   addCommandsInContainers(program, host, data);
   addCommandsInNamespaces(program, host, data);

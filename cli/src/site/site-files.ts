@@ -1,5 +1,5 @@
 import { dirname, join, posix } from 'node:path';
-import { readScenarioFile } from '@kubelab/chaos-engine';
+import { listExercises, readExerciseFile, readScenarioFile } from '@kubelab/chaos-engine';
 import { type Disk, readUserFile } from '@kubelab/world';
 import { UsageError } from '../output.js';
 
@@ -27,11 +27,19 @@ const lab: Format = {
   read: readScenarioFile,
 };
 
+const exercise: Format = {
+  pattern: 'NAME.yaml',
+  mainFile: (entry) => (/^[^.].*\.ya?ml$/.test(entry) ? entry : undefined),
+  read: readExerciseFile,
+};
+
 /**
  * Returns the labs, exercises and manifests of a site, by their paths in the tab. Of a user's folder it takes
  * only the scenarios and the files that they apply. Rejects if one of them is invalid.
  */
 export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): Promise<SiteFile[]> {
+  const { invalid } = await listExercises(disk, own.exercises === undefined ? [] : [own.exercises]);
+  if (invalid.length > 0) throw new UsageError(invalid.join('\n'));
   const files = new Map<string, string>();
   const examples = join(root, 'examples');
   for (const name of await disk.list(examples))
@@ -39,6 +47,8 @@ export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): 
   const folders = [
     [join(examples, 'labs'), lab, 'examples/labs'],
     [own.labs, lab, 'examples/labs'],
+    [join(examples, 'exercises'), exercise, 'examples/exercises'],
+    [own.exercises, exercise, 'own/exercises'],
   ] as const;
   for (const [folder, format, place] of folders)
     for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))

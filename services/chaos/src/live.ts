@@ -22,7 +22,7 @@ import { filesOfRequest, refuseWrongFile } from './scenario/request.js';
 import { ScenarioRun } from './scenario/run.js';
 import type { Scenario } from './scenario/scenario.js';
 import type { ScenarioParts } from './scenario/steps.js';
-import { httpFailure } from './verdict/http.adapter.js';
+import type { httpFailure } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
 
 const encoder = new TextEncoder();
@@ -39,6 +39,7 @@ export interface LiveParts {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
+  readonly httpFailure: typeof httpFailure;
   readonly dataDirectory: string;
 }
 
@@ -46,8 +47,8 @@ export interface LiveParts {
  * Starts the parts that run together with the engine: the verdict, the reports of faults, and the scenarios.
  */
 export function startLive(parts: LiveParts): { readonly services: WireService[]; stop(): Promise<void> } {
-  const { context, tls, calls, apiservers } = parts;
-  const verdict = new LiveVerdict({ context, tls, apiservers, components: calls.addresses });
+  const { context, tls, calls, apiservers, httpFailure } = parts;
+  const verdict = new LiveVerdict({ context, tls, apiservers, httpFailure, components: calls.addresses });
   const stopFollowing = reportFaults(parts, verdict);
   const labs = new Labs(context.world, parts.labsDirectory);
   let current: ScenarioRun | undefined;
@@ -141,7 +142,7 @@ function reportFaults({ engine, context }: LiveParts, verdict: LiveVerdict): () 
 
 /** Gives a scenario access to the cluster. */
 function openSurroundings(
-  { context, tls, client, engine, calls }: LiveParts,
+  { context, tls, client, engine, calls, httpFailure }: LiveParts,
   verdict: LiveVerdict,
 ): { readonly parts: ScenarioParts; close(): Promise<void> } {
   const { world } = context;

@@ -17,6 +17,7 @@ import { startLive } from './live.js';
 import { supervisorControl } from './process-control.js';
 import { selfControl } from './self-control.js';
 import { StateFile } from './state-file.js';
+import { httpFailure } from './verdict/http.adapter.js';
 
 export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
@@ -27,6 +28,8 @@ export interface ChaosConfig extends ComponentConfig {
   readonly dataDirectory: string;
   /** The folder of the failure labs (examples/labs). The folder `exercises` is beside it. */
   readonly labsDirectory: string;
+  /** Sends a request to a Service. The default uses HTTP. Simulated worlds replace it. */
+  readonly httpFailure?: typeof httpFailure;
 }
 
 /** Starts the chaos engine, which injects and heals faults. */
@@ -70,6 +73,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     processes,
     labsDirectory,
     dataDirectory,
+    httpFailure: config.httpFailure ?? httpFailure,
   });
   const controller = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {

@@ -6,6 +6,7 @@ import { groups } from '@kubelab/topology';
 import { createLinks, type WireContext } from '@kubelab/wire';
 import { type Network, NetworkError, Simulation, type World } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
+import { SimulatedPods } from '../pods/index.js';
 import { chaosHost, componentsOf, supervisorHost } from './components.js';
 import { telemetryOf } from './process-parts.js';
 import { type Machine, SimulatedProcess } from './simulated-process.js';
@@ -23,6 +24,7 @@ export class Cluster implements Machine {
   readonly expired = new Map<string, string>();
   readonly supervisor: WireContext;
   readonly processes: readonly SimulatedProcess[];
+  readonly pods: SimulatedPods;
   readonly user: ShellContext;
   #pid = 100;
 
@@ -30,7 +32,10 @@ export class Cluster implements Machine {
     this.simulation = new Simulation({ seed, independentLinks: true });
     const world = this.simulation.world(supervisorHost);
     this.supervisor = { world, telemetry: telemetryOf(world, supervisorHost), links: createLinks() };
-    this.processes = componentsOf(this.mirror).map((definition) => new SimulatedProcess(this, definition));
+    this.pods = new SimulatedPods(this.simulation, { dnsIp: '10.96.0.10' });
+    this.processes = componentsOf(this.mirror, this.pods).map(
+      (definition) => new SimulatedProcess(this, definition),
+    );
     // The page reads labs, logs and the history during a pause. Only the store's disks matter for timing.
     for (const { definition } of this.processes)
       if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
@@ -44,7 +49,7 @@ export class Cluster implements Machine {
       await disk.writeFileAtomic(`/${path}`, text);
       if (/^examples\/[^/]+$/.test(path)) this.user.files.set(path, text);
     }
-    void serveSupervisor(this, this.processes, () => undefined);
+    void serveSupervisor(this, this.processes, this.pods);
     for (const component of this.processes) component.start();
   }
 
@@ -66,7 +71,8 @@ export class Cluster implements Machine {
   /** Returns a connect() that fails if the certificate of either side has expired. */
   checkingCertificates(name: string, network: Network): Network['connect'] {
     return async (options) => {
-      const { host, port } = options.address;
+      const { port } = options.address;
+      const host = this.simulation.network.hostOf(options.address.host);
       if (this.expired.has(name) || this.expired.has(host))
         throw new NetworkError('tls', `${host}:${port}: x509: certificate has expired or is not yet valid`);
       return network.connect({ ...options, address: { host, port } });

@@ -14,6 +14,7 @@ import {
 } from '@kubelab/sim/control-plane';
 import type { ComponentKind } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
+import type { SimulatedPods } from '../pods/index.js';
 import type { StoreMirror } from './store-mirror.js';
 
 export interface ComponentDefinition {
@@ -26,6 +27,7 @@ export const supervisorHost = 'supervisor';
 export const historyHost = 'history-0';
 export const chaosHost = 'chaos-0';
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+const nodeNumbers = [1, 2, 3];
 const historyBytesMax = 64 * 2 ** 20;
 
 /** A browser's cryptography is asynchronous and random, and a tab can call no server. */
@@ -41,7 +43,7 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
 };
 
 /** Returns the components, with the settings that `kubelab up` gives them. */
-export function componentsOf(mirror: StoreMirror): ComponentDefinition[] {
+export function componentsOf(mirror: StoreMirror, pods: SimulatedPods): ComponentDefinition[] {
   const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
   const pair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
@@ -54,6 +56,22 @@ export function componentsOf(mirror: StoreMirror): ComponentDefinition[] {
     ),
     ...pair('controller-manager', startSimulatedControllers),
     ...pair('scheduler', startSimulatedScheduler),
+    ...nodeNumbers.flatMap((index) => {
+      const node = { apiservers, index, nodeName: `node-${index}` };
+      return [
+        ...define('kubelet', [node.nodeName], (world, config) =>
+          pods.startKubelet(world, { ...config, ...node }),
+        ),
+        ...define('kube-proxy', [`kube-proxy-${index}`], (world, config) =>
+          pods.startKubeProxy(world, { ...config, ...node }),
+        ),
+      ];
+    }),
+    ...[0, 1].flatMap((index) =>
+      define('dns', [`dns-${index}`], (world, config) =>
+        pods.startDns(world, { ...config, apiservers, index, peers: wireAddressesOf([`dns-${1 - index}`]) }),
+      ),
+    ),
     ...define('chaos', [chaosHost], (world, config) =>
       startChaos(world, {
         ...config,
@@ -62,7 +80,7 @@ export function componentsOf(mirror: StoreMirror): ComponentDefinition[] {
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
         labsDirectory: '/examples/labs',
-        httpFailure: async () => 'the cluster has no nodes',
+        httpFailure: (target, timeoutMs) => pods.httpFailure(target, timeoutMs, world),
       }),
     ),
     ...define('history', [historyHost], (world, config) =>

@@ -7,13 +7,14 @@ import {
   controlHandler,
   supervisorMethods,
 } from 'kubelab/supervisor';
+import type { SimulatedPods } from '../pods/index.js';
 import type { Machine, SimulatedProcess } from './simulated-process.js';
 
 /** Serves the methods of the supervisor of `kubelab up` that report and control processes. */
 export function serveSupervisor(
   machine: Machine,
   processes: readonly SimulatedProcess[],
-  endPods: (host: string) => void,
+  pods: SimulatedPods,
 ): Promise<WireServer> {
   const { world, telemetry } = machine.supervisor;
   const status = async (): Promise<ClusterStatus> => ({
@@ -25,8 +26,9 @@ export function serveSupervisor(
     const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
     const states = targets.map(({ state }) => state);
     for (const target of targets) await perform(machine, target, action, wholeNode);
-    if (wholeNode && (action === 'kill' || action === 'stop'))
-      for (const { definition } of targets) if (definition.kind === 'kubelet') endPods(definition.name);
+    for (const { name, kind } of wholeNode ? targets.map(({ definition }) => definition) : []) {
+      if (kind === 'kubelet' && (action === 'kill' || action === 'stop')) pods.endMachine(name);
+    }
     return states;
   };
   const specs = processes.map(({ definition }) => definition);

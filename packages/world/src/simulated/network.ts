@@ -73,6 +73,10 @@ export class SimulatedNetwork {
     this.#aliases.set(address, host);
   }
 
+  hostOf(address: string): string {
+    return this.#aliases.get(address) ?? address;
+  }
+
   setFaults(from: string, to: string, faults: WireFaults | undefined): void {
     if (faults === undefined) this.#faults.delete(`${from}>${to}`);
     else this.#faults.set(`${from}>${to}`, faults);
@@ -107,7 +111,7 @@ export class SimulatedNetwork {
     return {
       listen: (options) => this.#listen(host, options),
       connect: async ({ address: given, tls, timeoutMs, signal }) => {
-        const address = { host: this.#aliases.get(given.host) ?? given.host, port: given.port };
+        const address = { host: this.hostOf(given.host), port: given.port };
         const kernel = this.#kernel;
         await kernel.delayOn(host, this.delayMs(host, address.host));
         const blocked =

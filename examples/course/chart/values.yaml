@@ -1,0 +1,3 @@
+replicas: 2
+message: hello from Helm
+probePath: /healthz

@@ -7,6 +7,7 @@ import { benchContainers } from './containers/main.js';
 import { benchEnvtest } from './envtest.js';
 import { benchFairness } from './fairness/main.js';
 import { benchHistory } from './history/main.js';
+import { benchKubernetes } from './kubernetes/main.js';
 import { benchLibrary } from './library/main.js';
 import { benchLoad } from './load/main.js';
 import { benchEmbeddedMemory } from './memory/embedded.js';
@@ -27,6 +28,8 @@ Usage: npm run bench -- BENCHMARK [flags]
   failover    time from killing the Raft leader to the next acknowledged write of kubectl
   store       the Raft store compared with Debian's etcd
   api         an apiserver under requests, lists and watches: rates, latencies, event loop, memory
+  kubernetes  the apiserver and the whole control plane as ratios to Kubernetes' own programs (Linux, etcd; micromamba
+              or --kube-apiserver); --only apiserver, --only plane
   fairness    how long one client waits while another runs 200 lists at a time, with and without priority and fairness
   library     startCluster() of 'kubelab': time to the first response, memory, ten clusters at once
   envtest     the programs of "kubelab envtest": time to start and to stop, memory
@@ -51,7 +54,8 @@ Usage: npm run bench -- BENCHMARK [flags]
   --sizes N,N      numbers of keys for store's restart and memory rows (default 100000,1000000; "" for none)
   --backend NAME   of kubelab's members: memory (default) or lmdb
   --apiserver FILE api: measure another apiserver's main.js
-  --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd
+  --kube-apiserver FILE   api: measure Kubernetes' own apiserver, with the installed etcd;
+                   kubernetes: take it, and the programs beside it, instead of conda-forge's
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
   --directory DIR  containers: measure another checkout
   --chart FILE     draw store's table as SVG
@@ -109,6 +113,15 @@ else if (!values.help && what === 'envtest')
 else if (!values.help && what === 'api') {
   const { only, apiserver } = values;
   await benchApi({ root, seconds, only, json, apiserver, kubeApiserver: values['kube-apiserver'] });
+} else if (!values.help && what === 'kubernetes') {
+  await benchKubernetes({
+    root,
+    rounds,
+    seconds,
+    only: values.only,
+    json,
+    kubeApiserver: values['kube-apiserver'],
+  });
 } else if (!values.help && what === 'store') {
   const { only, chart, backend } = values;
   await benchStore({ root, rounds, seconds, only, sizes, json, chart, backend });

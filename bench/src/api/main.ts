@@ -119,7 +119,7 @@ function startText({ readyMs, cpuMs }: Started): string {
   return `apiserver ready after ${readyMs.toFixed(0)} ms, ${cpuMs} ms of them its own work`;
 }
 
-function serversOf({ kubeApiserver }: ApiBenchOptions): string {
+export function serversOf({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeApiserver'>): string {
   if (kubeApiserver === undefined) return 'one apiserver, one member of the store';
   const version = (program: string) =>
     /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[0] ?? '?';

@@ -1,11 +1,17 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { allocatorSettings, memoryFlags, ownAllocatorSettings } from 'kubelab/process-settings';
 import { flagArgs } from '../flags.js';
 
-const storePort = 19_510;
+export const storePort = 19_510;
 /** The wire port of kubelab's apiserver, or etcd's port for other members. */
 const sparePort = 19_511;
 export const httpsPort = 19_512;
+const controllerPorts = { 'controller-manager': 19_513, scheduler: 19_514 };
+/** The nodes of the benchmarks have no kubelets, and must not count as lost. */
+const nodeGraceMs = 3_600_000;
+
+export const controllerKinds = ['controller-manager', 'scheduler'] as const;
+type ControllerKind = (typeof controllerKinds)[number];
 
 export interface Program {
   readonly command: string;
@@ -13,8 +19,8 @@ export interface Program {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** The two servers that are measured. Their certificates are in `pki` below their directory. */
-export interface Programs {
+/** The programs that are measured. Their credentials are in `pki` below their directory. */
+export interface Programs extends Readonly<Record<ControllerKind, Program>> {
   readonly store: Program;
   readonly apiserver: Program;
 }
@@ -30,7 +36,11 @@ export function kubelabPrograms(options: {
 }): Programs {
   const { root, directory, main, args = [] } = options;
   const pki = (file: string) => join(directory, 'pki', file);
-  const component = (kind: 'etcd-raft' | 'apiserver', file: string, flags: readonly string[]): Program => ({
+  const component = (
+    kind: 'etcd-raft' | 'apiserver' | ControllerKind,
+    file: string,
+    flags: readonly string[],
+  ): Program => ({
     command: process.execPath,
     args: [
       '--use-openssl-ca',
@@ -47,7 +57,15 @@ export function kubelabPrograms(options: {
     ],
     env: { ...allocatorSettings, ...ownAllocatorSettings(kind), ...process.env },
   });
+  const controller = (kind: ControllerKind, more: Record<string, string> = {}) => {
+    const flags = { '--listen': address(controllerPorts[kind]), '--apiserver': address(sparePort), ...more };
+    return component(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
+  };
   return {
+    'controller-manager': controller('controller-manager', {
+      '--node-monitor-grace-period-ms': String(nodeGraceMs),
+    }),
+    scheduler: controller('scheduler'),
     store: component(
       'etcd-raft',
       join(root, 'dist/etcd-raft.mjs'),
@@ -71,7 +89,8 @@ export function kubelabPrograms(options: {
 
 /**
  * Kubernetes' own apiserver and the installed etcd. Like kubeadm, it uses TLS between them, the authorizers
- * Node and RBAC, and NodeRestriction.
+ * Node and RBAC, and NodeRestriction. The other two programs lie beside the apiserver, and get rate limits
+ * that they never reach.
  */
 export function kubernetesPrograms(options: {
   readonly directory: string;
@@ -115,7 +134,25 @@ export function kubernetesPrograms(options: {
     '--authorization-mode': 'Node,RBAC',
     '--enable-admission-plugins': 'NodeRestriction',
   });
+  const controller = (kind: ControllerKind, more: readonly string[] = []): Program => ({
+    command: join(dirname(options.kubeApiserver), `kube-${kind}`),
+    args: [
+      `--kubeconfig=${pki(`${kind}.conf`)}`,
+      '--secure-port=0',
+      '--kube-api-qps=10000',
+      '--kube-api-burst=10000',
+      ...more,
+    ],
+    env: process.env,
+  });
   return {
+    'controller-manager': controller('controller-manager', [
+      '--use-service-account-credentials',
+      `--service-account-private-key-file=${pki('sa.key')}`,
+      `--node-monitor-grace-period=${nodeGraceMs}ms`,
+      `--flex-volume-plugin-dir=${join(options.directory, 'volume-plugins')}`,
+    ]),
+    scheduler: controller('scheduler'),
     store: { command: 'etcd', args: storeArgs, env: process.env },
     apiserver: { command: options.kubeApiserver, args: apiserverArgs, env: process.env },
   };

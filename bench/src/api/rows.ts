@@ -62,7 +62,7 @@ function figure(latencies: readonly number[], elapsedMs: number, note?: string):
 }
 
 /** Runs `clients` clients, each with one call at a time, until the time is up or `count` calls were made. */
-async function load(
+export async function load(
   clients: number,
   limit: { readonly seconds?: number; readonly count?: number },
   call: (n: number, latencies: number[]) => Promise<unknown>,
@@ -239,14 +239,13 @@ async function fanOut(
 ): Promise<ApiFigure> {
   const latencies: number[] = [];
   let sentMs = 0;
-  let received = 0;
+  let arrived = () => {};
   const path = `${configMaps}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
   const stops: (() => void)[] = [];
   for (let made = 0; made < watchers; made += 50) {
     const some = Array.from({ length: Math.min(50, watchers - made) }, () =>
       cluster.watch(path, () => {
-        received += 1;
-        latencies.push(performance.now() - sentMs);
+        if (latencies.push(performance.now() - sentMs) % watchers === 0) arrived();
       }),
     );
     stops.push(...(await Promise.all(some)));
@@ -256,14 +255,16 @@ async function fanOut(
   for (let n = 0; n < writes; n += 1) {
     sentMs = performance.now();
     const labels = { fan: name };
+    // A loop that polls would take one of the processors from the servers.
+    const everywhere = new Promise<void>((resolve, reject) => {
+      arrived = resolve;
+      setTimeout(() => reject(new Error('an event never came')), 20_000).unref();
+    });
     await cluster.call('POST', configMaps, {
       metadata: { name: `${name}-${n}`, labels },
       data: { n: String(n) },
     });
-    while (received < (n + 1) * watchers) {
-      if (performance.now() - sentMs > 20_000) throw new Error('an event never came');
-      await new Promise((resolve) => setImmediate(resolve));
-    }
+    await everywhere;
   }
   const elapsedMs = performance.now() - startedMs;
   for (const stop of stops) stop();

@@ -1,15 +1,22 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ensurePki, groups } from '@kubelab/pki';
+import { ensurePki, groups, kubeconfig } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { flagArgs } from '../flags.js';
 import { type Answer, HttpClient } from './http-client.js';
-import { httpsPort, kubelabPrograms, kubernetesPrograms, type Program } from './programs.js';
-
-const logNames = ['etcd-raft', 'apiserver'] as const;
+import {
+  controllerKinds,
+  httpsPort,
+  kubelabPrograms,
+  kubernetesPrograms,
+  type Program,
+  type Programs,
+  storePort,
+} from './programs.js';
 
 export interface ApiClusterOptions {
   readonly root: string;
@@ -44,8 +51,19 @@ export class ApiCluster {
       { name: 'etcd-raft-0', commonName: 'etcd-raft-0', organizations: [groups.etcdMembers], hosts },
       { name: 'apiserver-0', commonName: 'apiserver-0', organizations: ['kubelab:apiservers'], hosts },
       { name: 'driver', commonName: 'bench', organizations: ['system:masters'], hosts },
+      ...controllerKinds.map((kind) => ({
+        name: `${kind}-0`,
+        commonName: `system:kube-${kind}`,
+        organizations: [],
+        hosts,
+      })),
     ]);
-    const read = (name: string) => readFileSync(join(pki, name));
+    const read = (name: string) => readFileSync(join(pki, name), 'utf8');
+    for (const kind of controllerKinds) {
+      const pems = { caPem: read('ca.crt'), certPem: read(`${kind}-0.crt`), keyPem: read(`${kind}-0.key`) };
+      const names = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
+      writeFileSync(join(pki, `${kind}.conf`), kubeconfig({ ...pems, ...names }));
+    }
     const tls = { ca: read('ca.crt'), cert: read('driver.crt'), key: read('driver.key') };
     return new ApiCluster(options, new HttpClient(httpsPort, tls));
   }
@@ -55,18 +73,44 @@ export class ApiCluster {
    * the processor time that it used.
    */
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
-    const { directory, kubeApiserver } = this.#options;
-    const { store, apiserver } =
-      kubeApiserver === undefined
-        ? kubelabPrograms(this.#options)
-        : kubernetesPrograms({ directory, kubeApiserver });
-    await this.#spawn('etcd-raft', store);
+    await this.#spawn('etcd-raft', this.#programs.store);
     await sleep(1_500);
     const startedMs = performance.now();
-    await this.#spawn('apiserver', apiserver);
-    for (;;) {
-      const ready = await this.call('GET', '/readyz').catch(() => undefined);
-      if (ready?.code === 200) return { readyMs: performance.now() - startedMs, cpuMs: this.cpuMs() };
+    await this.#startApiserver();
+    return { readyMs: performance.now() - startedMs, cpuMs: this.cpuMs() };
+  }
+
+  /**
+   * Starts all four programs, each as soon as the one that it needs answers. Resolves when the apiserver is
+   * ready.
+   */
+  async startControlPlane(): Promise<void> {
+    await this.#spawn('etcd-raft', this.#programs.store);
+    await this.#untilUp(async () => {
+      const socket = connect(storePort, '127.0.0.1');
+      await once(socket, 'connect');
+      socket.destroy();
+      return true;
+    });
+    await this.#startApiserver();
+    for (const kind of controllerKinds) await this.#spawn(kind, this.#programs[kind]);
+  }
+
+  get #programs(): Programs {
+    const { directory, kubeApiserver } = this.#options;
+    return kubeApiserver === undefined
+      ? kubelabPrograms(this.#options)
+      : kubernetesPrograms({ directory, kubeApiserver });
+  }
+
+  async #startApiserver(): Promise<void> {
+    await this.#spawn('apiserver', this.#programs.apiserver);
+    await this.#untilUp(async () => (await this.call('GET', '/readyz')).code === 200);
+  }
+
+  async #untilUp(answers: () => Promise<boolean>): Promise<void> {
+    const startedMs = performance.now();
+    while (!(await answers().catch(() => false))) {
       const hasEnded = this.#processes.some(({ exitCode }) => exitCode !== null);
       if (hasEnded || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#logs()}`);
       await sleep(20);
@@ -112,7 +156,7 @@ export class ApiCluster {
     return path;
   }
 
-  /** Process IDs: first the store's member, then the apiserver. */
+  /** Process IDs: the store's member, the apiserver, and then the others. */
   get pids(): readonly number[] {
     return this.#processes.flatMap(({ pid }) => pid ?? []);
   }
@@ -123,7 +167,7 @@ export class ApiCluster {
   async vitals(): Promise<{ readonly lagMs: number | undefined; readonly residentMiB: number }> {
     const { body } = await this.call('GET', '/metrics');
     const lag = /nodejs_eventloop_lag_seconds\{quantile="1"\} (\S+)/.exec(body.toString())?.[1];
-    const apiserver = this.#processes.at(-1);
+    const apiserver = this.#processes[1];
     const status = readFileSync(`/proc/${apiserver?.pid}/status`, 'utf8');
     const resident = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0);
     return { lagMs: lag === undefined ? undefined : Number(lag) * 1000, residentMiB: resident / 1024 };
@@ -131,11 +175,11 @@ export class ApiCluster {
 
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */
   cpuMs(): number {
-    const stat = readFileSync(`/proc/${this.#processes.at(-1)?.pid}/stat`, 'utf8').split(' ');
+    const stat = readFileSync(`/proc/${this.#processes[1]?.pid}/stat`, 'utf8').split(' ');
     return (Number(stat[13]) + Number(stat[14])) * 10;
   }
 
-  /** Processor time of the store and the apiserver. */
+  /** Processor time of all programs. */
   processorMs(): number {
     return this.pids.reduce((sum, pid) => sum + processorMsOf(pid), 0);
   }
@@ -154,18 +198,19 @@ export class ApiCluster {
   }
 
   /** Rejects if the program is not installed. */
-  async #spawn(name: (typeof logNames)[number], { command, args, env }: Program): Promise<void> {
+  async #spawn(name: string, { command, args, env }: Program): Promise<void> {
     const out = openSync(join(this.#options.directory, `${name}.log`), 'a');
     const child = spawn(command, args, { env, stdio: ['ignore', out, out] });
     await once(child, 'spawn');
     this.#processes.push(child);
   }
 
-  /** The ends of both logs. */
+  /** The ends of all logs. */
   #logs(): string {
     const { directory } = this.#options;
-    return logNames
-      .map((name) => readFileSync(join(directory, `${name}.log`), 'utf8').slice(-1_000))
+    return readdirSync(directory)
+      .filter((name) => name.endsWith('.log'))
+      .map((name) => readFileSync(join(directory, name), 'utf8').slice(-1_000))
       .join('\n');
   }
 }

@@ -1,0 +1,122 @@
+import { until } from '@kubelab/e2e';
+import { load } from '../api/rows.js';
+import { type ApiCluster, sleep } from '../api/server.js';
+import { type Figure, memoryOf, type Suite } from './figure.js';
+
+const nodes = 500;
+/** Each pod asks for one processor, so the pods of the first Deployment fill all nodes. */
+const podsPerNode = 10;
+const namespaceObjects = 5_000;
+const patience = { timeoutMs: 900_000, everyMs: 20 };
+const newline = 10;
+
+/** Nodes are objects without kubelets, so pods are bound but never start. */
+export const controlPlaneSuite: Suite = async function* (cluster) {
+  const startedMs = performance.now();
+  await cluster.startControlPlane();
+  yield since(startedMs, 'control plane: start to first answer');
+  await addNodes(cluster, 0, 1);
+  await deploy(cluster, 'first', 1, { containers: [{ name: 'c', image: 'app' }] });
+  yield since(startedMs, 'control plane: start to first bound pod');
+  await untilIdle(cluster);
+  yield memoryOf('control plane: memory when idle', cluster.pids);
+
+  await addNodes(cluster, 1, nodes);
+  const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
+  yield await timed(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
+    deploy(cluster, 'low', nodes * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
+  );
+  yield memoryOf('control plane: memory with these pods', cluster.pids);
+
+  await create(cluster, '/apis/scheduling.k8s.io/v1/priorityclasses', {
+    metadata: { name: 'high' },
+    value: 1_000,
+  });
+  yield await timed(cluster, '500 pods preempt others and are bound', () =>
+    deploy(cluster, 'high', nodes, { containers, priorityClassName: 'high' }),
+  );
+
+  const namespace = '/api/v1/namespaces/full';
+  await create(cluster, '/api/v1/namespaces', { metadata: { name: 'full' } });
+  await load(32, { count: namespaceObjects }, (n) =>
+    create(cluster, `${namespace}/${n % 2 === 0 ? 'configmaps' : 'secrets'}`, {
+      metadata: { name: `o-${n}` },
+      data: { key: 'dmFsdWU=' },
+    }),
+  );
+  yield await timed(cluster, 'a namespace of 5,000 objects is deleted', async () => {
+    await cluster.call('DELETE', namespace);
+    await until(
+      'the namespace is gone',
+      async () => (await cluster.call('GET', namespace)).code === 404,
+      patience,
+    );
+  });
+};
+
+function since(startedMs: number, name: string): Figure {
+  return { name, value: (performance.now() - startedMs) / 1000, unit: ' s' };
+}
+
+async function timed(cluster: ApiCluster, name: string, work: () => Promise<void>): Promise<Figure> {
+  await untilIdle(cluster);
+  const startedMs = performance.now();
+  await work();
+  return since(startedMs, name);
+}
+
+/** Events and statuses of one row are still written after its end, and must not slow down the next. */
+async function untilIdle(cluster: ApiCluster): Promise<void> {
+  const isIdle = async () => {
+    const beforeMs = cluster.processorMs();
+    await sleep(1_000);
+    return cluster.processorMs() - beforeMs < 150;
+  };
+  await until('the control plane is idle', isIdle, patience);
+}
+
+async function create(cluster: ApiCluster, path: string, object: object): Promise<void> {
+  const { code, body } = await cluster.call('POST', path, object);
+  if (code !== 201) throw new Error(`POST ${path}: ${code} ${body}`);
+}
+
+/** Resolves when the controller-manager has removed the taints of the new nodes. */
+async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<void> {
+  const capacity = { cpu: String(podsPerNode), memory: '32Gi', pods: '110' };
+  const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: new Date().toISOString() }];
+  await load(16, { count: to - from }, (n) => {
+    const name = `node-${from + n}`;
+    const metadata = { name, labels: { 'kubernetes.io/hostname': name } };
+    return create(cluster, '/api/v1/nodes', {
+      metadata,
+      status: { capacity, allocatable: capacity, conditions },
+    });
+  });
+  const takePods = async () => !(await cluster.call('GET', '/api/v1/nodes')).body.includes('NoSchedule');
+  await until('the nodes take pods', takePods, patience);
+}
+
+/** Creates a Deployment, and resolves when a watch has seen each of its pods on a node. */
+async function deploy(cluster: ApiCluster, app: string, replicas: number, spec: object): Promise<void> {
+  let bound = 0;
+  let rest: Buffer = Buffer.alloc(0);
+  const query = new URLSearchParams({
+    watch: '1',
+    resourceVersion: '0',
+    labelSelector: `app=${app}`,
+    fieldSelector: 'spec.nodeName!=',
+  });
+  const stop = await cluster.watch(`/api/v1/pods?${query}`, (piece) => {
+    rest = Buffer.concat([rest, piece]);
+    for (let end = rest.indexOf(newline); end >= 0; end = rest.indexOf(newline)) {
+      if (rest.subarray(0, 16).includes('"ADDED"')) bound += 1;
+      rest = rest.subarray(end + 1);
+    }
+  });
+  await create(cluster, '/apis/apps/v1/namespaces/default/deployments', {
+    metadata: { name: app },
+    spec: { replicas, selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
+  });
+  await until(`${replicas} pods are bound`, async () => bound >= replicas, patience);
+  stop();
+}

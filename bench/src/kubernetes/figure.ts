@@ -1,0 +1,18 @@
+import type { ApiCluster } from '../api/server.js';
+import { processFigures } from '../workloads/process-figures.js';
+
+export interface Figure {
+  readonly name: string;
+  readonly value: number;
+  /** More is better only for a rate. */
+  readonly unit: '/s' | ' s' | ' MiB';
+}
+
+/** Starts a cluster, and measures it. */
+export type Suite = (cluster: ApiCluster, seconds: number) => AsyncGenerator<Figure>;
+
+/** Adds up proportional set sizes, so that shared pages count once. */
+export function memoryOf(name: string, pids: readonly number[]): Figure {
+  const bytes = pids.reduce((sum, pid) => sum + processFigures(pid).proportionalBytes, 0);
+  return { name, value: bytes / 2 ** 20, unit: ' MiB' };
+}

@@ -1,0 +1,91 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { kubernetesProgram } from '@kubelab/e2e';
+import { serversOf } from '../api/main.js';
+import { ApiCluster } from '../api/server.js';
+import { machine } from '../machine.js';
+import { median } from '../median.js';
+import { apiserverSuite } from './apiserver.js';
+import { controlPlaneSuite } from './control-plane.js';
+import type { Figure, Suite } from './figure.js';
+
+interface Options {
+  readonly root: string;
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly only: string | undefined;
+  readonly json: boolean;
+  readonly kubeApiserver: string | undefined;
+}
+
+const suites = { apiserver: apiserverSuite, 'control plane': controlPlaneSuite };
+
+/** Measures kubelab and Kubernetes in turns, and prints how many times better kubelab is. */
+export async function benchKubernetes(options: Options): Promise<void> {
+  const chosen = Object.entries(suites).filter(([name]) => name.includes(options.only ?? ''));
+  if (chosen.length === 0) throw new Error('--only must be apiserver or plane');
+  const kubeApiserver = options.kubeApiserver ?? (await kubernetesProgram('kube-apiserver'));
+  const ours: Figure[] = [];
+  const theirs: Figure[] = [];
+  for (const [, suite] of chosen)
+    for (let round = 0; round < options.rounds; round += 1) {
+      ours.push(...(await measure(suite, { ...options, kubeApiserver: undefined })));
+      theirs.push(...(await measure(suite, { ...options, kubeApiserver })));
+    }
+  const results = [...new Map(ours.map(({ name, unit }) => [name, unit]))].map(([name, unit]) => {
+    const middle = (figures: Figure[]) =>
+      median(figures.filter((figure) => figure.name === name).map(({ value }) => value));
+    const [kubelab, kubernetes] = [middle(ours), middle(theirs)];
+    return {
+      name,
+      unit,
+      kubelab,
+      kubernetes,
+      ratio: unit === '/s' ? kubelab / kubernetes : kubernetes / kubelab,
+    };
+  });
+  const about = { ...machine(options.root), peer: serversOf({ kubeApiserver }), rounds: options.rounds };
+  const table = [
+    `${about.machine}, commit ${about.commit}; ${about.peer}; medians of ${about.rounds}`,
+    '| work | kubelab | Kubernetes | ratio |',
+    '| --- | ---: | ---: | ---: |',
+    ...results.map(
+      ({ name, unit, kubelab, kubernetes, ratio }) =>
+        `| ${name} | ${rounded(kubelab)}${unit} | ${rounded(kubernetes)}${unit} | ${ratio.toFixed(1)} |`,
+    ),
+  ];
+  process.stdout.write(
+    `${options.json ? JSON.stringify({ name: 'kubernetes', ...about, results }, undefined, 2) : table.join('\n')}\n`,
+  );
+}
+
+function rounded(value: number): string {
+  return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
+}
+
+async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options): Promise<Figure[]> {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-kubernetes-'));
+  const cluster = await ApiCluster.create({
+    root,
+    directory,
+    main: join(root, 'dist/apiserver.mjs'),
+    kubeApiserver,
+  });
+  const end = () => cluster.stop().then(() => rmSync(directory, { recursive: true, force: true }));
+  const interrupt = () => end().finally(() => process.exit(130));
+  process.once('SIGINT', interrupt);
+  const figures: Figure[] = [];
+  try {
+    for await (const figure of suite(cluster, seconds)) {
+      figures.push(figure);
+      process.stderr.write(
+        `${kubeApiserver === undefined ? 'kubelab' : 'Kubernetes'}: ${figure.name}: ${rounded(figure.value)}${figure.unit}\n`,
+      );
+    }
+    return figures;
+  } finally {
+    process.off('SIGINT', interrupt);
+    await end();
+  }
+}

@@ -115,7 +115,7 @@ const views = {
     await page.locator('.sequence-label').first().waitFor();
   },
   chaos: async (page) => {
-    await open('#/chaos', '.lab')(page);
+    await open('#/chaos', '.fault-kinds')(page);
     const start = page.getByRole('button', { name: 'Start watching' });
     if (await start.isVisible()) await start.click();
     await page.getByText('Services answer').waitFor();
@@ -136,9 +136,8 @@ const views = {
   },
   why: open('#/why?pod=default%2Fdb-0', '.o-chosen'),
   lab: async (page) => {
-    await open('#/chaos', '.lab')(page);
-    const lab = page.locator('.lab', { hasText: 'Leader failover' });
-    await lab.getByRole('button', { name: 'Step by step' }).click();
+    await open('#/labs/leader-failover', '.slide')(page);
+    await page.getByRole('button', { name: 'Step by step' }).click();
     await page.locator('.lab-question').waitFor();
   },
 };
@@ -174,6 +173,8 @@ async function filmFailover() {
     promisify(execFile)(process.execPath, [entry('cli'), '--data', data, 'chaos', 'inject', ...args]);
   kubelab(['kubectl', 'delete', 'deployment/crashing', 'pod/too-big']);
   await page.emulateMedia({ colorScheme: 'dark' });
+  // The list of labs closes the guide of an earlier picture.
+  await open('#/labs', '.entry')(page);
   await showHealthyTopology(page);
   const frames = [];
   let isOver = false;

@@ -329,12 +329,15 @@ t.test(
   { timeout: 240_000 },
   async (t) => {
     const { page, open } = shown();
-    await open('#/chaos');
-    const lab = page.locator('.lab', { hasText: 'Leader failover' });
-    await lab.getByRole('button', { name: 'Run' }).click();
-    await lab.locator('.badge').waitFor({ timeout: 200_000 });
-    t.equal(await lab.locator('.badge').textContent(), 'passed');
+    await open('#/labs');
+    await page.locator('.entry', { hasText: 'Leader failover' }).click();
+    const lab = page.locator('.guide');
+    await lab.getByRole('button', { name: 'Run through' }).click();
+    await lab.locator('.lab-result').waitFor({ timeout: 200_000 });
+    t.match(await lab.locator('.lab-result').textContent(), 'The lab has passed.');
     t.equal(await lab.locator('.lab-passed').count(), await lab.locator('.lab-step').count());
+    await lab.getByRole('button', { name: 'Close the guide' }).click();
+    await open('#/chaos');
     await page.locator('.fault-past', { hasText: 'leader' }).first().click();
     await page.locator('.report', { hasText: 'Lost writes' }).waitFor();
   },

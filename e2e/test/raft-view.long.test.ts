@@ -40,18 +40,22 @@ t.test('followers have timers that run, and the log shows where a new term begin
 });
 
 t.test('a lab shows its question, Continue and the topology without scrolling', patience, async (t) => {
-  await open('#/chaos');
-  const lab = page.locator('.lab', { hasText: 'Leader failover' });
+  await open('#/labs/leader-failover');
+  const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();
   const parts = {
     question: lab.getByText('How do the other members notice it'),
     button: lab.getByRole('button', { name: 'Continue' }),
-    topology: page.locator('.lab-topology [data-component=etcd-raft-0]'),
+    topology: page.locator('.topology [data-component=etcd-raft-0]'),
   };
   for (const [name, part] of Object.entries(parts)) {
     await part.waitFor();
     const { x, y, width, height } = (await part.boundingBox()) ?? { x: -1, y: -1, width: 0, height: 0 };
     t.ok(x >= 0 && y >= 0 && x + width <= screen.width && y + height <= screen.height, name);
   }
+  await page.keyboard.press('ArrowLeft');
+  await lab.getByText('The Raft leader is killed while').waitFor();
+  await page.keyboard.press('PageDown');
+  await parts.question.waitFor();
   t.same(errors, []);
 });

@@ -1,10 +1,13 @@
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { LazyView } from './lazy.js';
+import './styles/frame.css';
+import { fetchView, type Lazy, LazyView } from './lazy.js';
+import { guidePath, isAtGuide } from './learn/open-guide.js';
 import { components, connection, startLive } from './live/live.js';
+import { tab } from './tab/tab.js';
 import './live/happenings.js';
 import './live/raft/history.js';
-import { route } from './router.js';
+import { go, route } from './router.js';
 import { session, sessionError } from './session.js';
 import { setTheme, type Theme, theme } from './theme.js';
 import { Icon } from './ui/icon.js';
@@ -12,19 +15,45 @@ import { Notice } from './ui/notice.js';
 import type { View } from './view.js';
 import { viewOf, views } from './views.js';
 
+const guide: Lazy = { title: 'The guide', load: () => import('./learn/guide.js') };
+const startup: Lazy = { title: 'The cluster', load: () => import('./workbench/startup.js') };
+const workbench: Lazy = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
+
 export function App() {
+  useEffect(() => {
+    if (tab.value === undefined) return;
+    fetchView(workbench);
+    if (location.hash === '') go('#/start', { replace: true });
+  }, []);
   useEffect(() => {
     if (session.value?.operator === true) startLive();
   }, [session.value]);
+  if (tab.value !== undefined && (session.value === undefined || tab.value.phase.value.type === 'failed'))
+    return (
+      <main class="sign-in">
+        <Logo />
+        <LazyView view={startup} />
+      </main>
+    );
   if (session.value === undefined) return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
+  const guideView = guidePath.value === undefined ? undefined : viewOf(guidePath.value);
+  const isGuided = guideView !== undefined && refusalOf(guideView) === undefined;
   return (
-    <div class="frame">
+    <div
+      class={`frame ${isGuided ? 'frame-guided' : ''} ${isGuided && isAtGuide.value ? 'frame-reading' : ''}`}
+    >
       <button type="button" class="skip button" onClick={() => document.getElementById('main')?.focus()}>
         Skip to the content
       </button>
       <Navigation />
+      {isGuided ? (
+        <aside class="guide" aria-label="Guide">
+          <LazyView view={guide} />
+        </aside>
+      ) : null}
       <Content />
+      {tab.value === undefined ? null : <LazyView view={workbench} />}
     </div>
   );
 }
@@ -62,7 +91,7 @@ function Logo() {
   );
 }
 
-const groups: readonly View['group'][] = ['Live', 'History', 'Cluster', 'Offline'];
+const groups: readonly View['group'][] = ['Learn', 'Live', 'History', 'Cluster', 'Offline'];
 
 function Navigation() {
   const current = useComputed(() => viewOf(route.value.path));
@@ -72,7 +101,7 @@ function Navigation() {
         <Logo />
       </a>
       {groups
-        .map((group) => ({ group, shown: views.filter((view) => view.group === group) }))
+        .map((group) => ({ group, shown: views.filter((view) => view.group === group && exists(view)) }))
         .filter(({ shown }) => shown.length > 0)
         .map(({ group, shown }) => (
           <div class="nav-group" key={group}>
@@ -80,7 +109,11 @@ function Navigation() {
             <ul>
               {shown.map((view) => (
                 <li key={view.path}>
-                  <a href={`#${view.path}`} aria-current={current.value === view ? 'page' : undefined}>
+                  <a
+                    href={`#${view.path}`}
+                    title={view.title}
+                    aria-current={current.value === view ? 'page' : undefined}
+                  >
                     <Icon path={view.icon} />
                     {view.title}
                   </a>
@@ -143,23 +176,39 @@ function Content() {
   }, [view]);
   return (
     <main id="main" class="content" tabIndex={-1}>
-      {view === undefined ? (
-        <Notice title="There is nothing here">
-          <a href="#/">Go to the topology</a>
-        </Notice>
-      ) : view.needs !== undefined && session.value?.isTestCluster === true ? (
-        <Notice title={`${view.title}: not in a test cluster`}>
-          This view needs {view.needs}, which a cluster of <code>kubelab up</code> has.{' '}
-          <a href="#/objects">Go to the objects</a>
-        </Notice>
-      ) : view.group === 'Live' && session.value?.operator !== true ? (
-        <Notice title="Only operators can see the live views">
-          You are {session.value?.user}, in no group called <code>kubelab:operators</code>.{' '}
-          <a href="#/objects">The objects that you may read are shown</a>
-        </Notice>
-      ) : (
-        <LazyView key={view.path} view={view} />
-      )}
+      {view === undefined ? <Nothing /> : (refusalOf(view) ?? <LazyView key={view.path} view={view} />)}
     </main>
   );
+}
+
+function exists(view: View): boolean {
+  return view.isOnlyInTab !== true || tab.value !== undefined;
+}
+
+function Nothing() {
+  return (
+    <Notice title="There is nothing here">
+      <a href="#/">Go to the topology</a>
+    </Notice>
+  );
+}
+
+/** Returns a notice if this user or this cluster cannot have the view. */
+function refusalOf(view: View) {
+  if (!exists(view)) return <Nothing />;
+  if (view.needs !== undefined && session.value?.isTestCluster === true)
+    return (
+      <Notice title={`${view.title}: not in a test cluster`}>
+        This view needs {view.needs}, which a cluster of <code>kubelab up</code> has.{' '}
+        <a href="#/objects">Go to the objects</a>
+      </Notice>
+    );
+  if ((view.group === 'Live' || view.group === 'Learn') && session.value?.operator !== true)
+    return (
+      <Notice title="Only operators can see the live views">
+        You are {session.value?.user}, in no group called <code>kubelab:operators</code>.{' '}
+        <a href="#/objects">The objects that you may read are shown</a>
+      </Notice>
+    );
+  return undefined;
 }

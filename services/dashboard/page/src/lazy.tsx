@@ -4,23 +4,26 @@ import { useEffect } from 'preact/hooks';
 import { Notice } from './ui/notice.js';
 import type { View } from './view.js';
 
-const loaded = new Map<View, ComponentType>();
-/** Only the first load of a view waits for its styles, and fails without them. So its result is shared. */
-const loading = new Map<View, ReturnType<View['load']>>();
+/** A view, or another part of the page that is loaded on first use. */
+export type Lazy = Pick<View, 'title' | 'load'>;
 
-function load(view: View): ReturnType<View['load']> {
+const loaded = new Map<Lazy, ComponentType>();
+/** Only the first load of a view waits for its styles, and fails without them. So its result is shared. */
+const loading = new Map<Lazy, ReturnType<Lazy['load']>>();
+
+function load(view: Lazy): ReturnType<Lazy['load']> {
   const result = loading.get(view) ?? view.load();
   loading.set(view, result);
   return result;
 }
 
 /** Starts loading a view that will be shown soon. LazyView reports errors. */
-export function fetchView(view: View | undefined): void {
+export function fetchView(view: Lazy | undefined): void {
   if (view !== undefined) load(view).catch(() => undefined);
 }
 
 /** Shows a view, which is loaded on first use. */
-export function LazyView({ view }: { readonly view: View }) {
+export function LazyView({ view }: { readonly view: Lazy }) {
   const now = useSignal(loaded.get(view));
   const error = useSignal('');
   useEffect(() => {

@@ -4,6 +4,37 @@ import type { View } from './view.js';
 /** In the order of the navigation. */
 export const views: readonly View[] = [
   {
+    path: '/start',
+    title: 'First steps',
+    isOnlyInTab: true,
+    group: 'Learn',
+    icon: 'M6 21V4m0 1h12l-3 4 3 4H6',
+    load: () => import('./live/topology/topology-view.js'),
+  },
+  {
+    path: '/course',
+    title: 'Course',
+    group: 'Learn',
+    icon: 'M12 7c-2-2-5-2-8-2v13c3 0 6 0 8 2 2-2 5-2 8-2V5c-3 0-6 0-8 2Zm0 0v13',
+    load: () => import('./learn/course-view.js'),
+  },
+  {
+    path: '/exercises',
+    title: 'Exercises',
+    needs: 'the chaos service',
+    group: 'Learn',
+    icon: 'M20 7.5a5 5 0 0 1-6.7 6L7 20l-3-3 6.5-6.3a5 5 0 0 1 6-6.7l-3 3.5 3 3z',
+    load: () => import('./learn/exercises-view.js'),
+  },
+  {
+    path: '/labs',
+    title: 'Labs',
+    needs: 'the chaos service',
+    group: 'Learn',
+    icon: 'M9 4h6m-5 0v6L4.5 20h15L14 10V4M7.5 15h9',
+    load: () => import('./learn/labs-view.js'),
+  },
+  {
     path: '/',
     title: 'Topology',
     group: 'Live',

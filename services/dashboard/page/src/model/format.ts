@@ -24,3 +24,9 @@ export function durationText(ms: number): string {
 export function countText(count: number): string {
   return Math.round(count).toLocaleString('en');
 }
+
+/** 83_456 -> `1:23.456` */
+export function stopwatchText(ms: number): string {
+  const seconds = (Math.floor(ms) % 60_000) / 1_000;
+  return `${Math.floor(ms / 60_000)}:${seconds.toFixed(3).padStart(6, '0')}`;
+}

@@ -1,5 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { tab } from '../tab/tab.js';
 import { shownTheme } from '../theme.js';
 import { Notice } from '../ui/notice.js';
 import { containersOf } from './logs-tab.js';
@@ -19,6 +20,13 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [ended, setEnded] = useState<string | undefined>(undefined);
   const status = isObject(pod.status) ? pod.status : {};
   const isRunning = status.phase === 'Running';
+  if (tab.value !== undefined)
+    return (
+      <Notice title="A simulated container has no interactive shell">
+        Use <code>kubectl exec {isObject(pod.metadata) ? String(pod.metadata.name) : 'POD'} -- env</code> in
+        the terminal below for single commands.
+      </Notice>
+    );
   return (
     <div class="o-terminal-tab">
       <form

@@ -15,7 +15,7 @@ export function YamlText({ text }: { readonly text: string }) {
             {at + 1}
           </span>
           <code>
-            <Line line={line} />
+            <YamlLine line={line} />
           </code>
         </div>
       ))}
@@ -23,7 +23,7 @@ export function YamlText({ text }: { readonly text: string }) {
   );
 }
 
-function Line({ line }: { readonly line: string }) {
+export function YamlLine({ line }: { readonly line: string }) {
   const [, indent, key, value = ''] = field.exec(line) ?? [];
   if (key === undefined) return <>{line}</>;
   return (
@@ -73,7 +73,7 @@ export function DiffText(props: {
               </span>
               <span class="o-sign">{line.kind === 'added' ? '+' : line.kind === 'removed' ? '-' : ' '}</span>
               <code>
-                <Line line={line.text} />
+                <YamlLine line={line.text} />
               </code>
             </div>
           ),

@@ -5,16 +5,12 @@ import { lacks } from '../live.js';
 import { activeFaults, chaosError, chaosMessage, heal, startChaos } from './chaos.js';
 import { FaultForm } from './fault-form.js';
 import { FaultLists } from './fault-lists.js';
-import { run } from './lab-run.js';
-import { LabStage } from './lab-stage.js';
-import { Labs } from './labs.js';
 import { VerdictPanel } from './verdict-panel.js';
 
 export default function ChaosView() {
   useEffect(() => startChaos(), []);
   return (
     <>
-      {run.value === undefined ? null : <LabStage run={run.value} />}
       <header class="view-head">
         <h1>Chaos</h1>
         <span class="spacer" />
@@ -42,7 +38,9 @@ export default function ChaosView() {
         </div>
         <div class="chaos-column">
           <VerdictPanel />
-          <Labs />
+          <p class="card card-body">
+            The <a href="#/labs">labs</a> inject faults for you, and explain what follows.
+          </p>
         </div>
       </div>
     </>

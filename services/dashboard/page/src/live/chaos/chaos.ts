@@ -1,6 +1,7 @@
 import type { FaultRecord, VerdictReport } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { ApiError, call, follow } from '../../api.js';
+import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
 
 /** The faults and the verdict of chaos-0, which are followed while the page is open. */
@@ -69,6 +70,7 @@ function followVerdict(): void {
 
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
 export async function inject(fault: FaultInput, text: string): Promise<string | undefined> {
+  if (clockSpeed.value === 0) chaosMessage.value = 'It happens when time goes on';
   return showingErrors(async () => {
     const { id } = await call<{ id: string }>(engine, 'chaos.inject', {
       fault,

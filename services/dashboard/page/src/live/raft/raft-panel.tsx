@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { clockText, durationText } from '../../model/format.js';
 import { quorumText, type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
 import { Notice } from '../../ui/notice.js';
+import { nextMessage } from '../next-message.js';
 import { ElectionTimer } from './election-timer.js';
 import { RaftLogs } from './raft-logs.js';
 import { shortName } from './short-name.js';
@@ -43,6 +44,7 @@ export function RaftPanel({ history, nowMs, title, atMs }: RaftPanelProps) {
         {moments.map((moment) => (
           <Member key={moment.name} moment={moment}>
             <ElectionTimer history={history} name={moment.name} momentMs={momentMs} isLive={isLive} />
+            {isLive ? <MessageMark name={moment.name} /> : null}
           </Member>
         ))}
       </div>
@@ -145,6 +147,18 @@ function Member(props: { readonly moment: RaftMoment; readonly children: Compone
       )}
     </section>
   );
+}
+
+/** Marks the sender and the receiver of a paused cluster's next message. */
+function MessageMark({ name }: { readonly name: string }) {
+  const { from, to, kind } = nextMessage.value ?? {};
+  if (name === from)
+    return (
+      <p class="raft-message">
+        {kind} → {to}
+      </p>
+    );
+  return name === to ? <p class="raft-message raft-message-awaited">{kind} is on its way here</p> : null;
 }
 
 function Fact({ label, value }: { readonly label: string; readonly value: string | number | undefined }) {

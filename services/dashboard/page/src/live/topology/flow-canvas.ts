@@ -59,6 +59,8 @@ interface Colours {
 export class FlowCanvas {
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
+  /** The time by which sparks move. It stands still while the cluster is paused. */
+  readonly #clock: () => number;
   readonly #still: boolean;
   #layout: Layout | undefined;
   /** Created when the link is first drawn. By the link's key. */
@@ -77,8 +79,11 @@ export class FlowCanvas {
   #frameMs = 16;
   #lastMs = 0;
   #drawnMs = 0;
+  #clockMs = 0;
+  #isPaused = false;
 
-  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D) {
+  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: () => number) {
+    this.#clock = clock;
     this.#canvas = canvas;
     this.#context = context;
     this.#colours = coloursOf(canvas);
@@ -122,8 +127,11 @@ export class FlowCanvas {
     this.#hovered = key;
   }
 
-  flow(flows: readonly Flow[], nowMs: number): void {
-    if (this.#still) return;
+  flow(flows: readonly Flow[]): void {
+    // Messages during a pause mean a step, after which the standing sparks have arrived.
+    if (this.#isPaused) this.#sparks = [];
+    if (this.#still || this.#isPaused) return;
+    const nowMs = this.#clock();
     for (const { from, to, kind, messages } of flows) {
       const group = groupOf(kind);
       const key = linkKey(from, to);
@@ -176,10 +184,14 @@ export class FlowCanvas {
     this.#frame = requestAnimationFrame((nowMs) => {
       this.#frameMs = 0.9 * this.#frameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
       this.#lastMs = nowMs;
-      const restMs = this.#still ? stillDrawMs : this.#frameMs > slowFrameMs ? slowDrawMs : 0;
+      const clockMs = this.#clock();
+      this.#isPaused = clockMs === this.#clockMs;
+      this.#clockMs = clockMs;
+      const restMs =
+        this.#still || this.#isPaused ? stillDrawMs : this.#frameMs > slowFrameMs ? slowDrawMs : 0;
       if (nowMs - this.#drawnMs >= restMs) {
         this.#drawnMs = nowMs;
-        this.#draw(performance.now());
+        this.#draw(clockMs);
         this.#frames += 1;
       }
       this.#run();

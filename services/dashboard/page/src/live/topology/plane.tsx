@@ -1,6 +1,7 @@
 import './plane.css';
 import { instanceNamed } from '@kubelab/topology';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { animationNowMs } from '../../cluster-clock.js';
 import { cardOf, type MemberMoment, type Reported } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
 import type { MessageGroup } from '../../model/kinds.js';
@@ -13,6 +14,7 @@ import { useSize } from '../../ui/use-size.js';
 import { brokenLinks } from './broken-links.js';
 import { FlowCanvas } from './flow-canvas.js';
 import { MachineBox } from './machine-box.js';
+import { MessageArrow } from './message-arrow.js';
 import { NodeCard } from './node-card.js';
 import type { Placement } from './placement.js';
 
@@ -43,9 +45,11 @@ function useDrawing(props: PlaneProps, layout: Layout | undefined, scale: number
     const element = canvas.current;
     const context = element?.getContext('2d');
     if (element === null || context === null || context === undefined) return;
-    const flow = new FlowCanvas(element, context);
+    // A recording has its own time.
+    const clock = props.placement === undefined ? () => performance.now() : animationNowMs;
+    const flow = new FlowCanvas(element, context, clock);
     drawing.current = flow;
-    const stopFlow = onFlow((flows) => flow.flow(flows, performance.now()));
+    const stopFlow = onFlow((flows) => flow.flow(flows));
     const stopTheme = shownTheme.subscribe(() => requestAnimationFrame(() => flow.recolour()));
     // scripts/measure-page.mjs reads the number of drawn frames, which is not visible from outside otherwise.
     Object.defineProperty(element, 'framesDrawn', { get: () => flow.frames });
@@ -149,6 +153,9 @@ export function Plane(props: PlaneProps) {
             />
           ))}
         </ul>
+        <div class="plane-layer" style={scaled}>
+          {layout === undefined || placement === undefined ? null : <MessageArrow layout={layout} />}
+        </div>
       </div>
     </div>
   );

@@ -1,0 +1,75 @@
+import type { ComponentChildren } from 'preact';
+import './catalog.css';
+import TopologyView from '../live/topology/topology-view.js';
+import { isAtGuide } from './open-guide.js';
+
+/** The view of a list of guides. While one of them is open, the topology takes the place of the list. */
+export function Catalog(props: {
+  readonly title: string;
+  readonly lead: string;
+  readonly children: ComponentChildren;
+}) {
+  if (isAtGuide.value) return <TopologyView />;
+  return (
+    <div class="catalog">
+      <header>
+        <h1>{props.title}</h1>
+        <p>{props.lead}</p>
+      </header>
+      {props.children}
+    </div>
+  );
+}
+
+export interface Entry {
+  readonly target: string;
+  readonly title: string;
+  readonly text: ComponentChildren;
+  readonly isDone: boolean;
+  readonly badges?: ComponentChildren;
+}
+
+export function Entries(props: {
+  readonly entries: readonly Entry[];
+  /** Such as `read` or `repaired`. */
+  readonly doneWord: string;
+  readonly forget: () => void;
+}) {
+  const { entries, doneWord } = props;
+  const done = entries.filter(({ isDone }) => isDone).length;
+  const forget = () => {
+    if (confirm('Forget the progress of this list?')) props.forget();
+  };
+  return (
+    <>
+      <p class="catalog-progress">
+        <progress value={done} max={entries.length} aria-label="Progress" />
+        <span class="number">
+          {done} of {entries.length} {doneWord}
+        </span>
+        {done === 0 ? null : (
+          <button type="button" class="button button-quiet button-small" onClick={forget}>
+            Forget my progress
+          </button>
+        )}
+      </p>
+      <ol class="entries">
+        {entries.map(({ target, title, text, isDone, badges }, at) => (
+          <li key={target}>
+            <a class={`card entry ${isDone ? 'entry-done' : ''}`} href={target}>
+              <span class="entry-number number" aria-hidden="true">
+                {isDone ? '✓' : at + 1}
+              </span>
+              <h2>{title}</h2>
+              <p>{text}</p>
+              <span class="entry-badges">
+                {isDone ? <span class="badge badge-good">{doneWord}</span> : null}
+                {badges}
+              </span>
+            </a>
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}

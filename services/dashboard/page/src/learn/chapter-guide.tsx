@@ -1,0 +1,49 @@
+import { useEffect } from 'preact/hooks';
+import { go, link } from '../router.js';
+import { Notice } from '../ui/notice.js';
+import { chapters, courseTexts } from './chapters.js';
+import { CurrentChapter, Markdown } from './markdown.js';
+import { guideParts, turnTo } from './open-guide.js';
+import { achieve } from './progress.js';
+import { Pager, Slide } from './slide.js';
+
+/** `/course/NAME/2` shows the second section of a chapter. */
+export default function ChapterGuide() {
+  const [, name = '', pageText = '1'] = guideParts.value;
+  const page = Number(pageText);
+  const chapter = courseTexts.get(name);
+  const section = chapter?.sections[page - 1];
+  const isLast = page === chapter?.sections.length;
+  useEffect(() => {
+    if (isLast) achieve('chapter', name);
+  }, [name, isLast]);
+  if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
+  const at = chapters.indexOf(chapter);
+  const [previous, following] = at < 0 ? [] : [chapters[at - 1], chapters[at + 1]];
+  const show =
+    (target: string | undefined, number = 1) =>
+    () =>
+      target === undefined ? go('#/course') : turnTo(link('/course', target, String(number)));
+  const foot = (
+    <Pager
+      back={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
+      next={isLast ? show(following?.name) : show(name, page + 1)}
+      nextLabel={!isLast ? 'Next' : following === undefined ? 'All chapters' : 'Next chapter'}
+    >
+      {page} / {chapter.sections.length}
+    </Pager>
+  );
+  return (
+    <Slide
+      key={name}
+      above={page > 1 ? chapter.title : undefined}
+      title={section.title}
+      page={page}
+      foot={foot}
+    >
+      <CurrentChapter.Provider value={name}>
+        <Markdown tokens={section.blocks} />
+      </CurrentChapter.Provider>
+    </Slide>
+  );
+}

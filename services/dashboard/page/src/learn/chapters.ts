@@ -1,0 +1,20 @@
+import { type Chapter, parseChapter } from './model/chapter.js';
+
+const files = import.meta.glob('../../../../../docs/course/*.md', {
+  query: '?raw',
+  import: 'default',
+  eager: true,
+});
+
+/** All files of docs/course, by name. They are part of the page, so they can be read while the cluster is broken. */
+export const courseTexts: ReadonlyMap<string, Chapter> = new Map(
+  Object.entries(files).map(([path, markdown]) => {
+    const name = path.replace(/^.*\/|\.md$/g, '');
+    return [name, parseChapter(name, markdown)];
+  }),
+);
+
+/** The numbered chapters, in their order. */
+export const chapters = [...courseTexts.values()]
+  .filter(({ name }) => /^\d/.test(name))
+  .sort((a, b) => a.name.localeCompare(b.name));

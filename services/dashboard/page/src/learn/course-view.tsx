@@ -1,0 +1,28 @@
+import { link } from '../router.js';
+import { Catalog, Entries, type Entry } from './catalog.js';
+import { chapters } from './chapters.js';
+import type { Chapter } from './model/chapter.js';
+import { forgetProgress, hasAchieved } from './progress.js';
+
+export default function CourseView() {
+  return (
+    <Catalog
+      title="Course"
+      lead="One path through Kubernetes. Each chapter has something to do and something to break."
+    >
+      <p>
+        <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}
+        <a href="#/course/teachers">For teachers</a>
+      </p>
+      <Entries entries={chapters.map(entryOf)} doneWord="read" forget={() => forgetProgress('chapter')} />
+    </Catalog>
+  );
+}
+
+function entryOf({ name, title, sections }: Chapter): Entry {
+  const text = sections
+    .slice(1)
+    .map((section) => section.title)
+    .join(' · ');
+  return { target: link('/course', name), title, text, isDone: hasAchieved('chapter', name) };
+}

@@ -1,0 +1,203 @@
+import {
+  type ExerciseCheck,
+  type ExerciseList,
+  type ExerciseSummary,
+  exerciseMethods,
+  exerciseNamespace,
+  type OpenExercise,
+} from '@kubelab/chaos';
+import type { ComponentChildren } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { link } from '../router.js';
+import { Notice } from '../ui/notice.js';
+import { Command } from './command.js';
+import { Paragraphs, topicText, WithCode } from './exercise-text.js';
+import {
+  activity,
+  checking,
+  type ExerciseAction,
+  failure,
+  followExercises,
+  obstacleOf,
+  openExercise,
+  perform,
+} from './exercises.js';
+import { Material } from './material.js';
+import { guideParts } from './open-guide.js';
+import { Callout, Slide } from './slide.js';
+
+export default function ExerciseGuide() {
+  useEffect(followExercises, []);
+  const [, name = ''] = guideParts.value;
+  return (
+    <Material method={exerciseMethods.list}>
+      {({ exercises }: ExerciseList) => {
+        const at = exercises.findIndex((exercise) => exercise.name === name);
+        const next = exercises.slice(at + 1).find((exercise) => obstacleOf(exercise) === undefined);
+        if (openExercise.value?.name === name) return <Started exercise={openExercise.value} next={next} />;
+        const exercise = exercises[at];
+        return exercise === undefined ? (
+          <Notice title={`There is no exercise '${name}'`} />
+        ) : (
+          <Offered exercise={exercise} />
+        );
+      }}
+    </Material>
+  );
+}
+
+function Sheet(props: {
+  readonly exercise: ExerciseSummary;
+  readonly foot: ComponentChildren;
+  readonly children: ComponentChildren;
+}) {
+  const { exercise } = props;
+  return (
+    <Slide key={exercise.name} above={topicText(exercise)} title={exercise.title} page={0} foot={props.foot}>
+      <blockquote class="callout callout-plain" aria-label="A user reports">
+        <Paragraphs text={exercise.symptom} />
+      </blockquote>
+      {props.children}
+      {activity.value === '' ? null : (
+        <Callout>
+          <p class="lab-step lab-running">
+            <span class="lab-mark" aria-hidden="true" />
+            {activity.value} …
+          </p>
+        </Callout>
+      )}
+      {failure.value?.name === exercise.name ? (
+        <Callout class="callout-bad">{failure.value.message}</Callout>
+      ) : null}
+    </Slide>
+  );
+}
+
+function Action(props: {
+  readonly action: ExerciseAction;
+  readonly class?: string;
+  readonly disabled?: boolean;
+  readonly children: ComponentChildren;
+}) {
+  const [, name = ''] = guideParts.value;
+  return (
+    <button
+      type="button"
+      class={`button ${props.class ?? ''}`}
+      disabled={props.disabled === true || activity.value !== ''}
+      onClick={() => void perform(props.action, name)}
+    >
+      {props.children}
+    </button>
+  );
+}
+
+function Offered({ exercise }: { readonly exercise: ExerciseSummary }) {
+  const obstacle = obstacleOf(exercise);
+  const other = openExercise.value;
+  const foot = (
+    <Action action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
+      Start the exercise
+    </Action>
+  );
+  return (
+    <Sheet exercise={exercise} foot={foot}>
+      {obstacle === undefined ? (
+        <p>
+          The start causes this problem in your cluster. Then you look for the cause, repair it, and have your
+          repair checked.
+          {other === undefined ? '' : ` The exercise “${other.title}” ends first.`}
+        </p>
+      ) : (
+        <>
+          <p class="callout callout-warn">This exercise {obstacle}. With kubelab on your machine, run:</p>
+          <Command text={`kubelab exercise start ${exercise.name}`} copyOnly />
+        </>
+      )}
+    </Sheet>
+  );
+}
+
+function Started(props: { readonly exercise: OpenExercise; readonly next: ExerciseSummary | undefined }) {
+  const { exercise, next } = props;
+  const { hints, hintsLeft, check, solution, explanation = '' } = exercise;
+  const isRepaired = check?.passed === true;
+  const foot = (
+    <>
+      <Action action="end" class="button-quiet">
+        {isRepaired ? 'Tidy up' : 'End'}
+      </Action>
+      <span class="slide-place" />
+      {isRepaired ? (
+        <a
+          class="button button-primary"
+          href={next === undefined ? '#/exercises' : link('/exercises', next.name)}
+        >
+          {next === undefined ? 'All exercises' : 'Next exercise'}
+        </a>
+      ) : (
+        <>
+          <Action action="solve" disabled={solution !== undefined}>
+            Solution
+          </Action>
+          <Action action="hint" disabled={hintsLeft === 0}>
+            Hint ({hintsLeft})
+          </Action>
+          <Action action="check" class="button-primary">
+            Check
+          </Action>
+        </>
+      )}
+    </>
+  );
+  const commands = solution?.map((command, at) => <Command key={at} text={command} />);
+  if (isRepaired)
+    return (
+      <Sheet key="repaired" exercise={exercise} foot={foot}>
+        <Checked check={check} />
+        <h3>Explanation</h3>
+        <Paragraphs text={explanation} />
+        <h3>One solution</h3>
+        {commands}
+      </Sheet>
+    );
+  return (
+    <Sheet exercise={exercise} foot={foot}>
+      <p>
+        It is broken now. Look around, repair it, and press <strong>Check</strong>.
+      </p>
+      <Command text={`kubectl get all -n ${exerciseNamespace}`} />
+      {hints.map((hint, at) => (
+        <Callout key={at} class="exercise-hint">
+          <strong>Hint {at + 1}.</strong> <WithCode text={hint} />
+        </Callout>
+      ))}
+      {solution === undefined ? null : (
+        <Callout class="callout-plain exercise-solution">
+          <strong>Solution</strong>
+          {commands}
+          <Paragraphs text={explanation} />
+        </Callout>
+      )}
+      {check === undefined || activity.value === checking ? null : <Checked check={check} />}
+    </Sheet>
+  );
+}
+
+function Checked({ check: { passed, goals } }: { readonly check: ExerciseCheck }) {
+  return (
+    <Callout class={`exercise-check callout-${passed ? 'good' : 'warn'}`}>
+      <strong>{passed ? 'Repaired.' : 'Not repaired yet.'}</strong>
+      <ul class="lab-steps">
+        {goals.map(({ text, met, saw }, at) => (
+          <li key={at} class={`lab-step lab-${met ? 'passed' : 'failed'}`}>
+            <span class="lab-mark" role="img" aria-label={met ? 'met' : 'not met'} />
+            <span>
+              <WithCode text={saw === undefined ? text : `${text}: ${saw}`} />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </Callout>
+  );
+}

@@ -1,0 +1,54 @@
+import { type ExerciseList, type ExerciseSummary, exerciseMethods } from '@kubelab/chaos';
+import { useEffect } from 'preact/hooks';
+import { link } from '../router.js';
+import { Notice } from '../ui/notice.js';
+import { Catalog, Entries, type Entry } from './catalog.js';
+import { topicText, WithCode } from './exercise-text.js';
+import { followExercises, obstacleOf, openExercise } from './exercises.js';
+import { Material } from './material.js';
+import { forgetProgress, hasAchieved } from './progress.js';
+
+export default function ExercisesView() {
+  useEffect(followExercises, []);
+  return (
+    <Catalog
+      title="Exercises"
+      lead="Something is broken, and a user complains. Find the cause and repair it. Hints help if you are stuck."
+    >
+      <Material method={exerciseMethods.list}>
+        {({ exercises, invalid }: ExerciseList) => (
+          <>
+            <Entries
+              entries={exercises.map(entryOf)}
+              doneWord="repaired"
+              forget={() => forgetProgress('exercise')}
+            />
+            {invalid.map((message) => (
+              <Notice key={message} tone="warn" title="A file is no valid exercise">
+                {message}
+              </Notice>
+            ))}
+          </>
+        )}
+      </Material>
+    </Catalog>
+  );
+}
+
+function entryOf(exercise: ExerciseSummary): Entry {
+  const { name, title, symptom } = exercise;
+  const obstacle = obstacleOf(exercise);
+  return {
+    target: link('/exercises', name),
+    title,
+    text: <WithCode text={symptom} />,
+    isDone: hasAchieved('exercise', name),
+    badges: (
+      <>
+        <span class="badge">{topicText(exercise)}</span>
+        {openExercise.value?.name === name ? <span class="badge badge-accent">started</span> : null}
+        {obstacle === undefined ? null : <span class="badge badge-warn">{obstacle}</span>}
+      </>
+    ),
+  };
+}

@@ -1,0 +1,38 @@
+import '../ui/prose.css';
+import './guide.css';
+import { type Lazy, LazyView } from '../lazy.js';
+import { closeGuide, guideParts, guidePath, isAtGuide } from './open-guide.js';
+
+const guides = new Map<string, Lazy>([
+  ['start', { title: 'First steps', load: () => import('../workbench/first-steps.js') }],
+  ['course', { title: 'Course', load: () => import('./chapter-guide.js') }],
+  ['exercises', { title: 'Exercises', load: () => import('./exercise-guide.js') }],
+  ['labs', { title: 'Labs', load: () => import('./lab-guide.js') }],
+]);
+
+/** The open guide. A phone has no room beside it, so there a link switches between guide and cluster. */
+export default function Guide() {
+  const [kind = ''] = guideParts.value;
+  const guide = guides.get(kind);
+  if (guide === undefined) return null;
+  return (
+    <>
+      <header class={`guide-head guide-${kind}`}>
+        <a href={`#/${kind}`}>{kind === 'start' ? guide.title : `‹ ${guide.title}`}</a>
+        <a class="guide-switch" href={isAtGuide.value ? '#/' : `#${guidePath.value}`}>
+          {isAtGuide.value ? 'Show the cluster' : 'Back to the text'}
+        </a>
+        <button
+          type="button"
+          class="button button-quiet"
+          aria-label="Close the guide"
+          title="Close the guide"
+          onClick={closeGuide}
+        >
+          ✕
+        </button>
+      </header>
+      <LazyView key={kind} view={guide} />
+    </>
+  );
+}

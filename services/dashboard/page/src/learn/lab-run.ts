@@ -1,0 +1,79 @@
+import type { LabSummary, ScenarioEvent } from '@kubelab/chaos';
+import { computed, signal } from '@preact/signals';
+import { call, follow } from '../api.js';
+import { problemOf } from './material.js';
+import { type LabRun, withEvent } from './model/lab-slides.js';
+import { achieve } from './progress.js';
+
+/** The lab that runs, or has run. Kept while the page is open, because a lab continues in other views. */
+export const labRun = signal<LabRun | undefined>(undefined);
+export const runningLab = computed(() =>
+  labRun.value?.result === undefined ? labRun.value?.lab : undefined,
+);
+/** The index of the slide that is shown. */
+export const labPage = signal(0);
+
+let endStream = () => {};
+
+function change(next: (run: LabRun) => LabRun): void {
+  if (labRun.value !== undefined) labRun.value = next(labRun.value);
+}
+
+function fail(error: string): void {
+  change((run) => (run.result === undefined ? { ...run, result: 'failed', error } : run));
+}
+
+export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boolean }): void {
+  stopLab();
+  labRun.value = { lab, steps: new Map(), lessons: [] };
+  let isStopped = false;
+  const close = follow<ScenarioEvent>(
+    'chaos-0',
+    'scenario.run',
+    { lab: lab.name, step: stepwise },
+    {
+      message: (event) => {
+        if (isStopped) return;
+        change((run) => withEvent(run, event));
+        if ('lesson' in event && labRun.value?.lessons.length === 1) labPage.value = 1;
+        if (labRun.value?.result === 'passed') achieve('lab', lab.name);
+      },
+      closed: (error) => {
+        if (!isStopped) fail(error ?? 'the lab ended without a result');
+      },
+    },
+  );
+  endStream = () => {
+    isStopped = true;
+    close();
+  };
+}
+
+/** chaos-0 ends a lab and heals its faults when its stream closes. */
+export function stopLab(): void {
+  endStream();
+  labRun.value = undefined;
+  labPage.value = 0;
+}
+
+/** Continues after the question at which the lab waits. */
+export async function proceed(expected: string): Promise<void> {
+  change((run) => ({
+    ...run,
+    lessons: run.lessons.map((taught) => (taught === run.lessons.at(-1) ? { expected, ...taught } : taught)),
+  }));
+  labPage.value += 1;
+  try {
+    await call('chaos-0', 'scenario.proceed');
+  } catch (error) {
+    fail(problemOf(error));
+    endStream();
+  }
+}
+
+/** Shows a lab that the cluster of a tab ran before a reload. Its stream repeats all events so far. */
+export async function rejoinLab(name: string, options: { readonly stepwise: boolean }): Promise<void> {
+  const { labs } = await call<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
+  const lab = labs.find((candidate) => candidate.name === name);
+  if (lab !== undefined) startLab(lab, options);
+}

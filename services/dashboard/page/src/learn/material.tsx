@@ -1,0 +1,48 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, call } from '../api.js';
+import { Notice } from '../ui/notice.js';
+
+const retryMs = 2_000;
+
+/**
+ * Asks chaos-0 for labs, chapters or exercises until it answers, and shows the answer with `children`. Give it
+ * a `key` if the request can change.
+ */
+export function Material<Answer>(props: {
+  readonly method: string;
+  readonly head?: object;
+  readonly children: (answer: Answer) => ComponentChildren;
+}) {
+  const [answer, setAnswer] = useState<Answer | undefined>(undefined);
+  const [problem, setProblem] = useState('');
+  useEffect(() => {
+    let isGone = false;
+    const ask = async () => {
+      if (isGone) return;
+      try {
+        setAnswer(await call<Answer>('chaos-0', props.method, props.head));
+      } catch (error) {
+        setProblem(problemOf(error));
+        setTimeout(ask, retryMs);
+      }
+    };
+    void ask();
+    return () => {
+      isGone = true;
+    };
+  }, []);
+  if (answer !== undefined) return <>{props.children(answer)}</>;
+  if (problem === '') return <div class="loading" aria-busy="true" />;
+  return (
+    <Notice tone="warn" title="The texts could not be read from chaos-0">
+      {problem}
+    </Notice>
+  );
+}
+
+/** Returns the message of a failed request. Other errors are thrown again. */
+export function problemOf(error: unknown): string {
+  if (error instanceof ApiError || error instanceof TypeError) return error.message;
+  throw error;
+}

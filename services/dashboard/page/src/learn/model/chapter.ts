@@ -1,0 +1,57 @@
+import { Lexer, type MarkedToken, type Token } from 'marked';
+
+export interface Chapter {
+  /** The name of its file, without `.md`. */
+  readonly name: string;
+  readonly title: string;
+  /** The text before the first `##`, if there is any, and then one section for each `##`. */
+  readonly sections: readonly Section[];
+}
+
+interface Section {
+  readonly title: string;
+  readonly blocks: readonly Token[];
+}
+
+/** Only extensions of marked create other tokens than its own, and the page has none. */
+export function isToken<Type extends MarkedToken['type']>(
+  token: Token,
+  type: Type,
+): token is Extract<MarkedToken, { type: Type }> {
+  return token.type === type;
+}
+
+export function parseChapter(name: string, markdown: string): Chapter {
+  const sections: { title: string; blocks: Token[] }[] = [];
+  for (const token of Lexer.lex(markdown)) {
+    if (isToken(token, 'heading') && token.depth <= 2)
+      sections.push({ title: plainText(token.tokens), blocks: [] });
+    else if (token.type !== 'space') sections.at(-1)?.blocks.push(token);
+  }
+  const title = (sections[0]?.title ?? name).replace(/^\d+\. /, '');
+  return { name, title, sections: sections.filter(({ blocks }) => blocks.length > 0) };
+}
+
+export function plainText(tokens: readonly Token[]): string {
+  const textOf = (token: Token) => {
+    if ('tokens' in token && token.tokens !== undefined) return plainText(token.tokens);
+    return isToken(token, 'codespan') ? token.text : token.raw;
+  };
+  return tokens.map(textOf).join('');
+}
+
+/** Returns the index of the section that has the heading with this anchor, or 0. */
+export function sectionAt({ sections }: Chapter, anchor: string | undefined): number {
+  const hasAnchor = ({ title, blocks }: Section) =>
+    anchorOf(title) === anchor ||
+    blocks.some((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
+  return Math.max(0, sections.findIndex(hasAnchor));
+}
+
+/** The anchor of a heading, as on GitHub. */
+function anchorOf(title: string): string {
+  return title
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+}

@@ -1,0 +1,75 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { useKeys } from '../ui/use-keys.js';
+
+/** One page of a guide. Its text scrolls, and its buttons stay in sight. */
+export function Slide(props: {
+  readonly title: string;
+  /** A small line above the title. */
+  readonly above?: string | undefined;
+  /** Another page starts at its top. */
+  readonly page: number;
+  readonly children: ComponentChildren;
+  readonly foot: ComponentChildren;
+}) {
+  return (
+    <>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys. */}
+      <article class="slide prose" key={props.page} tabIndex={0}>
+        <h2>
+          {props.above === undefined ? null : <span class="slide-above">{props.above}</span>}
+          {props.title}
+        </h2>
+        {props.children}
+      </article>
+      <footer class="slide-foot">{props.foot}</footer>
+    </>
+  );
+}
+
+/** Back and Next, also with the arrow keys, and with the page keys that a presenter's remote sends. */
+export function Pager(props: {
+  readonly back: (() => void) | undefined;
+  readonly next: (() => void) | undefined;
+  readonly nextLabel?: string;
+  readonly children?: ComponentChildren;
+}) {
+  const { back, next, nextLabel = 'Next' } = props;
+  useKeys({ ArrowLeft: back, PageUp: back, ArrowRight: next, PageDown: next });
+  return (
+    <>
+      <button
+        type="button"
+        class="button"
+        title="Left arrow or Page Up"
+        disabled={back === undefined}
+        onClick={back}
+      >
+        <span aria-hidden="true">←</span> Back
+      </button>
+      <span class="slide-place muted number">{props.children}</span>
+      <button
+        type="button"
+        class="button button-primary"
+        title="Right arrow or Page Down"
+        disabled={next === undefined}
+        onClick={next}
+      >
+        {nextLabel} <span aria-hidden="true">→</span>
+      </button>
+    </>
+  );
+}
+
+/** A box that is added to a slide while it is shown. It scrolls into sight, and screen readers announce it. */
+export function Callout(props: { readonly class?: string; readonly children: ComponentChildren }) {
+  const box = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    box.current?.scrollIntoView({ block: 'nearest' });
+  }, []);
+  return (
+    <div class={`callout ${props.class ?? ''}`} role="status" ref={box}>
+      {props.children}
+    </div>
+  );
+}

@@ -1,0 +1,39 @@
+import './message-arrow.css';
+import { groupOf } from '../../model/kinds.js';
+import { clientName, type Layout } from '../../model/layout.js';
+import { routeOf } from '../../model/routes.js';
+import { moveAlong, trackOf } from '../../model/track.js';
+import { nextMessage } from '../next-message.js';
+import { boxStyle } from './box-style.js';
+
+/** Marks the next message of a paused cluster: its sender, its way and its receiver. */
+export function MessageArrow({ layout }: { readonly layout: Layout }) {
+  const message = nextMessage.value;
+  if (message === undefined) return null;
+  const [from, to] = [message.from, message.to].map(
+    (name) => layout.places.get(name) ?? layout.places.get(clientName),
+  );
+  if (from === undefined || to === undefined || from === to) return null;
+  // The canvas draws each link from the end whose name sorts first.
+  const route = from.name < to.name ? routeOf(from, to, layout) : routeOf(to, from, layout).toReversed();
+  const track = trackOf(route);
+  const [tail, head] = [
+    { x: 0, y: 0 },
+    { x: 0, y: 0 },
+  ];
+  moveAlong(track, { distance: track.length / 2 - 2, back: false, aside: 0 }, tail);
+  moveAlong(track, { distance: track.length / 2, back: false, aside: 0 }, head);
+  const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
+  return (
+    <div class="message-arrow" style={{ color: `var(--kind-${groupOf(message.kind)})` }} aria-hidden="true">
+      <svg width={layout.width} height={layout.height} aria-hidden="true">
+        <polyline points={route.map(({ x, y }) => `${x},${y}`).join(' ')} />
+        <path d="M-9-10 11 0-9 10z" transform={`translate(${head.x} ${head.y}) rotate(${degrees})`} />
+      </svg>
+      <div style={boxStyle(from)}>
+        <span class={`swatch-${groupOf(message.kind)}`}>{message.kind}</span>
+      </div>
+      <div class="message-receiver" style={boxStyle(to)} />
+    </div>
+  );
+}

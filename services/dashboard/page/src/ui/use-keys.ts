@@ -1,0 +1,21 @@
+import { useLayoutEffect } from 'preact/hooks';
+
+/**
+ * Handles single keys anywhere on the page, by their `event.key`. Keys with a modifier, and those that a
+ * field, a dialog or another element uses, are left alone.
+ */
+export function useKeys(actions: Readonly<Record<string, (() => void) | undefined>>): void {
+  useLayoutEffect(() => {
+    const handle = (event: KeyboardEvent) => {
+      const { key, target } = event;
+      if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+      if (target instanceof Element && target.closest('input, textarea, select, dialog') !== null) return;
+      const action = Object.hasOwn(actions, key) ? actions[key] : undefined;
+      if (action === undefined) return;
+      event.preventDefault();
+      action();
+    };
+    addEventListener('keydown', handle);
+    return () => removeEventListener('keydown', handle);
+  });
+}

@@ -1,0 +1,57 @@
+import { YamlLine } from '../objects/text-views.js';
+
+/**
+ * A field for YAML with line numbers and colours. The field's own text is transparent, and lies on a coloured
+ * copy. Tab indents, Enter keeps the indentation, Ctrl+S saves, and Escape leaves the field.
+ */
+export function CodeField(props: {
+  readonly text: string;
+  readonly onText: (text: string) => void;
+  readonly save: () => void;
+}) {
+  const handleKey = (event: KeyboardEvent, field: HTMLTextAreaElement) => {
+    const { key, ctrlKey, metaKey, shiftKey, isComposing } = event;
+    if (shiftKey || isComposing) return;
+    if ((ctrlKey || metaKey) && key === 's') props.save();
+    else if (key === 'Escape') document.getElementById('main')?.focus();
+    else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insert('  ');
+    else if (key === 'Enter') insert(`\n${indentAfter(field.value.slice(0, field.selectionStart))}`);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <div class="code-field mono">
+      <div class="code-sheet">
+        <div class="code-lines" aria-hidden="true">
+          {props.text.split('\n').map((line, at) => (
+            <div key={at}>
+              <YamlLine line={line} />
+            </div>
+          ))}
+        </div>
+        <textarea
+          aria-label="Manifest"
+          wrap="off"
+          spellcheck={false}
+          autocapitalize="off"
+          autocomplete="off"
+          autocorrect="off"
+          value={props.text}
+          onInput={(event) => props.onText(event.currentTarget.value)}
+          onKeyDown={(event) => handleKey(event, event.currentTarget)}
+        />
+      </div>
+    </div>
+  );
+}
+
+/** Unlike a change of the field's value, this can be undone with Ctrl+Z. */
+function insert(text: string): void {
+  document.execCommand('insertText', false, text);
+}
+
+function indentAfter(text: string): string {
+  const line = text.slice(text.lastIndexOf('\n') + 1);
+  const depth = /^ *(- )?/.exec(line)?.[0].length ?? 0;
+  return ' '.repeat(line.endsWith(':') ? depth + 2 : depth);
+}

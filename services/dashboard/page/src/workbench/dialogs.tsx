@@ -1,0 +1,148 @@
+import { signal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { stopwatchText } from '../model/format.js';
+import { copyText } from '../ui/clipboard.js';
+import { Simulated } from './simulated.js';
+import { attempt, cluster } from './state.js';
+
+const dialogs = {
+  rewind: { title: 'Rewind', Content: Rewind },
+  link: { title: 'A link to this moment', Content: Link },
+  anew: { title: 'Start anew', Content: Anew },
+  about: { title: 'This cluster runs in your browser tab', Content: About },
+};
+
+export const dialog = signal<keyof typeof dialogs | undefined>(undefined);
+
+export function Dialog() {
+  const element = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => element.current?.showModal(), [dialog.value]);
+  if (dialog.value === undefined) return null;
+  const { title, Content } = dialogs[dialog.value];
+  const close = () => {
+    element.current?.close();
+    dialog.value = undefined;
+  };
+  return (
+    <dialog class="card tab-dialog prose" aria-label={title} ref={element} onCancel={close}>
+      <header>
+        <h2>{title}</h2>
+        <button type="button" class="button button-quiet" aria-label="Close" onClick={close}>
+          ✕
+        </button>
+      </header>
+      <Content />
+    </dialog>
+  );
+}
+
+function Rewind() {
+  const [{ readyAtMs, elapsedMs }] = useState(cluster().time.peek());
+  const inputs = cluster().inputs.value;
+  const [toMs, setToMs] = useState(inputs.at(-1)?.atMs ?? readyAtMs);
+  return (
+    <>
+      <p>Go back and try something else. Choose a time, or the first action to undo.</p>
+      <input
+        type="range"
+        aria-label="Time"
+        aria-valuetext={stopwatchText(toMs)}
+        min={readyAtMs}
+        max={elapsedMs}
+        step="any"
+        value={toMs}
+        onInput={(event) => setToMs(event.currentTarget.valueAsNumber)}
+      />
+      <ol class="rewind-inputs">
+        {inputs.toReversed().map(({ atMs, label }, at) => (
+          <li key={at}>
+            <button type="button" aria-pressed={atMs >= toMs} title={label} onClick={() => setToMs(atMs)}>
+              <span class="number muted">{stopwatchText(atMs)}</span> <code>{label}</code>
+            </button>
+          </li>
+        ))}
+      </ol>
+      <button type="button" class="button button-primary" onClick={() => attempt(cluster().rewind(toMs))}>
+        Rewind to {stopwatchText(toMs)}
+      </button>
+    </>
+  );
+}
+
+function Link() {
+  const [url, setUrl] = useState('');
+  const [result, setResult] = useState('');
+  useEffect(() => {
+    const copy = async () => {
+      const made = await cluster().link();
+      setUrl(made);
+      setResult((await copyText(made)) ? 'The link is copied.' : 'Copy the link from this field.');
+    };
+    copy().catch((error: unknown) => setResult(error instanceof Error ? error.message : String(error)));
+  }, []);
+  return (
+    <>
+      <p role="status">
+        <strong>{result}</strong>
+      </p>
+      {url === '' ? null : (
+        <input
+          class="input mono"
+          aria-label="The link"
+          readOnly
+          value={url}
+          onFocus={(event) => event.currentTarget.select()}
+        />
+      )}
+      <p>
+        Another browser repeats everything that you did, and pauses at the same moment. So the link contains
+        your commands and files, also Secrets.
+      </p>
+    </>
+  );
+}
+
+function Anew() {
+  return (
+    <>
+      <p>
+        You get a new cluster. This one is lost with its objects and files, unless you copy a link first. Your
+        progress in the course and the exercises stays.
+      </p>
+      <button type="button" class="button button-primary button-danger" onClick={() => cluster().startOver()}>
+        Start a new cluster
+      </button>
+    </>
+  );
+}
+
+const keys = [
+  ['P', 'pause, resume'],
+  ['- +', 'slower, faster'],
+  ['N', 'next message'],
+  ['D', 'drop the message'],
+  ['R', 'rewind'],
+  ['L', 'copy a link'],
+  ['T E M', 'terminal, editor, messages'],
+  ['← →', 'back and next in a guide'],
+];
+
+function About() {
+  return (
+    <>
+      <Simulated />
+      <p>
+        Nothing leaves your browser. Your own images, Helm, backups and interactive shells in pods need
+        kubelab on your machine.
+      </p>
+      <h3>Keys</h3>
+      <ul class="tab-keys">
+        {keys.map(([key, action]) => (
+          <li key={key}>
+            <kbd>{key}</kbd> {action}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}

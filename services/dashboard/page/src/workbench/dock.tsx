@@ -1,0 +1,83 @@
+import { useComputed, useSignal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import './dock.css';
+import { Icon } from '../ui/icon.js';
+import { useKeys } from '../ui/use-keys.js';
+import { Editor } from './editor.js';
+import { MessageFilters, Messages } from './messages.js';
+import { running } from './shell.js';
+import { pane, panes, showPane } from './state.js';
+import { Terminal } from './terminal.js';
+
+const contents = {
+  Terminal: { Content: Terminal, key: 'T', icon: 'm5 7 5 5-5 5m8 0h6' },
+  Editor: { Content: Editor, key: 'E', icon: 'M4 20l1-4L16 5l3 3L8 19zM14 7l3 3' },
+  Messages: { Content: Messages, key: 'M', icon: 'M4 6h16v12H4zM4 7l8 6 8-6' },
+};
+
+/** The terminal, the editor and the messages, below every view. */
+export function Dock() {
+  const dock = useRef<HTMLElement>(null);
+  const isTall = useSignal(false);
+  const focusRequests = useSignal(0);
+  const enter = (name: typeof pane.value) => {
+    showPane(name);
+    focusRequests.value += 1;
+  };
+  useLayoutEffect(() => {
+    if (focusRequests.value > 0) dock.current?.querySelector('textarea')?.focus({ preventScroll: true });
+  }, [focusRequests.value]);
+  const isEditing = useComputed(() => running.value?.edit !== undefined).value;
+  useEffect(() => {
+    if (!isEditing) return undefined;
+    enter('Editor');
+    return () => enter('Terminal');
+  }, [isEditing]);
+  useKeys({ t: () => enter('Terminal'), e: () => enter('Editor'), m: () => enter('Messages') });
+  const shown = pane.value;
+  const Content = shown === undefined ? undefined : contents[shown].Content;
+  return (
+    <section
+      class={`dock ${isTall.value ? 'dock-tall' : ''}`}
+      data-pane={shown}
+      aria-label="Tools"
+      ref={dock}
+    >
+      <div class="dock-head">
+        {panes.map((name) => (
+          <button
+            type="button"
+            class="dock-tab"
+            key={name}
+            title={`Key: ${contents[name].key}`}
+            aria-expanded={shown === name}
+            onClick={() => enter(shown === name ? undefined : name)}
+          >
+            <Icon path={contents[name].icon} size={16} />
+            {name}
+          </button>
+        ))}
+        <span class="dock-options">{shown === 'Messages' ? <MessageFilters /> : null}</span>
+        {shown === undefined ? null : (
+          <>
+            <button
+              type="button"
+              class="button button-quiet button-small dock-size"
+              onClick={() => (isTall.value = !isTall.value)}
+            >
+              {isTall.value ? 'Smaller' : 'Larger'}
+            </button>
+            <button
+              type="button"
+              class="button button-quiet button-small dock-size"
+              onClick={() => showPane(undefined)}
+            >
+              Hide
+            </button>
+          </>
+        )}
+      </div>
+      {Content === undefined ? null : <Content />}
+    </section>
+  );
+}

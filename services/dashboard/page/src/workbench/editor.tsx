@@ -1,0 +1,141 @@
+import { useEffect, useState } from 'preact/hooks';
+import { storedList } from '../ui/stored.js';
+import { CodeField } from './code-field.js';
+import { runCommand, running } from './shell.js';
+import { attempt, cluster } from './state.js';
+
+const example = `apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: hello
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app: hello
+  template:
+    metadata:
+      labels:
+        app: hello
+    spec:
+      containers:
+        - name: web
+          image: nginx
+`;
+
+/** Such a name needs no quotes in a command. */
+const fileName = /^\w[\w./-]*$/;
+
+/** The name and text in the editor, and the text as it was opened or saved. */
+const draft = storedList(sessionStorage, 'kubelab-draft');
+
+/** Edits the text for which a command waits, such as `kubectl edit`, or else the files of the terminal. */
+export function Editor() {
+  const run = running.value;
+  return run?.edit === undefined ? (
+    <FileEditor />
+  ) : (
+    <CommandEditor key={run.edit} id={run.id} line={run.line} edit={run.edit} />
+  );
+}
+
+/** The changes of a waiting command's text, which stay while another pane is shown. */
+const changes = new WeakMap<object, string>();
+
+function CommandEditor(props: {
+  readonly id: number;
+  readonly line: string;
+  readonly edit: { readonly text: string };
+}) {
+  const [text, setText] = useState(changes.get(props.edit) ?? props.edit.text);
+  const change = (next: string) => {
+    changes.set(props.edit, next);
+    setText(next);
+  };
+  const finish = (result: string | null) => attempt(cluster().finishEdit(props.id, result));
+  return (
+    <>
+      <div class="editor-bar">
+        <code class="editor-title">{props.line}</code>
+        <button type="button" class="button" onClick={() => finish(null)}>
+          Cancel
+        </button>
+        <button type="button" class="button button-primary" title="Ctrl+S" onClick={() => finish(text)}>
+          Save and close
+        </button>
+      </div>
+      <CodeField text={text} onText={change} save={() => finish(text)} />
+    </>
+  );
+}
+
+function FileEditor() {
+  const [name = 'hello.yaml', text = example, original = example] = draft.value;
+  const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
+  const load = async () => setFiles(new Map((await cluster().files()).map((file) => [file.name, file.text])));
+  useEffect(() => attempt(load()), []);
+  const isSaved = files.get(name) === text;
+  const save = async () => {
+    if (!fileName.test(name)) throw new Error("A file's name consists of letters, digits and . / - _");
+    if (!isSaved) await cluster().saveFile(name, text);
+    draft.value = [name, text, text];
+    await load();
+  };
+  const apply = async () => {
+    await save();
+    runCommand(`kubectl apply -f ${name}`);
+  };
+  const open = (list: HTMLSelectElement) => {
+    const content = files.get(list.value) ?? '';
+    if (text === original || confirm(`Discard the changes of ${name}?`))
+      draft.value = [list.value, content, content];
+    list.value = '';
+  };
+  return (
+    <>
+      <div class="editor-bar">
+        <select
+          class="input"
+          aria-label="Open a file"
+          disabled={files.size === 0}
+          onChange={(event) => open(event.currentTarget)}
+        >
+          <option value="">Open …</option>
+          {[...files.keys()].map((file) => (
+            <option key={file}>{file}</option>
+          ))}
+        </select>
+        <input
+          class="input mono editor-title"
+          aria-label="Name of the file"
+          spellcheck={false}
+          autocapitalize="off"
+          value={name}
+          onInput={(event) => (draft.value = [event.currentTarget.value, text, original])}
+        />
+        <button
+          type="button"
+          class="button"
+          title="Ctrl+S"
+          disabled={isSaved}
+          onClick={() => attempt(save())}
+        >
+          {isSaved ? 'Saved' : 'Save'}
+        </button>
+        <button
+          type="button"
+          class="button button-primary"
+          title="Save, and run kubectl apply"
+          onClick={() => attempt(apply())}
+        >
+          Apply
+        </button>
+      </div>
+      <CodeField
+        text={text}
+        onText={(next) => (draft.value = [name, next, original])}
+        save={() => attempt(save())}
+      />
+    </>
+  );
+}

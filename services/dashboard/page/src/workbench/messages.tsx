@@ -1,0 +1,110 @@
+import { nextMessage } from '../live/next-message.js';
+import { raftChanges, raftHistory } from '../live/raft/history.js';
+import type { MessageFilter, PendingMessage } from '../tab/contract.js';
+import { messageWords } from './model/message-words.js';
+import { attempt, cluster, isPaused } from './state.js';
+import { dropNext, filter, isStepping, passed, step, stepIntoElection } from './stepping.js';
+
+const filters: readonly (readonly [MessageFilter, string])[] = [
+  ['election', 'Elections'],
+  ['raft', 'Raft'],
+  ['all', 'All'],
+];
+
+export function MessageFilters() {
+  return (
+    <fieldset class="segments" aria-label="Messages at which to stop">
+      {filters.map(([name, title]) => (
+        <button
+          type="button"
+          key={name}
+          aria-pressed={filter.value === name}
+          onClick={() => (filter.value = name)}
+        >
+          {title}
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Describes the message that arrives next, and lists those before it. */
+export function Messages() {
+  const message = nextMessage.value;
+  return (
+    <div class="stepper" aria-busy={isStepping.value}>
+      <div class="stepper-next" aria-live="polite">
+        {message === undefined ? <NoMessage /> : <Next message={message} />}
+      </div>
+      <ol class="stepper-passed" aria-label="Earlier messages">
+        {passed.value.map(({ message: earlier, isDropped }) => (
+          <li key={earlier.id}>
+            <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'passed'}</span>{' '}
+            {messageWords(earlier)[0]}
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}
+
+function Next({ message }: { readonly message: PendingMessage }) {
+  const [sentence, rule] = messageWords(message);
+  const loss = message.isDatagram
+    ? 'The network loses this message'
+    : 'TCP loses no single message, so its connection breaks';
+  return (
+    <>
+      <div class="stepper-words">
+        <strong>{sentence}</strong>
+        <p>{rule}</p>
+        <code class="muted">
+          {message.kind} {message.key}
+        </code>
+      </div>
+      <button type="button" class="button button-danger" title={`${loss} (D)`} onClick={dropNext}>
+        Drop it
+      </button>
+      <button type="button" class="button button-primary" title="Key: N" onClick={step}>
+        Deliver it
+      </button>
+    </>
+  );
+}
+
+function NoMessage() {
+  // Reading the signal redraws this after each report of the members.
+  void raftChanges.value;
+  const leader = raftHistory.at(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
+  const isAboutElections = filter.value === 'election' && leader !== undefined;
+  if (isAboutElections && passed.value.some(({ message }) => message.kind.includes('Vote')))
+    return (
+      <>
+        <div class="stepper-words">
+          <strong>
+            The election is over: {leader.name} leads in term {leader.status?.term}.
+          </strong>
+          <p>Rewind to try it again, and drop other messages.</p>
+        </div>
+        <button type="button" class="button button-primary" onClick={() => attempt(cluster().resume())}>
+          Let it run
+        </button>
+      </>
+    );
+  return (
+    <>
+      <div class="stepper-words">
+        <strong>{isPaused.value ? 'No such message is on its way.' : 'The cluster is running.'}</strong>
+        <p>
+          “Next message” stops at the next one.
+          {isAboutElections ? ' An election begins when the leader fails.' : ''}
+        </p>
+      </div>
+      {isAboutElections ? (
+        <button type="button" class="button" onClick={stepIntoElection}>
+          Cause an election
+        </button>
+      ) : null}
+    </>
+  );
+}

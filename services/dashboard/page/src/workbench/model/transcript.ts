@@ -1,0 +1,67 @@
+import type { ShellEvent } from '../../tab/contract.js';
+
+/** Beyond these limits, the oldest commands and the oldest output of a command are forgotten. */
+export const commandsMax = 100;
+export const outputLengthMax = 100_000;
+
+interface Output {
+  readonly stream: 'stdout' | 'stderr';
+  readonly text: string;
+}
+
+export interface CommandRun {
+  readonly id: number;
+  readonly line: string;
+  readonly output: readonly Output[];
+  /** The text for whose changes the command waits. */
+  readonly edit?: { readonly name: string; readonly text: string } | undefined;
+  /** Undefined while it runs. */
+  readonly code?: number;
+}
+
+export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): readonly CommandRun[] {
+  if (event.type === 'command')
+    return [...runs, { id: event.id, line: event.line, output: [] }].slice(-commandsMax);
+  return runs.map((run) => {
+    if (run.id !== event.id) return run;
+    if (event.type === 'output') return { ...run, output: appended(run.output, event) };
+    if (event.type === 'exit') return { ...run, edit: undefined, code: event.code };
+    return { ...run, edit: event.type === 'edit' ? event : undefined };
+  });
+}
+
+function appended(output: readonly Output[], { stream, text }: Output): Output[] {
+  const last = output.at(-1);
+  const all =
+    last?.stream === stream
+      ? output.with(-1, { stream, text: last.text + text })
+      : [...output, { stream, text }];
+  let excess = all.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
+  return all.flatMap((part) => {
+    const kept = part.text.slice(Math.max(0, excess));
+    excess -= part.text.length;
+    return kept === '' ? [] : [{ stream: part.stream, text: kept }];
+  });
+}
+
+/** Whether the command runs until it is interrupted. */
+export function isEndless(line: string): boolean {
+  return /\s(-w|--watch|--follow)(\s|$)|\slogs\s(.*\s)?-f(\s|$)/.test(line);
+}
+
+/** Whether another line must follow: after a backslash, or within a here-document. */
+export function isUnfinished(text: string): boolean {
+  const end = /(?<!<)<<-?\s*['"]?(\w+)/.exec(text)?.[1];
+  return text.endsWith('\\') || (end !== undefined && !text.split('\n').some((line) => line.trim() === end));
+}
+
+/** Extends the last word of the line as far as all candidates agree. */
+export function completed(line: string, candidates: readonly string[]): string {
+  let [common] = candidates;
+  if (common === undefined) return line;
+  for (const candidate of candidates) while (!candidate.startsWith(common)) common = common.slice(0, -1);
+  const start = line.search(/\S*$/);
+  if (common.length < line.length - start) return line;
+  const isWhole = candidates.length === 1 && !/[/=]$/.test(common);
+  return `${line.slice(0, start)}${common}${isWhole ? ' ' : ''}`;
+}

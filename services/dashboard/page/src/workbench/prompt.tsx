@@ -1,0 +1,121 @@
+import { signal } from '@preact/signals';
+import { completed, isUnfinished } from './model/transcript.js';
+import { clearTranscript, commandHistory, interrupt, runCommand, running } from './shell.js';
+import { attempt, cluster } from './state.js';
+
+const fieldId = 'prompt';
+const rowsMax = 5;
+
+const line = signal('');
+const candidates = signal<readonly string[]>([]);
+/** While earlier commands are browsed: how far back, and the line that was typed before. */
+let browsing = { back: 0, typed: '' };
+
+export function focusPrompt(): void {
+  document.getElementById(fieldId)?.focus();
+}
+
+function setLine(text: string): void {
+  line.value = text;
+  candidates.value = [];
+  browsing = { back: 0, typed: text };
+}
+
+function submit(): void {
+  const text = line.value.trim();
+  setLine('');
+  if (text !== '') runCommand(text);
+}
+
+function browse(by: 1 | -1): void {
+  const lines = [browsing.typed, ...commandHistory.value.toReversed()];
+  const found = lines[browsing.back + by];
+  if (found === undefined) return;
+  browsing.back += by;
+  line.value = found;
+}
+
+async function complete(): Promise<void> {
+  const asked = line.value;
+  const words = await cluster().complete(asked);
+  if (line.value !== asked) return;
+  setLine(completed(asked, words));
+  if (words.length > 1) candidates.value = words;
+}
+
+function cancel(): void {
+  if (running.value === undefined) setLine('');
+  interrupt();
+}
+
+/** Returns undefined for keys that the browser handles. */
+function actionOf(event: KeyboardEvent, field: HTMLTextAreaElement): (() => void) | undefined {
+  const { key, ctrlKey, shiftKey, isComposing } = event;
+  const { value, selectionStart, selectionEnd } = field;
+  if (shiftKey || isComposing) return undefined;
+  if (ctrlKey && key === 'c' && selectionStart === selectionEnd) return cancel;
+  if (ctrlKey && key === 'l') return clearTranscript;
+  if (ctrlKey && key === 'u') return () => setLine('');
+  if (key === 'Enter' && !isUnfinished(value)) return submit;
+  if (key === 'Tab' && value !== '') return () => attempt(complete());
+  if (key === 'ArrowUp' && !value.slice(0, selectionStart).includes('\n')) return () => browse(1);
+  if (key === 'ArrowDown' && !value.slice(selectionEnd).includes('\n')) return () => browse(-1);
+  return key === 'Escape' ? () => document.getElementById('main')?.focus() : undefined;
+}
+
+export function Prompt() {
+  return (
+    <>
+      {candidates.value.length === 0 ? null : (
+        <p class="prompt-candidates">
+          {candidates.value.map((word) => (
+            <Key key={word} text={word} press={() => setLine(completed(line.value, [word]))} />
+          ))}
+        </p>
+      )}
+      <div class="prompt">
+        <textarea
+          id={fieldId}
+          aria-label="Command"
+          placeholder={running.value === undefined ? 'Type a command' : 'A command is running'}
+          rows={Math.min(rowsMax, line.value.split('\n').length)}
+          wrap="off"
+          spellcheck={false}
+          autocapitalize="off"
+          autocomplete="off"
+          autocorrect="off"
+          enterkeyhint="send"
+          value={line.value}
+          onInput={(event) => setLine(event.currentTarget.value)}
+          onKeyDown={(event) => {
+            const action = actionOf(event, event.currentTarget);
+            if (action === undefined) return;
+            event.preventDefault();
+            action();
+          }}
+        />
+        {running.value === undefined ? null : <Key text="Ctrl+C" press={interrupt} />}
+        <span class="prompt-keys">
+          <Key text="Tab" press={() => attempt(complete())} />
+          <Key text="↑" label="Earlier command" press={() => browse(1)} />
+          <Key text="↵" label="Run the command" press={submit} />
+        </span>
+      </div>
+    </>
+  );
+}
+
+/** A key that phones lack. The field keeps the focus, so that their keyboard stays open. */
+function Key(props: { readonly text: string; readonly label?: string; readonly press: () => void }) {
+  return (
+    <button
+      type="button"
+      class="button button-small"
+      aria-label={props.label}
+      onMouseDown={(event) => event.preventDefault()}
+      onClick={props.press}
+    >
+      {props.text}
+    </button>
+  );
+}

@@ -1,0 +1,62 @@
+import { computed, signal } from '@preact/signals';
+import { storedList } from '../ui/stored.js';
+import { type CommandRun, isEndless, withShellEvent } from './model/transcript.js';
+import { attempt, cluster, refusal, showPane } from './state.js';
+
+const historyMax = 200;
+const queuedMax = 20;
+
+export const transcript = signal<readonly CommandRun[]>([]);
+export const running = computed(() => transcript.value.findLast(({ code }) => code === undefined));
+/** Commands that wait for the end of the running one. */
+export const queued = signal<readonly string[]>([]);
+export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
+
+let isStarting = false;
+
+export function followShell(): () => void {
+  return cluster().followShell((event) => {
+    transcript.value = withShellEvent(transcript.value, event);
+    if (event.type === 'exit') attempt(startNext());
+  });
+}
+
+/** Runs a command after the earlier ones. It interrupts a watch, which would never end. */
+export function runCommand(line: string): void {
+  showPane('Terminal');
+  commandHistory.value = [...commandHistory.value.filter((earlier) => earlier !== line), line].slice(
+    -historyMax,
+  );
+  if (line === 'clear') clearTranscript();
+  else if (queued.value.length >= queuedMax) refusal.value = `${queuedMax} commands are waiting already.`;
+  else {
+    queued.value = [...queued.value, line];
+    attempt(startNext());
+  }
+}
+
+async function startNext(): Promise<void> {
+  const [line, ...rest] = queued.value;
+  if (line === undefined || isStarting) return;
+  if (running.value !== undefined) {
+    if (isEndless(running.value.line)) await cluster().interrupt(running.value.id);
+    return;
+  }
+  queued.value = rest;
+  isStarting = true;
+  try {
+    await cluster().run(line);
+  } finally {
+    isStarting = false;
+    attempt(startNext());
+  }
+}
+
+export function interrupt(): void {
+  queued.value = [];
+  if (running.value !== undefined) attempt(cluster().interrupt(running.value.id));
+}
+
+export function clearTranscript(): void {
+  transcript.value = transcript.value.filter(({ code }) => code === undefined);
+}

@@ -1,0 +1,15 @@
+/** Says which parts of the cluster in a tab are real. */
+export function Simulated() {
+  return (
+    <>
+      <p class="callout callout-good">
+        <strong>Real:</strong> the store with Raft, the apiservers, controllers, schedulers and kubelets. They
+        run the same code as kubelab on a machine.
+      </p>
+      <p class="callout callout-warn">
+        <strong>Simulated:</strong> the clock, the network, the disks and the programs in pods. No image is
+        downloaded, and the logs and usage of pods are made up.
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,32 @@
+import { computed, signal } from '@preact/signals';
+import { type Tab, tab } from '../tab/tab.js';
+import { storedList } from '../ui/stored.js';
+
+/** The cluster of this tab. The page loads this folder only if it has one. */
+export function cluster(): Tab {
+  if (tab.value === undefined) throw new Error('the workbench needs a cluster in this tab');
+  return tab.value;
+}
+
+export const isPaused = computed(() => cluster().time.value.paused);
+
+export const panes = ['Terminal', 'Editor', 'Messages'] as const;
+type Pane = (typeof panes)[number];
+
+const opened = storedList(sessionStorage, 'kubelab-pane');
+
+/** The pane that is open below the view. */
+export const pane = computed(() => panes.find((name) => name === opened.value[0]));
+
+export function showPane(name: Pane | undefined): void {
+  opened.value = name === undefined ? [] : [name];
+}
+
+/** Why the worker has refused a call, or ''. It is shown below the time bar. */
+export const refusal = signal('');
+
+export function attempt(work: Promise<unknown>): void {
+  work.catch((error: unknown) => {
+    refusal.value = error instanceof Error ? error.message : String(error);
+  });
+}

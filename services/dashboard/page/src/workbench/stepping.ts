@@ -1,0 +1,76 @@
+import { effect, signal } from '@preact/signals';
+import { inject } from '../live/chaos/chaos.js';
+import { nextMessage } from '../live/next-message.js';
+import type { MessageFilter, PendingMessage } from '../tab/contract.js';
+import { attempt, cluster, isPaused, showPane } from './state.js';
+
+const passedMax = 30;
+
+export const filter = signal<MessageFilter>('election');
+/** The messages that were stepped through since the pause began, latest first. */
+export const passed = signal<readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]>(
+  [],
+);
+export const isStepping = signal(false);
+
+/** Keeps `nextMessage` up to date when the cluster is paused or resumed, or the filter changes. */
+export function followPauses(): () => void {
+  return effect(() => {
+    if (isPaused.value) attempt(look(filter.value));
+    else {
+      nextMessage.value = undefined;
+      passed.value = [];
+    }
+  });
+}
+
+async function look(wanted: MessageFilter): Promise<void> {
+  const [first] = await cluster().pending(wanted);
+  if (isPaused.value) nextMessage.value = first;
+}
+
+function remember(messages: readonly PendingMessage[], isDropped: boolean): void {
+  const latest = messages.map((message) => ({ message, isDropped })).reverse();
+  passed.value = [...latest, ...passed.value].slice(0, passedMax);
+}
+
+/** A key that is held down must not pile up steps. */
+function exclusively(work: () => Promise<void>): void {
+  showPane('Messages');
+  if (isStepping.value) return;
+  isStepping.value = true;
+  attempt(work().finally(() => (isStepping.value = false)));
+}
+
+async function advance(): Promise<void> {
+  const { delivered, pending } = await cluster().step(filter.value);
+  remember(delivered, false);
+  if (isPaused.value) nextMessage.value = pending[0];
+}
+
+export function step(): void {
+  exclusively(advance);
+}
+
+export function dropNext(): void {
+  const message = nextMessage.value;
+  if (message === undefined) return;
+  exclusively(async () => {
+    await cluster().drop(message.id);
+    remember([message], true);
+    await look(filter.value);
+    if (nextMessage.value === undefined) await advance();
+  });
+}
+
+/** Kills the leader, and stops at the first message of the election. */
+export function stepIntoElection(): void {
+  exclusively(async () => {
+    filter.value = 'election';
+    await cluster().pause();
+    // The answer comes only when time passes.
+    attempt(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
+    await look('election');
+    await advance();
+  });
+}

@@ -1,0 +1,103 @@
+import { useComputed } from '@preact/signals';
+import { stopwatchText } from '../model/format.js';
+import { Icon } from '../ui/icon.js';
+import { useKeys } from '../ui/use-keys.js';
+import { dialog } from './dialogs.js';
+import { attempt, cluster, isPaused } from './state.js';
+import { dropNext, step } from './stepping.js';
+
+const speeds = [0.01, 0.1, 0.5, 1, 3, 10, 60];
+const icons = {
+  pause: 'M8 5v14M16 5v14',
+  resume: 'M7 5l12 7-12 7z',
+  step: 'M5 6l9 6-9 6zM18 5v14',
+  rewind: 'M12 6l-8 6 8 6zM20 6l-8 6 8 6z',
+  link: 'M10 14a4 4 0 0 0 6 0l3-3a4 4 0 0 0-6-6l-1 1m2 4a4 4 0 0 0-6 0l-3 3a4 4 0 0 0 6 6l1-1',
+  anew: 'M19.5 12a7.5 7.5 0 1 1-2.5-5.6M18 3v4h-4',
+  about: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18Zm0 8v5m0-8h.01',
+};
+
+export function TimeBar() {
+  const speed = useComputed(() => cluster().time.value.speed).value;
+  const clock = useComputed(() => {
+    const text = stopwatchText(cluster().time.value.elapsedMs);
+    return isPaused.value || cluster().time.value.speed < 1 ? text : text.slice(0, -4);
+  });
+  const toggle = () => attempt(isPaused.value ? cluster().resume() : cluster().pause());
+  const setSpeed = (next = speed) => attempt(cluster().setSpeed(next));
+  const open = (name: typeof dialog.value) => () => (dialog.value = name);
+  useKeys({
+    p: toggle,
+    n: step,
+    d: dropNext,
+    '-': () => setSpeed(speeds.findLast((other) => other < speed)),
+    '+': () => setSpeed(speeds.find((other) => other > speed)),
+    r: open('rewind'),
+    l: open('link'),
+    '?': open('about'),
+  });
+  return (
+    <section class={`time-bar ${isPaused.value ? 'time-bar-paused' : ''}`} aria-label="The cluster's time">
+      <Tool icon={icons.rewind} label="Rewind" shortcut="R" press={open('rewind')} />
+      <Tool
+        icon={isPaused.value ? icons.resume : icons.pause}
+        label={isPaused.value ? 'Resume' : 'Pause'}
+        class={`time-toggle ${isPaused.value ? 'button-primary' : ''}`}
+        shortcut="P"
+        press={toggle}
+      />
+      <Tool icon={icons.step} label="Next message" shortcut="N" press={step} />
+      <select
+        class="input"
+        aria-label="Speed"
+        title="Speed (- and +)"
+        value={speed}
+        onChange={(event) => setSpeed(Number(event.currentTarget.value))}
+      >
+        {speeds.map((value) => (
+          <option key={value} value={value}>
+            {value}× {value < 1 ? 'slow motion' : value > 1 ? 'fast forward' : 'real time'}
+          </option>
+        ))}
+      </select>
+      <span class="time-clock number" title="The time since the cluster's start">
+        <strong role="timer">{clock}</strong>{' '}
+        <span class="time-label" role="status">
+          {isPaused.value ? 'paused' : ''}
+        </span>
+      </span>
+      <Tool
+        icon={icons.about}
+        label="What is simulated?"
+        class="button-quiet"
+        shortcut="?"
+        press={open('about')}
+      />
+      <Tool icon={icons.anew} label="Start anew" class="button-quiet" press={open('anew')} />
+      <Tool icon={icons.link} label="Copy a link" shortcut="L" press={open('link')} />
+    </section>
+  );
+}
+
+function Tool(props: {
+  readonly icon: string;
+  readonly label: string;
+  readonly shortcut?: string;
+  readonly class?: string;
+  readonly press: () => void;
+}) {
+  const { label, shortcut } = props;
+  return (
+    <button
+      type="button"
+      class={`button ${props.class ?? ''}`}
+      aria-label={label}
+      aria-keyshortcuts={shortcut}
+      title={shortcut === undefined ? label : `${label} (${shortcut})`}
+      onClick={props.press}
+    >
+      <Icon path={props.icon} size={16} />
+      <span class="time-label">{label}</span>
+    </button>
+  );
+}

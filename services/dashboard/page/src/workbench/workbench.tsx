@@ -1,0 +1,64 @@
+import { useEffect, useState } from 'preact/hooks';
+import '../ui/prose.css';
+import './workbench.css';
+import { commandRunner } from '../learn/open-guide.js';
+import { Dialog } from './dialogs.js';
+import { Dock } from './dock.js';
+import { followShell, runCommand } from './shell.js';
+import { attempt, cluster, refusal } from './state.js';
+import { followPauses } from './stepping.js';
+import { TimeBar } from './time-bar.js';
+
+/** The parts of the frame that only a cluster in a tab has: the time bar above the view, and the tools below it. */
+export default function Workbench() {
+  useEffect(followShell, []);
+  useEffect(followPauses, []);
+  useEffect(() => {
+    commandRunner.value = runCommand;
+    attempt(rejoin());
+  }, []);
+  return (
+    <>
+      <div class="workbench-top">
+        <TimeBar />
+        <Banners />
+      </div>
+      <Dock />
+      <Dialog />
+    </>
+  );
+}
+
+/** Continues a lab, or the start of an exercise, that was under way before a reload. */
+async function rejoin(): Promise<void> {
+  for (const { method, head } of await cluster().openStreams()) {
+    if (method === 'scenario.run' && 'lab' in head) {
+      const { rejoinLab } = await import('../learn/lab-run.js');
+      await rejoinLab(String(head.lab), { stepwise: 'step' in head && head.step === true });
+    }
+  }
+}
+
+function Banners() {
+  const [dismissed, setDismissed] = useState('');
+  const phase = cluster().phase.value;
+  const notice = phase.type === 'ready' ? (phase.notice ?? '') : '';
+  return (
+    <>
+      <Banner text={notice === dismissed ? '' : notice} dismiss={() => setDismissed(notice)} />
+      <Banner text={refusal.value} dismiss={() => (refusal.value = '')} />
+    </>
+  );
+}
+
+function Banner({ text, dismiss }: { readonly text: string; readonly dismiss: () => void }) {
+  if (text === '') return null;
+  return (
+    <p class="tab-banner" role="alert">
+      <span>{text}</span>
+      <button type="button" class="button button-small" onClick={dismiss}>
+        Dismiss
+      </button>
+    </p>
+  );
+}

@@ -80,7 +80,9 @@ export class FaultRunner {
     if (name === undefined) return;
     const description = describeFault(fault, name);
     this.#store.note(`[${fault.id}] ${description}`);
-    this.#recorder?.fault(fault.id, fault, description, lastsMs(fault));
+    const isCutOff = fault.kind === 'partition' || fault.kind === 'absence';
+    const groups = isCutOff ? [[name], this.#store.members().filter((other) => other !== name)] : undefined;
+    this.#recorder?.fault(fault.id, { groups, ...fault }, description, lastsMs(fault));
     this.disturbedAtMs.push(this.#simulation.nowMs);
     const { schedule } = this.#after('forMs' in fault ? fault.forMs : 0);
     switch (fault.kind) {

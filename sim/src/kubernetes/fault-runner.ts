@@ -46,11 +46,17 @@ export class ClusterFaultRunner {
     return [...this.#cluster.hosts(), ...this.#others];
   }
 
+  /** Returns the groups of hosts between which a fault blocks messages. */
+  #separated({ host, kind }: ClusterFault): string[][] | undefined {
+    if (kind.kind === 'link') return [[host], [kind.other]];
+    return kind.kind === 'cutOff' ? [[host], this.#hosts().filter((other) => other !== host)] : undefined;
+  }
+
   #begin(fault: ClusterFault): void {
     if (this.#healed) return;
     const description = describeClusterFault(fault);
     this.#note(`[${fault.id}] ${description}`);
-    this.#recorder?.fault(fault.id, fault, description, fault.forMs);
+    this.#recorder?.fault(fault.id, { groups: this.#separated(fault), ...fault }, description, fault.forMs);
     const { host, kind, forMs } = fault;
     const after = (run: () => void) => this.#simulation.schedule(forMs, () => this.#healed || run());
     switch (kind.kind) {

@@ -122,7 +122,9 @@ export function Player({ playback }: { readonly playback: Playback }) {
 
 function faultOrNone(fault: unknown, targets: readonly string[]) {
   try {
-    return [{ fault: parseFault(fault), targets }];
+    // A simulation has other kinds of faults, but also names the groups that they separate.
+    const hasGroups = typeof fault === 'object' && fault !== null && 'groups' in fault;
+    return [{ fault: parseFault(hasGroups ? { kind: 'partition', groups: fault.groups } : fault), targets }];
   } catch {
     return []; // A fault from a simulation or another version. Its text is shown nevertheless.
   }

@@ -121,7 +121,7 @@ function sources() {
 
 /** The files from which Vite builds the web page. */
 function pageSources() {
-  const files = ['services/dashboard/page', 'packages/history/src']
+  const files = ['services/dashboard/page', 'docs/course', 'packages/history/src']
     .flatMap((folder) => readdirSync(join(root, folder), { withFileTypes: true, recursive: true }))
     .filter((file) => file.isFile())
     .map((file) => join(file.parentPath ?? file.path, file.name));

@@ -14,7 +14,7 @@ export function Catalog(props: {
     <div class="catalog">
       <header>
         <h1>{props.title}</h1>
-        <p>{props.lead}</p>
+        <p class="catalog-lead">{props.lead}</p>
       </header>
       {props.children}
     </div>

@@ -6,7 +6,10 @@ const files = import.meta.glob('../../../../../docs/course/*.md', {
   eager: true,
 });
 
-/** All files of docs/course, by name. They are part of the page, so they can be read while the cluster is broken. */
+/**
+ * All files of docs/course, by name. They are part of the page, so they can be read while the cluster is
+ * broken.
+ */
 export const courseTexts: ReadonlyMap<string, Chapter> = new Map(
   Object.entries(files).map(([path, markdown]) => {
     const name = path.replace(/^.*\/|\.md$/g, '');

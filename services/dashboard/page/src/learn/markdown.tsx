@@ -41,7 +41,9 @@ const tags = new Map<string, 'p' | 'h3' | 'li' | 'strong' | 'em' | 'blockquote' 
   ['br', 'br'],
 ]);
 
-/** Each line of an `sh` block is a command that works everywhere. Those of `bash` need an installed kubelab. */
+/**
+ * Each line of an `sh` block is a command that works everywhere. Those of `bash` need an installed kubelab.
+ */
 function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
   if (lang !== 'sh' && lang !== 'bash') return <pre>{text}</pre>;
   const lines = text.split(/(?<!\\)\n/).filter((line) => line.trim() !== '');

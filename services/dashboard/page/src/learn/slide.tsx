@@ -61,7 +61,9 @@ export function Pager(props: {
   );
 }
 
-/** A box that is added to a slide while it is shown. It scrolls into sight, and screen readers announce it. */
+/**
+ * A box that is added to a slide while it is shown. It scrolls into sight, and screen readers announce it.
+ */
 export function Callout(props: { readonly class?: string; readonly children: ComponentChildren }) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {

@@ -1,6 +1,8 @@
 import { type Signal, signal } from '@preact/signals';
 
-/** A list of texts that survives a reload. If the browser refuses to store it, it lasts as long as the page. */
+/**
+ * A list of texts that survives a reload. If the browser refuses to store it, it lasts as long as the page.
+ */
 export function storedList(storage: Storage, key: string): Signal<readonly string[]> {
   const list = signal(parseList(storage.getItem(key)));
   list.subscribe((texts) => {

@@ -3,7 +3,9 @@ import './workbench.css';
 import { stopwatchText } from '../model/format.js';
 import { attempt, cluster } from './state.js';
 
-/** Takes the place of the page while the cluster starts, while it repeats earlier inputs, and after a failure. */
+/**
+ * Takes the place of the page while the cluster starts, while it repeats earlier inputs, and after a failure.
+ */
 export default function Startup() {
   const phase = cluster().phase.value;
   if (phase.type === 'failed')

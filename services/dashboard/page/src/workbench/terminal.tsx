@@ -7,8 +7,8 @@ import { attempt, cluster, isPaused } from './state.js';
 const followPixels = 40;
 
 /**
- * Commands print lines and need no tty. So the terminal is text and a field, with the browser's own selection,
- * paste, screen reader and phone keyboard.
+ * Commands print lines and need no tty. So the terminal is text and a field, with the browser's own
+ * selection, paste, screen reader and phone keyboard.
  */
 export function Terminal() {
   const screen = useRef<HTMLDivElement>(null);

@@ -9,7 +9,10 @@ import { attempt, cluster, refusal } from './state.js';
 import { followPauses } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 
-/** The parts of the frame that only a cluster in a tab has: the time bar above the view, and the tools below it. */
+/**
+ * The parts of the frame that only a cluster in a tab has: the time bar above the view, and the tools below
+ * it.
+ */
 export default function Workbench() {
   useEffect(followShell, []);
   useEffect(followPauses, []);

@@ -1,0 +1,100 @@
+import type { ScenarioEvent } from '@kubelab/chaos';
+import t from 'tap';
+import { parseChapter, sectionAt } from '../page/src/learn/model/chapter.js';
+import { type LabRun, slidesOf, withEvent } from '../page/src/learn/model/lab-slides.js';
+import { stopwatchText } from '../page/src/model/format.js';
+import type { ShellEvent } from '../page/src/tab/contract.js';
+import { messageWords } from '../page/src/workbench/model/message-words.js';
+import {
+  commandsMax,
+  completed,
+  isEndless,
+  isUnfinished,
+  outputLengthMax,
+  withShellEvent,
+} from '../page/src/workbench/model/transcript.js';
+
+t.test('a lab shows an answer only after the steps that demonstrate it', async (t) => {
+  const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'] };
+  const begun: LabRun = { lab, steps: new Map(), lessons: [] };
+  const events: ScenarioEvent[] = [
+    { atMs: 0, step: 1, state: 'passed', text: 'wait' },
+    { atMs: 0, step: 2, state: 'waiting', text: 'kill', lesson: { explain: 'first', answer: 'yes' } },
+    { atMs: 0, step: 2, state: 'passed', text: 'kill' },
+    { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
+  ];
+  const after = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, begun));
+  t.same(
+    after(2).map(({ kind }) => kind),
+    ['goal', 'question'],
+  );
+  t.match(after(3)[2], { kind: 'outcome', steps: [2], isComplete: false });
+  t.match(after(4).slice(2), [{ isComplete: true }, { kind: 'question', step: 3 }]);
+});
+
+t.test('a chapter is divided at its headings, but not at comments in code', async (t) => {
+  const chapter = parseChapter(
+    '03-store',
+    '# 3. The store\nIntro\n\n## Use `etcdctl`\n```sh\n## no\n```\n### Why?\nText',
+  );
+  t.equal(chapter.title, 'The store');
+  t.same(
+    chapter.sections.map(({ title }) => title),
+    ['3. The store', 'Use etcdctl'],
+  );
+  t.same(
+    ['use-etcdctl', 'why', 'unknown'].map((anchor) => sectionAt(chapter, anchor)),
+    [1, 1, 0],
+  );
+});
+
+t.test('the transcript keeps the latest commands and the end of long output', async (t) => {
+  const events: ShellEvent[] = Array.from({ length: commandsMax + 1 }, (_, id) => ({
+    id,
+    type: 'command',
+    line: 'ls',
+  }));
+  events.push(
+    { id: 1, type: 'output', stream: 'stderr', text: 'old' },
+    { id: 1, type: 'output', stream: 'stdout', text: 'x'.repeat(outputLengthMax) },
+    { id: 1, type: 'output', stream: 'stdout', text: 'end' },
+    { id: 1, type: 'edit', name: 'web.yaml', text: '' },
+    { id: 1, type: 'exit', code: 130 },
+  );
+  const [first] = events.reduce(withShellEvent, []);
+  t.same(
+    first?.output.map(({ text }) => [text.length, text.slice(-3)]),
+    [[outputLengthMax, 'end']],
+  );
+  t.equal(first?.edit, undefined, 'an interrupted command closes its editor');
+});
+
+t.test('the prompt completes words, and knows watches and unfinished commands', async (t) => {
+  t.equal(completed('kubectl de', ['describe']), 'kubectl describe ');
+  t.equal(completed('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
+  t.equal(completed('cat ex', ['examples/']), 'cat examples/');
+  t.equal(completed('cat ex', []), 'cat ex');
+  t.same(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(isEndless), [
+    true,
+    true,
+    false,
+  ]);
+  t.same(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(isUnfinished), [true, true, false]);
+});
+
+t.test('a vote and a refusal have different words', async (t) => {
+  const message = {
+    id: 1,
+    from: 'a',
+    to: 'b',
+    kind: 'RequestVoteReply',
+    key: '',
+    bytes: 1,
+    sentAtMs: 0,
+    arrivesAtMs: 1,
+    isDatagram: true,
+  };
+  t.equal(messageWords({ raft: { term: 3 }, ...message })[0], 'a votes for b in term 3.');
+  t.equal(messageWords({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses b its vote.');
+  t.equal(stopwatchText(119_999.9), '1:59.999');
+});

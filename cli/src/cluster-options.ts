@@ -1,4 +1,5 @@
 import { defaultNodePorts, type Shape } from '@kubelab/topology';
+import type { Address } from '@kubelab/world';
 import type { IpFamilies } from './ip-families.js';
 import type { Placement } from './placement.js';
 
@@ -58,6 +59,8 @@ export interface ClusterOptions {
   readonly containers?: boolean;
   /** It has no supervisor: the user starts each component (by-hand/contract.ts). */
   readonly byHand?: true;
+  /** In a browser tab: the components that it has, and `supervisor`. It is never stored. */
+  readonly simulatedAddresses?: ReadonlyMap<string, Address>;
   /** See Shape. */
   readonly withoutHistory?: boolean;
   /** The ports that docker compose publishes. Read them with publishedPort(). */

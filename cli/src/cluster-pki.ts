@@ -2,6 +2,7 @@ import { adminName, componentCertificates, expiryOf, kubeconfig, loadTls } from 
 import { instanceNamed } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths, readCluster } from './cluster-file.js';
+import type { CommandHost } from './command-host.js';
 import { stateDirectory } from './data-directory.js';
 import { UsageError } from './output.js';
 import { writePeerFiles } from './peer-files.js';
@@ -140,4 +141,12 @@ export async function requireCluster(world: World, dataDirectory: string): Promi
   throw new UsageError(
     `there is no cluster in ${dataDirectory}; start one with 'npm start' or 'docker compose up' (or select another with --data or --name)`,
   );
+}
+
+/** Like requireCluster(), for commands that also work in a browser tab. */
+export async function clusterOf(
+  host: Pick<CommandHost, 'world' | 'simulatedCluster'>,
+  dataDirectory: string,
+): Promise<KnownCluster> {
+  return host.simulatedCluster ?? requireCluster(host.world, dataDirectory);
 }

@@ -1,6 +1,7 @@
 import type { WireContext } from '@kubelab/wire';
-import type { World } from '@kubelab/world';
+import type { TlsMaterial, World } from '@kubelab/world';
 import type { Command } from 'commander';
+import type { ClusterOptions } from './cluster-options.js';
 import type { Terminal } from './output.js';
 
 /** The parts of this process that commands may use. main.ts provides them. */
@@ -17,6 +18,8 @@ export interface CommandHost {
   example(name: string): string;
   /** The data directory if `--data` is not given. */
   readonly dataDirectory: string;
+  /** In a browser tab, the cluster has no data directory. */
+  readonly simulatedCluster?: { readonly cluster: ClusterOptions; readonly tls: TlsMaterial };
   readonly cliEntry: string;
   readonly pid: number;
   /** As Node.js names it: `linux`, `darwin`, `win32`. */

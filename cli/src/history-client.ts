@@ -1,5 +1,5 @@
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
-import { isRunning, requireCluster } from './cluster-pki.js';
+import { clusterOf, isRunning } from './cluster-pki.js';
 import type { CommandHost } from './command-host.js';
 import { UsageError } from './output.js';
 import { connectFailure } from './supervisor/connect-failure.js';
@@ -24,7 +24,7 @@ export async function withHistory<T>(
   dataDirectory: string,
   work: (history: HistoryClient) => Promise<T>,
 ): Promise<T> {
-  const known = await requireCluster(host.world, dataDirectory);
+  const known = await clusterOf(host, dataDirectory);
   const { cluster, tls } = known;
   const spec = components(cluster).find(({ kind }) => kind === 'history');
   if (cluster.byHand && (spec === undefined || (await connectFailure(host.world, spec.listen, tls))))

@@ -7,18 +7,21 @@ import { clusterPaths } from './cluster-file.js';
 import type { CommandHost } from './command-host.js';
 import type { DashboardOptions } from './commands/access/dashboard.js';
 import { addServices } from './commands/access/services-command.js';
+import { addStatus } from './commands/cluster/status-command.js';
 import { addUp } from './commands/cluster/up-command.js';
 import { addComposeFile } from './commands/compose/compose-file-command.js';
 import { addCommandsInContainers } from './commands/compose/container-commands.js';
 import { addChaos } from './commands/faults/chaos-command.js';
+import { addControl, addWhich } from './commands/faults/control-command.js';
 import { addVerdict } from './commands/faults/verdict-command.js';
 import { addImages } from './commands/images/image-command.js';
 import { addHistory } from './commands/observe/history-command.js';
 import { addIncidents } from './commands/observe/incidents-command.js';
 import { addLogs } from './commands/observe/logs-command.js';
+import { addMetrics } from './commands/observe/metrics-command.js';
 import { addRoles } from './commands/observe/roles-command.js';
 import { addTrace } from './commands/trace/trace-command.js';
-import type { WhyOptions } from './commands/why/why.js';
+import { addWhy } from './commands/why/why-command.js';
 import {
   clusterOptionsFirst,
   isClusterName,
@@ -35,7 +38,6 @@ import { UsageError } from './output.js';
 import { addReshape } from './reshape/command.js';
 import { addShake } from './shake/command.js';
 import { addSite } from './site/command.js';
-import type { ControlAction } from './supervisor/contract.js';
 import { addTest } from './test-run/command.js';
 import { refuseTestsInContainer } from './test-run/not-in-container.js';
 import { type OciRuntimeName, ociRuntimeNames } from './topology.js';
@@ -84,14 +86,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       const { listClusters } = await import('./commands/cluster/clusters.js');
       await listClusters(host, data(), output);
     });
-  program
-    .command('status')
-    .description('list all components; exits with 1 while the cluster is not ready')
-    .addOption(outputOption('table'))
-    .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { status } = await import('./commands/cluster/status.js');
-      await withCode(status(host, data(), output));
-    });
+  addStatus(program, host, data, withCode);
   addWhich(program, host, data);
   program
     .command('doctor')
@@ -134,17 +129,6 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       return exitCode;
     },
   };
-}
-
-function addMetrics(program: Command, host: CommandHost, data: () => string): void {
-  program
-    .command('metrics')
-    .description("print a component's metrics in Prometheus' text format")
-    .argument('<component>', 'scheduler-0, controller-manager-1, apiserver-0, node-1')
-    .action(async (name: string) => {
-      const { metrics } = await import('./commands/observe/metrics.js');
-      await metrics(host, data(), name);
-    });
 }
 
 interface ClusterChoice {
@@ -257,118 +241,6 @@ function addCommandsInNamespaces(program: Command, host: CommandHost, data: () =
     .action(async (ociRuntime: OciRuntimeName, { terminal }: { terminal: boolean }) => {
       const { proveInside } = await import('./machine/proof.adapter.js');
       await proveInside(host, data(), { ociRuntime, terminal });
-    });
-}
-
-function addWhich(program: Command, host: CommandHost, data: () => string): void {
-  program
-    .command('which')
-    .description('print the name of the component that has a role')
-    .argument('<target...>', 'leader, active scheduler, active controller-manager, or a kind')
-    .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
-    .action(async (words: string[]) => {
-      const { which } = await import('./commands/faults/which.js');
-      await which(host, data(), words.join(' '));
-    });
-}
-
-const controls: readonly (readonly [ControlAction, string])[] = [
-  ['kill', 'kill -9 a component; the supervisor starts it again'],
-  ['pause', 'suspend a component (SIGSTOP): its connections stay open, but it does not answer'],
-  ['resume', 'continue a paused component'],
-  ['restart', 'stop a component and start it again'],
-  ['stop', 'stop a component until you start it'],
-  ['start', 'start a stopped component'],
-  ['renew', 'give a component a new certificate, and restart it'],
-];
-
-function addControl(program: Command, host: CommandHost, data: () => string): void {
-  for (const [action, description] of controls) {
-    const command = program
-      .command(action)
-      .description(description)
-      .argument(
-        '[component...]',
-        'an instance (etcd-raft-0, node-1), a kind (apiserver), leader, or active scheduler',
-      )
-      .option(
-        '--whole-node',
-        'the whole machine of node-N: kubelet, kube-proxy and pods; kill and stop leave it down',
-        false,
-      )
-      .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
-      .action(async (words: string[], options: { wholeNode: boolean; wait?: boolean }) => {
-        if (words.length === 0) throw new UsageError(withoutComponent(action), 2);
-        const { control } = await import('./commands/faults/control.js');
-        await control(host, data(), { action, name: words.join(' '), ...options });
-      });
-    if (action === 'kill')
-      command.option('--no-wait', 'return at once, without a report of how the cluster recovered');
-  }
-}
-
-/**
- * Explains the missing argument. Users often type `kubelab stop` when they want to stop the whole cluster.
- */
-function withoutComponent(action: string): string {
-  const whole = { stop: 'down', kill: 'down', start: 'up' }[action];
-  const hint = whole === undefined ? '' : `; for the whole cluster: kubelab ${whole}`;
-  return `${action} needs the name of a component, for example: kubelab ${action} apiserver-0${hint}`;
-}
-
-interface WhyCommandOptions extends Omit<WhyOptions, 'pod'> {
-  readonly to?: string;
-  readonly toNamespace?: string;
-}
-
-function addWhy(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: (work: Promise<number>) => Promise<void>,
-): void {
-  program
-    .command('why')
-    .description("explain the scheduler's decision about a pod, or whether the pod can connect to something")
-    .argument('[pod]', 'NAME or NAMESPACE/NAME, or ingress/NAME for the connections to its backends')
-    .option('--to <target>', 'explain connections to pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT')
-    .option('--to-namespace <namespace>', "namespace of the target (default: the pod's)")
-    .option(
-      '-f, --file <manifest>',
-      'explain a pod or workload that does not exist yet (- reads standard input)',
-    )
-    .option('-n, --namespace <namespace>', 'namespace of the pod', 'default')
-    .option('--all', 'show all remembered decisions, not only the latest', false)
-    .addOption(outputOption('text'))
-    .addHelpText(
-      'after',
-      examples(
-        'kubelab why web-7d4f',
-        'kubelab why -f pod.yaml',
-        'kubelab why web -n prod -o json',
-        'kubelab why web-7d4f --to service/db:5432',
-        'kubelab why ingress/shop',
-      ),
-    )
-    .action(async (pod: string | undefined, options: WhyCommandOptions) => {
-      const { to, toNamespace, ...rest } = options;
-      const isAboutIngress = pod !== undefined && /^ing(ress(es)?)?\//i.test(pod);
-      if (to === undefined && !isAboutIngress) {
-        const { why } = await import('./commands/why/why.js');
-        await withCode(why(host, data(), { ...rest, pod }));
-        return;
-      }
-      if (pod === undefined)
-        throw new UsageError('name the pod that connects: kubelab why POD --to TARGET', 2);
-      const { whyConnection } = await import('./commands/why/why-connection.js');
-      const { namespace, output } = rest;
-      const explain = async () => {
-        const code = await whyConnection(host, data(), { from: pod, to, toNamespace, namespace, output });
-        if (code !== undefined) return code;
-        const { why } = await import('./commands/why/why.js');
-        return why(host, data(), { ...rest, pod });
-      };
-      await withCode(explain());
     });
 }
 

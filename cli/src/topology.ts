@@ -2,6 +2,7 @@ import {
   type ComponentKind,
   flagsOf,
   type Instance,
+  instanceNamed,
   instancesOf,
   localPort,
   programOf,
@@ -40,6 +41,11 @@ export interface ComponentSpec {
  * same options give the same list.
  */
 export function components(options: ClusterOptions): ComponentSpec[] {
+  if (options.simulatedAddresses !== undefined)
+    return [...options.simulatedAddresses].flatMap(([name, listen]) => {
+      const kind = instanceNamed(name)?.description.kind;
+      return kind === undefined ? [] : [{ name, kind, listen, entry: programOf(kind), args: [], ports: [] }];
+    });
   const deployment = processDeployment(options);
   return instancesOf(shapeOf(options)).map((instance) => {
     const { name, description } = instance;
@@ -83,7 +89,8 @@ export function kubectlAddress(options: ClusterOptions): Address {
 }
 
 export function supervisorAddress(options: ClusterOptions): Address {
-  if (options.containers !== true) return ports(options.port).supervisor;
+  if (options.containers !== true)
+    return options.simulatedAddresses?.get('supervisor') ?? ports(options.port).supervisor;
   return isAmongContainers(options)
     ? supervisorContainer
     : local(publishedPort(options, supervisorContainer.port));

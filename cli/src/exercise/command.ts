@@ -1,6 +1,7 @@
 import type { ExerciseCaller } from '@kubelab/chaos';
 import type { AddCommands } from '../command-host.js';
 import { examples, outputOption } from '../help.js';
+import type { ActionHost } from '../in-tab/action-host.js';
 import { duration } from '../option-values.js';
 import type { OutputOptions } from './exercise.js';
 
@@ -10,7 +11,7 @@ created with your permissions. To write your own: docs/course/teachers.md`;
 
 /** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
 export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands {
-  return (program, host, data, withCode) => {
+  return (program, host: ActionHost, data, withCode) => {
     const exercise = program
       .command('exercise')
       .description('break the cluster in a way that you have to find and repair');
@@ -19,7 +20,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands
       .description('list the exercises, and which of them you have solved')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
-        const { listExercises } = await import('./exercise.js');
+        const { listExercises } = host.actions ?? (await import('./exercise.js'));
         await listExercises(host, data(), options);
       });
     exercise
@@ -32,7 +33,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands
         examples('kubelab exercise start no-answer', 'kubelab exercise start ./mine.yaml'),
       )
       .action(async (given: string) => {
-        const { openExercise } = await import('./start.js');
+        const { openExercise } = host.actions ?? (await import('./start.js'));
         await openExercise(host, data(), { given, backup });
       });
     exercise
@@ -42,14 +43,14 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {
-        const { checkExercise } = await import('./exercise.js');
+        const { checkExercise } = host.actions ?? (await import('./exercise.js'));
         await withCode(checkExercise(host, data(), options));
       });
     exercise
       .command('hint')
       .description('print the hints so far, and one more')
       .action(async () => {
-        const { showHint } = await import('./exercise.js');
+        const { showHint } = host.actions ?? (await import('./exercise.js'));
         await showHint(host, data());
       });
     exercise
@@ -57,7 +58,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands
       .description('print the commands of a solution, and the explanation; it does not run them')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
-        const { showSolution } = await import('./exercise.js');
+        const { showSolution } = host.actions ?? (await import('./exercise.js'));
         await showSolution(host, data(), options);
       });
     exercise
@@ -66,7 +67,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommands
         "undo the exercise: delete its namespace, heal its faults, and reset the nodes' labels and taints",
       )
       .action(async () => {
-        const { endExercise } = await import('./exercise.js');
+        const { endExercise } = host.actions ?? (await import('./exercise.js'));
         await endExercise(host, data());
       });
   };

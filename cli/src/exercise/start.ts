@@ -10,7 +10,7 @@ import { readExerciseFile } from '@kubelab/chaos-engine';
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
-import { requireCluster } from '../cluster-pki.js';
+import { clusterOf } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { ask, withEngine } from '../commands/faults/chaos.js';
 import { LiveLine, styled, UsageError } from '../output.js';
@@ -25,7 +25,7 @@ export async function openExercise(
 ): Promise<void> {
   const { terminal } = host;
   const source = await readSource(host, given);
-  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = await clusterOf(host, dataDirectory);
   const api = connectApiserver(host.wireContext('kubelab'), {
     addresses: addressesOf(cluster, 'apiserver'),
     tls,

@@ -5,7 +5,13 @@ import { worded } from './errors.js';
 import { Session, type Verb } from './session.js';
 import { verbs } from './verbs/index.js';
 
-const commonFlags = ['-n, --namespace=NAME', '-s, --server=URL', '-h, --help'];
+export const commonFlags = [
+  '-n, --namespace=NAME',
+  '-s, --server=URL',
+  '--as=USER',
+  '--as-group=GROUP',
+  '-h, --help',
+];
 
 /** A client for users without kubectl, with kubectl's output and errors. Returns the exit code. */
 export async function builtInKubectl(context: KubectlContext, raw: readonly string[]): Promise<number> {
@@ -22,14 +28,14 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
   const verb = verbs.findLast(({ name }) =>
     name.split(' ').every((spellings, at) => spellings.split('|').includes(words[at] ?? '')),
   );
-  // `create job` is an unknown command, and no argument of `create`.
+  // `create token` is an unknown command, and no argument of `create`.
   const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknown) {
     const isGroup = words.length === 1 && verbs.some(({ name }) => name.startsWith(`${words[0]} `));
     if (words.length === 0 || isGroup) return context.terminal.print(help(context, words[0] ?? ''));
     throw unknownCommand(context, words);
   }
-  const advice = `'${context.command} kubectl ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${realKubectl(context)}`;
+  const advice = `'${ownName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${realKubectl(context)}`;
   const own = words.slice(verb.name.split(' ').length);
   const args = new Arguments([...own, ...rest], [...verb.flags, ...commonFlags], advice);
   if (asksForHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
@@ -41,8 +47,8 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
 function leadingWords(raw: readonly string[]): { words: string[]; rest: string[] } {
   const [words, moved, rest]: [string[], string[], string[]] = [[], [], [...raw]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {
-    if (/^(-[ns]|--namespace|--server)$/.test(word)) moved.push(...rest.splice(0, 2));
-    else if (/^(-[ns]|--namespace=|--server=)/.test(word)) moved.push(...rest.splice(0, 1));
+    if (/^(-[ns]|--namespace|--server|--as|--as-group)$/.test(word)) moved.push(...rest.splice(0, 2));
+    else if (/^(-[ns]|--namespace=|--server=|--as=|--as-group=)/.test(word)) moved.push(...rest.splice(0, 1));
     else if (!word.startsWith('-') || (words.length === 0 && !/^(-h|--help)$/.test(word)))
       words.push(...rest.splice(0, 1));
     else break;
@@ -50,11 +56,16 @@ function leadingWords(raw: readonly string[]): { words: string[]; rest: string[]
   return { words, rest: [...moved, ...rest] };
 }
 
-function titleOf({ name }: Verb): string {
+export function titleOf({ name }: Verb): string {
   return name.replace(/\|\S+/g, '');
 }
 
+function ownName({ command }: KubectlContext): string {
+  return command === undefined ? 'kubectl' : `${command} kubectl`;
+}
+
 function realKubectl({ command }: KubectlContext): string {
+  if (command === undefined) return 'Everything else needs stock kubectl and a real cluster.';
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
 
@@ -72,16 +83,18 @@ function help(context: KubectlContext, group: string): string {
     .filter(({ name }) => name.startsWith(group))
     .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
   return [
-    `No kubectl is on PATH, so '${context.command} kubectl' is the built-in one. Its commands:\n`,
+    context.command === undefined
+      ? 'The commands of the built-in kubectl:\n'
+      : `No kubectl is on PATH, so '${context.command} kubectl' is the built-in one. Its commands:\n`,
     ...columns(rows).map((line) => line.trimEnd()),
-    `\n'${context.command} kubectl COMMAND --help' lists the flags of a command.`,
+    `\n'${ownName(context)} COMMAND --help' lists the flags of a command.`,
     realKubectl(context),
   ].join('\n');
 }
 
-function helpFor({ command }: KubectlContext, verb: Verb): string {
+function helpFor(context: KubectlContext, verb: Verb): string {
   const related = verbs.filter((other) => other === verb || other.name.startsWith(`${verb.name} `));
-  const usages = related.map((other) => `  ${command} kubectl ${titleOf(other)} ${other.usage}`.trimEnd());
+  const usages = related.map((other) => `  ${ownName(context)} ${titleOf(other)} ${other.usage}`.trimEnd());
   return [
     'Usage:',
     ...usages,

@@ -9,8 +9,10 @@ export interface KubectlContext {
   reach(server: string | undefined): ServerLink;
   /** kubelab's version. */
   readonly version: string;
-  /** How the user calls kubelab, such as `./kubelab`. */
-  readonly command: string;
+  /** How the user calls kubelab, such as `./kubelab`. Undefined in a browser tab, which has `kubectl`. */
+  readonly command: string | undefined;
+  /** The namespace without `-n`. Default: `default`. */
+  readonly namespace?: string;
   readonly terminal: Terminal;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -18,6 +20,8 @@ export interface KubectlContext {
   readFiles(path: string): Promise<UserFile[] | undefined>;
   /** Reads standard input to its end. */
   readStdin(): Promise<Uint8Array>;
+  /** Opens the user's editor. Returns the saved file, or undefined if the user cancels. */
+  edit(name: string, text: string): Promise<Uint8Array | undefined>;
 }
 
 export interface ServerLink {
@@ -42,6 +46,7 @@ export interface UserFile {
 export interface StreamRequest {
   /** The path and query of `exec` or `attach`. */
   readonly url: string;
+  readonly headers: Readonly<Record<string, string[]>>;
   readonly stdin: boolean;
   readonly tty: boolean;
 }

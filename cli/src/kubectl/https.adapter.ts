@@ -59,7 +59,7 @@ function broken(server: Server, error: NodeJS.ErrnoException): ConnectionError {
 
 /** Speaks v5.channel.k8s.io: the first byte of each message is its channel. */
 function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<Status> {
-  const options = { ...tlsOptions(server), handshakeTimeout: requestTimeoutMs };
+  const options = { ...tlsOptions(server), headers: stream.headers, handshakeTimeout: requestTimeoutMs };
   const socket = new WebSocket(`${server.url}${stream.url}`, 'v5.channel.k8s.io', options);
   return new Promise((resolve, reject) => {
     let status: unknown;

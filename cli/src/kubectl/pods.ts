@@ -93,7 +93,12 @@ export async function connectTo(session: Session, pod: Pod, command: readonly st
     if (isOpen) query.set(name, 'true');
   for (const word of command) query.append('command', word);
   const url = `${podPath(pod, command.length > 0 ? 'exec' : 'attach')}?${query}`;
-  const { status, message, details } = await link.connect({ url, stdin, tty });
+  const { status, message, details } = await link.connect({
+    url,
+    headers: session.impersonation,
+    stdin,
+    tty,
+  });
   if (status === 'Success') return 0;
   const exit = details?.causes?.find(({ reason }) => reason === 'ExitCode');
   if (exit === undefined) throw new KubectlError(message ?? 'the stream failed');

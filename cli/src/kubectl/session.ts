@@ -3,6 +3,7 @@ import { type ApiRequest, Client, type PatchType } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
 import { type KubectlContext, KubectlError, type ServerLink } from './contract.js';
 import { refusal, worded } from './errors.js';
+import { impersonationOf, withHeaders } from './impersonation.js';
 import { objectPrinter, type Printer, typeName } from './printers.js';
 
 export interface Verb {
@@ -34,6 +35,8 @@ export class Session {
   readonly client: Client;
   readonly namespace: string;
   readonly dryRun: string;
+  /** The headers of `--as` and `--as-group`. */
+  readonly impersonation: Readonly<Record<string, string[]>>;
   readonly errors: KubectlError[] = [];
   readonly #printer: Printer | undefined;
 
@@ -43,8 +46,10 @@ export class Session {
     const server = args.text('server');
     if (server !== undefined && !(URL.canParse(server) && server.startsWith('https://')))
       throw new KubectlError(`--server must be a URL such as https://127.0.0.1:6444, not "${server}"`);
-    this.link = context.reach(server?.replace(/\/$/, ''));
-    this.namespace = args.text('namespace') || 'default';
+    this.impersonation = impersonationOf(args);
+    const link = context.reach(server?.replace(/\/$/, ''));
+    this.link = { ...link, transport: withHeaders(link.transport, this.impersonation) };
+    this.namespace = args.text('namespace') || (context.namespace ?? 'default');
     this.dryRun = args.text('dry-run')?.replace(/^true$/, 'client') ?? 'none';
     if (!['none', 'server', 'client'].includes(this.dryRun))
       throw new KubectlError(

@@ -1,7 +1,7 @@
 import { SeenGaps, withGaps } from '@kubelab/history/log-gaps';
 import type { LogAnswer, LogFilter } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
-import { requireCluster } from '../cluster-pki.js';
+import { clusterOf } from '../cluster-pki.js';
 import type { CommandHost } from '../command-host.js';
 import { withHistory } from '../history-client.js';
 import { UsageError } from '../output.js';
@@ -23,7 +23,7 @@ const traceIdLength = 32;
 /** Prints the lines that history-0 has stored. Without a handler, Ctrl-C ends the process quietly. */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
   const filter = filterOf(options, host.world.clock.nowMs());
-  const { cluster } = await requireCluster(host.world, dataDirectory);
+  const { cluster } = await clusterOf(host, dataDirectory);
   const names = components(cluster).map(({ name }) => name);
   await withHistory(host, dataDirectory, (history) =>
     printLogs(host, (query) => history.ask<LogAnswer>('logs', query), {

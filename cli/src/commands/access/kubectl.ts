@@ -7,6 +7,7 @@ import type { Server } from '../../kubectl/https.adapter.js';
 import { builtInKubectl, overHttps, userFiles } from '../../kubectl/index.js';
 import { connectFailure } from '../../supervisor/connect-failure.js';
 import { kubectlAddress, reachableAddress } from '../../topology.js';
+import { editInTerminal } from './editor.js';
 
 /**
  * Runs the installed kubectl with this cluster's kubeconfig, or the built-in client if there is no
@@ -67,6 +68,7 @@ export function runBuiltInKubectl(
     timers: host.world.timers,
     readFiles: (path: string) => userFiles(host.world.disk, host.resolvePath(path), path),
     readStdin: host.readStdin,
+    edit: (name: string, text: string) => editInTerminal(host, name, text),
   };
   return builtInKubectl(context, args);
 }

@@ -1,5 +1,5 @@
 import { dialWire } from '@kubelab/wire';
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { hasNote } from '../../containers/docker-note.js';
 import { withOwnCommands } from '../../data-directory.js';
@@ -17,7 +17,7 @@ export async function status(
   output: 'table' | 'json',
 ): Promise<number> {
   const { terminal } = host;
-  const known = await requireCluster(host.world, dataDirectory);
+  const known = await clusterOf(host, dataDirectory);
   const now = await clusterStatus(host, known);
   if (output === 'json') {
     terminal.print(JSON.stringify(now, null, 2));

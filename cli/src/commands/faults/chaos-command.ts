@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import type { CommandHost } from '../../command-host.js';
 import { examples, outputOption } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
 import { wholeNumber } from '../../option-values.js';
 import type { EngineOptions } from './chaos.js';
 import { type FaultOptions, faultOf } from './chaos-arguments.js';
@@ -30,7 +30,7 @@ const injectExamples = [
 /** Adds `kubelab chaos`, which injects faults into a running cluster, lists them and heals them. */
 export function addChaos(
   program: Command,
-  host: CommandHost,
+  host: ActionHost,
   data: () => string,
   withCode: (work: Promise<number>) => Promise<void>,
 ): void {
@@ -41,7 +41,7 @@ export function addChaos(
   withEngineOptions(command.command('list').description('list active and past faults, with their hits'))
     .addOption(outputOption('table'))
     .action(async (options: EngineOptions & Output) => {
-      const { chaosList } = await import('./chaos.js');
+      const { chaosList } = host.actions ?? (await import('./chaos.js'));
       await chaosList(host, data(), options);
     });
   withEngineOptions(
@@ -58,7 +58,7 @@ export function addChaos(
       examples('kubelab verdict start', 'kubelab chaos inject kill leader', 'kubelab chaos report'),
     )
     .action(async (id: string | undefined, options: EngineOptions & { output: 'text' | 'json' }) => {
-      const { chaosReport } = await import('./chaos-report.js');
+      const { chaosReport } = host.actions ?? (await import('./chaos-report.js'));
       await chaosReport(host, data(), { ...options, id });
     });
   withEngineOptions(
@@ -70,12 +70,12 @@ export function addChaos(
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab chaos heal', 'kubelab chaos heal f3'))
     .action(async (id: string | undefined, options: EngineOptions & Output) => {
-      const { chaosHeal } = await import('./chaos.js');
+      const { chaosHeal } = host.actions ?? (await import('./chaos.js'));
       await withCode(chaosHeal(host, data(), { ...options, id }));
     });
 }
 
-function addInject(command: Command, host: CommandHost, data: () => string): void {
+function addInject(command: Command, host: ActionHost, data: () => string): void {
   const inject = command
     .command('inject')
     .description(
@@ -126,7 +126,7 @@ function addInject(command: Command, host: CommandHost, data: () => string): voi
     .action(async (what: string[], options: InjectOptions) => {
       const { engine, kubeconfig, output, reason, ...ofFault } = options;
       const fault = faultOf(what, ofFault);
-      const { chaosInject } = await import('./chaos.js');
+      const { chaosInject } = host.actions ?? (await import('./chaos.js'));
       await chaosInject(host, data(), { ...options, fault });
     });
 }

@@ -10,7 +10,7 @@ import {
 import { dialWire, noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type Address, parseUserFile, type TlsMaterial } from '@kubelab/world';
 import { isRecord } from '../../cluster-file.js';
-import { requireCluster } from '../../cluster-pki.js';
+import { clusterOf } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { columns, styled, UsageError } from '../../output.js';
 import { addressesOf } from '../../topology.js';
@@ -167,7 +167,7 @@ async function whereAndWho(
     return { address: engine, tls: await tlsOfKubeconfig(host, kubeconfig) };
   if (kubeconfig !== undefined || engine !== undefined)
     throw new UsageError('--engine and --kubeconfig go together', 2);
-  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = await clusterOf(host, dataDirectory);
   const [address] = addressesOf(cluster, 'chaos');
   if (address === undefined) throw new UsageError("this cluster has no chaos-0; 'kubelab add chaos' adds it");
   return { address, tls };

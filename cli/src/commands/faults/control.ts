@@ -1,4 +1,4 @@
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { withOwnCommands } from '../../data-directory.js';
 import type { ControlAction } from '../../supervisor/contract.js';
@@ -47,7 +47,7 @@ export async function control(
   dataDirectory: string,
   { wait = false, ...request }: ControlOptions,
 ): Promise<void> {
-  const known = await requireCluster(host.world, dataDirectory);
+  const known = await clusterOf(host, dataDirectory);
   const client = connectSupervisor(host.wireContext('kubelab'), known.cluster, known.tls);
   try {
     const report =

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import type { CommandHost } from '../../command-host.js';
 import { examples, outputOption } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
 import { wholeNumber } from '../../option-values.js';
 import type { EngineOptions } from './chaos.js';
 import { withEngineOptions } from './chaos-command.js';
@@ -18,12 +18,7 @@ interface VerdictFlags extends EngineOptions {
  * Adds `kubelab verdict` and `kubelab scenario`, which check whether the cluster's
  * answers are correct during faults.
  */
-export function addVerdict(
-  program: Command,
-  host: CommandHost,
-  data: () => string,
-  withCode: WithCode,
-): void {
+export function addVerdict(program: Command, host: ActionHost, data: () => string, withCode: WithCode): void {
   withEngineOptions(program.command('verdict'))
     .description(
       'check the running cluster: store, watches, controllers; exits with 1 if a promise is broken, 2 if undecided',
@@ -38,7 +33,7 @@ export function addVerdict(
       examples('kubelab verdict start --follow', 'kubelab verdict -o json', 'kubelab verdict stop'),
     )
     .action(async (given: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
-      const { verdict } = await import('./verdict.js');
+      const { verdict } = host.actions ?? (await import('./verdict.js'));
       const options = { ...flags, action: given, clients, picture: host.resolvePath(picture) };
       await withCode(verdict(host, data(), options));
     });
@@ -59,14 +54,14 @@ export function addVerdict(
       ),
     )
     .action(async (scenario: string, options: EngineOptions & { output: 'text' | 'json'; step: boolean }) => {
-      const { runScenario } = await import('./scenario.js');
+      const { runScenario } = host.actions ?? (await import('./scenario.js'));
       await withCode(runScenario(host, data(), { ...options, scenario }));
     });
   withEngineOptions(scenario.command('list'))
     .description('list the labs (examples/labs)')
     .addOption(outputOption('text'))
     .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
-      const { listLabs } = await import('./scenario.js');
+      const { listLabs } = host.actions ?? (await import('./scenario.js'));
       await listLabs(host, data(), options);
     });
 }

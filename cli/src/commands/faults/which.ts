@@ -1,5 +1,5 @@
 import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
-import { requireCluster } from '../../cluster-pki.js';
+import { clusterOf } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { UsageError } from '../../output.js';
 import { connectSupervisor } from '../../supervisor/control.js';
@@ -20,7 +20,7 @@ export async function which(host: CommandHost, dataDirectory: string, target: st
 
 async function namesOf(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
   if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
-  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = await clusterOf(host, dataDirectory);
   const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   const { components } = await supervisor.status().finally(() => supervisor.close());
   const names = instancesOf(target, components);

@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
-import type { CommandHost } from '../../command-host.js';
 import { examples, outputOption } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
 
 /** Adds `kubelab history`. */
-export function addHistory(program: Command, host: CommandHost, data: () => string): void {
+export function addHistory(program: Command, host: ActionHost, data: () => string): void {
   program
     .command('history')
     .description('show what history-0 keeps, and what was dropped')
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab history', 'kubelab history -o json | jq .gaps'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { historyStatus } = await import('./history-status.js');
+      const { historyStatus } = host.actions ?? (await import('./history-status.js'));
       await historyStatus(host, data(), output);
     });
 }

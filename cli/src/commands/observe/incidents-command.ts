@@ -1,9 +1,9 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import type { CommandHost } from '../../command-host.js';
 import { examples, outputOption } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
 import type { IncidentsOptions } from '../../incidents/incidents.js';
 
-export function addIncidents(program: Command, host: CommandHost, data: () => string): void {
+export function addIncidents(program: Command, host: ActionHost, data: () => string): void {
   program
     .command('incidents')
     .description('list failures, or tell the story of one: who did what, when, and why')
@@ -26,7 +26,7 @@ export function addIncidents(program: Command, host: CommandHost, data: () => st
       ),
     )
     .action(async (id: IncidentsOptions['id'], options: Omit<IncidentsOptions, 'id'>) => {
-      const { incidents } = await import('../../incidents/incidents.js');
+      const { incidents } = host.actions ?? (await import('../../incidents/incidents.js'));
       await incidents(host, data(), { ...options, id });
     });
 }

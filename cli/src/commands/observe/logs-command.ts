@@ -1,10 +1,10 @@
 import { type Command, Option } from 'commander';
-import type { CommandHost } from '../../command-host.js';
 import { examples } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
 import type { LogsOptions } from '../../logs/logs.js';
 import { wholeNumber } from '../../option-values.js';
 
-export function addLogs(program: Command, host: CommandHost, data: () => string): void {
+export function addLogs(program: Command, host: ActionHost, data: () => string): void {
   program
     .command('logs')
     .description('print or search the logs of pods and components, also of those that are gone')
@@ -42,7 +42,7 @@ export function addLogs(program: Command, host: CommandHost, data: () => string)
       ),
     )
     .action(async (target: string | undefined, options: Omit<LogsOptions, 'target'>) => {
-      const { logs } = await import('../../logs/logs.js');
+      const { logs } = host.actions ?? (await import('../../logs/logs.js'));
       await logs(host, data(), { ...options, target });
     });
 }

@@ -1,13 +1,13 @@
 import { connectApiserver } from '@kubelab/client';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
-import { requireCluster } from '../../cluster-pki.js';
+import { clusterOf } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { UsageError } from '../../output.js';
 import { components } from '../../topology.js';
 
 /** Prints a component's metrics in the Prometheus text format. */
 export async function metrics(host: CommandHost, dataDirectory: string, name: string): Promise<void> {
-  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = await clusterOf(host, dataDirectory);
   const all = components(cluster);
   const spec = all.find((component) => component.name === name);
   if (spec === undefined)

@@ -26,7 +26,7 @@ import {
   packetFilterCondition,
   type Verdict,
 } from '@kubelab/network-policy';
-import { requireCluster } from '../../cluster-pki.js';
+import { clusterOf } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { styled, type Terminal, UsageError } from '../../output.js';
 import { addressesOf } from '../../topology.js';
@@ -90,7 +90,7 @@ export async function whyConnection(
 ): Promise<number | undefined> {
   // Reports a typing error before connecting.
   if (options.to !== undefined || !isIngress(options.from)) parseTarget(options.to ?? '');
-  const { cluster, tls } = await requireCluster(host.world, dataDirectory);
+  const { cluster, tls } = await clusterOf(host, dataDirectory);
   const addresses = addressesOf(cluster, 'apiserver');
   const transport = connectApiserver(host.wireContext('kubelab'), { addresses, tls });
   const client = new Client(transport);

@@ -2,7 +2,7 @@ import { ApiError, isObject, type KubeObject, objectPath, podKind } from '@kubel
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import type { DecisionRecord, DecisionsAnswer } from '@kubelab/scheduler';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
-import { type KnownCluster, requireCluster } from '../../cluster-pki.js';
+import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { withHistory } from '../../history-client.js';
 import { columns, styled, type Terminal, UsageError } from '../../output.js';
@@ -33,7 +33,7 @@ type Cluster = KnownCluster & { readonly dataDirectory: string };
 export async function why(host: CommandHost, dataDirectory: string, options: WhyOptions): Promise<number> {
   if ((options.pod === undefined) === (options.file === undefined))
     throw new UsageError('name a pod, or a manifest with -f', 2);
-  const cluster = { dataDirectory, ...(await requireCluster(host.world, dataDirectory)) };
+  const cluster = { dataDirectory, ...(await clusterOf(host, dataDirectory)) };
   const records =
     options.file === undefined
       ? await remembered(host, cluster, options)

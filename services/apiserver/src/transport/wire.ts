@@ -15,6 +15,7 @@ import type { Method, Query } from '../request/request-info.js';
 import { requestContext, type TraceStart } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
 import { unauthorized } from './exchange.adapter.js';
+import { relayCommand, requireCommand } from './wire-command.js';
 
 const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
@@ -54,6 +55,11 @@ export function wireService(
       },
     },
     stream: {
+      'api.command': async (stream, request, context) => {
+        const call = callFrom(front, request, context);
+        requireCommand(call.path);
+        await relayCommand(stream, await handler({ ...call, upgrade: 'websocket', signal: stream.signal }));
+      },
       'api.stream': async (stream, request, context) => {
         const gone = new AbortController();
         stream.signal.addEventListener('abort', () => gone.abort(), { once: true });
@@ -137,7 +143,7 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
     throw new WireError('invalidArgument', 'method and path are missing');
   const query: Record<string, string[]> = {};
   for (const [name, value] of Object.entries(isRecord(head.query) ? head.query : {}))
-    query[name] = [String(value)];
+    query[name] = Array.isArray(value) ? value.map(String) : [String(value)];
   const user = userOf(context.peer);
   // A kubelet has the name of its node.
   const component = user.name.startsWith('system:node:') ? 'kubelet' : context.from.replace(/-\d+$/, '');

@@ -21,6 +21,7 @@ import { CpuMeter } from './cpu-meter.js';
 export const killedCode = 137;
 const startErrorCode = 128;
 const messageLengthMax = 4_096;
+const replayedLinesMax = 200;
 const idleCores = 0.001;
 /** One loop of requests, at 20 a second, takes a fifth of a core. Probes cost nothing. */
 const requestCpuMs = 10;
@@ -209,6 +210,9 @@ export class Container implements ContainerControl {
 
   attach(): CommandStreams {
     return commandStreams(this.#stdin, async (output, killer) => {
+      // Simulated programs are faster than `kubectl run -i` can attach.
+      for (const { stream, text } of this.log.lines.slice(-replayedLinesMax))
+        output[stream].write(`${text}\n`);
       this.#attached.add(output);
       await Promise.race([this.ended, aborted(killer.signal)]);
       this.#attached.delete(output);

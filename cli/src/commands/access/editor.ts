@@ -1,0 +1,24 @@
+import type { CommandHost } from '../../command-host.js';
+import { KubectlError } from '../../kubectl/contract.js';
+
+/** Runs `KUBE_EDITOR` or `EDITOR`. Only the user can read the file, because it may hold a Secret. */
+export async function editInTerminal(host: CommandHost, name: string, text: string): Promise<Uint8Array> {
+  const { env, world } = host;
+  const isWindows = host.platform === 'win32';
+  const editor = env.KUBE_EDITOR || env.EDITOR || (isWindows ? 'notepad' : 'vi');
+  const folder = host.resolvePath(`${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`);
+  const path = `${folder}/${name}`;
+  const defined = Object.entries(env).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  const [shell, args] = isWindows
+    ? ['cmd', ['/c', ...editor.split(' '), path]]
+    : ['/bin/sh', ['-c', `${editor} "$1"`, 'sh', path]];
+  await world.disk.makeDirectory(folder, { private: true });
+  try {
+    await world.disk.writeFileAtomic(path, text, { mode: 0o600 });
+    if ((await host.runForeground(shell, args, Object.fromEntries(defined))) !== 0)
+      throw new KubectlError(`there was a problem with the editor "${editor}"; EDITOR selects another one`);
+    return await world.disk.readFile(path);
+  } finally {
+    await world.disk.remove(folder);
+  }
+}

@@ -1,0 +1,19 @@
+import type { Command } from 'commander';
+import { outputOption } from '../../help.js';
+import type { ActionHost } from '../../in-tab/action-host.js';
+
+export function addStatus(
+  program: Command,
+  host: ActionHost,
+  data: () => string,
+  withCode: (work: Promise<number>) => Promise<void>,
+): void {
+  program
+    .command('status')
+    .description('list all components; exits with 1 while the cluster is not ready')
+    .addOption(outputOption('table'))
+    .action(async ({ output }: { output: 'table' | 'json' }) => {
+      const { status } = host.actions ?? (await import('./status.js'));
+      await withCode(status(host, data(), output));
+    });
+}

@@ -1,0 +1,10 @@
+import type { CommandHost } from '../command-host.js';
+import type * as actions from './actions.js';
+
+/**
+ * Commands load their code when they run. Loading takes real time, which would change the order of events in
+ * a simulation, so the browser tab brings the code along.
+ */
+export interface ActionHost extends CommandHost {
+  readonly actions?: typeof actions;
+}

@@ -1,0 +1,30 @@
+import { noBytes, WireError, type WireStream } from '@kubelab/wire';
+import type { ApiReply } from '../request/contract.js';
+
+export function requireCommand(path: string): void {
+  if (!/^\/api\/v1\/namespaces\/[^/]+\/pods\/[^/]+\/(exec|attach)$/.test(path))
+    throw new WireError('invalidArgument', 'api.command is only for exec and attach of pods');
+}
+
+/**
+ * Answers `api.command`. The first message has the status code, and the body of a refusal. After 101, the
+ * messages of the client and of the kubelet pass unchanged (streams.ts in packages/api).
+ */
+export async function relayCommand(client: WireStream, { code, body, upgrade }: ApiReply): Promise<void> {
+  try {
+    client.send({ head: { code }, payload: body instanceof Uint8Array ? body : noBytes });
+    if (upgrade?.type !== 'command' || client.signal.aborted) return;
+    client.signal.addEventListener('abort', () => upgrade.close(), { once: true });
+    const output = copy(upgrade.stream, client);
+    await Promise.race([output, copy(client, upgrade.stream).then(() => output)]);
+  } finally {
+    upgrade?.close();
+  }
+}
+
+async function copy(from: WireStream, to: WireStream): Promise<void> {
+  for await (const { head, payload } of from) {
+    if (!to.send({ head, payload })) return;
+    await to.writable();
+  }
+}

@@ -1,0 +1,70 @@
+import { type Connection, type Disk, DiskError, type Timer, type Timers, type World } from '@kubelab/world';
+import type { Files } from '../pods/system/files.js';
+import { forever } from '../pods/system/task.js';
+
+const goingAway = 1001;
+
+/**
+ * The world of one run of kubectl or kubelab, whose disk has the user's files. end() does what the end of a
+ * process does: no timer fires any more, and all connections close.
+ */
+export function commandWorld(base: World, files: Files): { readonly world: World; end(): void } {
+  const connections: Connection[] = [];
+  let hasEnded = false;
+  const end = () => {
+    hasEnded = true;
+    for (const connection of connections.splice(0)) connection.close(goingAway, 'the command has ended');
+  };
+  const connect: World['network']['connect'] = async (options) => {
+    if (hasEnded) return forever();
+    const connection = await base.network.connect(options);
+    connections.push(connection);
+    if (!hasEnded) return connection;
+    end();
+    return forever();
+  };
+  const timers = timersUntil(base.timers, () => hasEnded);
+  return {
+    world: { ...base, timers, network: { ...base.network, connect }, disk: diskOver(base.disk, files) },
+    end,
+  };
+}
+
+function timersUntil(timers: Timers, hasEnded: () => boolean): Timers {
+  return {
+    setTimeout: (callback, delayMs) => timers.setTimeout(() => hasEnded() || callback(), delayMs),
+    setImmediate: (callback) => timers.setImmediate(() => hasEnded() || callback()),
+    setInterval: (callback, periodMs) => {
+      const timer: Timer = timers.setInterval(() => (hasEnded() ? timer.cancel() : callback()), periodMs);
+      return timer;
+    },
+    sleep: (delayMs, signal) =>
+      timers.sleep(delayMs, signal).then(() => (hasEnded() ? forever() : undefined)),
+  };
+}
+
+function diskOver(base: Disk, files: Files): Disk {
+  const missing = (path: string) => new DiskError('notFound', path, `there is no file ${path}`);
+  return {
+    ...base,
+    exists: async (path) => files.exists(path),
+    fileSize: async (path) => {
+      const text = files.read(path);
+      return text === undefined ? undefined : Buffer.byteLength(text);
+    },
+    readFile: async (path) => {
+      const text = files.read(path);
+      if (text === undefined) throw missing(path);
+      return Buffer.from(text);
+    },
+    list: async (path) => {
+      const names = files.list(path);
+      if (names !== undefined) return names;
+      throw files.exists(path)
+        ? new DiskError('notDirectory', path, `${path} is no directory`)
+        : missing(path);
+    },
+    writeFileAtomic: async (path, data) =>
+      files.write(path, typeof data === 'string' ? data : new TextDecoder().decode(data)),
+  };
+}

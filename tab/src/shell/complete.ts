@@ -1,0 +1,129 @@
+import { ApiError, findResourceByName, kinds } from '@kubelab/api';
+import { type ApiTransport, Client } from '@kubelab/client';
+import { commonFlags, titleOf, verbs, wordsAfter } from 'kubelab/in-tab';
+import type { ShellContext } from '../contract.js';
+import { imageNames } from '../pods/images/catalogue.js';
+import { Files } from '../pods/system/files.js';
+import { Pipe } from '../pods/system/pipe.js';
+import { pathOf } from '../pods/system/task.js';
+import { helpTopics } from './help.js';
+import { tabHost } from './kubelab.js';
+
+const candidatesMax = 200;
+const fileFlags = ['-f', '--filename', '--file', '>', '>>', '<'];
+const flagsWithValue = /^(-[nlocs]|--(namespace|selector|output|container|as))$/;
+/** The verbs whose argument is a name without a type. */
+const impliedTypes = new Map(
+  Object.entries({
+    logs: 'pods',
+    exec: 'pods',
+    cordon: 'nodes',
+    uncordon: 'nodes',
+    drain: 'nodes',
+    'top pod': 'pods',
+    'top node': 'nodes',
+  }),
+);
+
+interface Sources {
+  readonly context: ShellContext;
+  readonly reader: ApiTransport;
+  readonly programs: readonly string[];
+  readonly env: Map<string, string>;
+  readonly namespace: string;
+}
+
+/** Returns the words that can replace the last word of the line. */
+export async function complete(sources: Sources, line: string): Promise<string[]> {
+  const command = line.split(/[|;&(\n]/).at(-1) ?? '';
+  const words = command.trimStart().split(/\s+/);
+  const typed = words.pop() ?? '';
+  const namespace = /\s(?:-n|--namespace)[= ]([\w-]+)\s/.exec(command)?.[1] ?? sources.namespace;
+  const fitting = (await candidates({ ...sources, namespace }, words, typed)).filter(
+    (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
+  );
+  // Names of files and of roles can contain the shell's operators.
+  return [...new Set(fitting)]
+    .filter((word) => /^[\w./:=@+-]+$/.test(word))
+    .sort()
+    .slice(0, candidatesMax);
+}
+
+async function candidates(
+  sources: Sources,
+  [program, ...args]: readonly string[],
+  typed: string,
+): Promise<readonly string[]> {
+  const previous = args.at(-1) ?? '';
+  if (program === undefined) return sources.programs;
+  if (previous === '-n' || previous === '--namespace') return namesOf(sources, 'namespaces');
+  if (fileFlags.includes(previous) && !(previous === '-f' && args.includes('logs')))
+    return fileNames(sources, typed);
+  if (program === 'kubectl' || program === 'k') return ofKubectl(sources, args, typed);
+  if (program === 'kubelab') return ofKubelab(sources, args);
+  if (program === 'help') return [...helpTopics.keys()];
+  return ['curl', 'wget', 'nslookup'].includes(program)
+    ? namesOf(sources, 'services')
+    : fileNames(sources, typed);
+}
+
+async function ofKubectl(
+  sources: Sources,
+  args: readonly string[],
+  typed: string,
+): Promise<readonly string[]> {
+  if (args.at(-1) === '-o') return ['json', 'name', 'wide', 'yaml'];
+  if (typed.startsWith('--image=')) return imageNames.map((name) => `--image=${name}`);
+  const words = args.filter((word, at) => !word.startsWith('-') && !flagsWithValue.test(args[at - 1] ?? ''));
+  const given = words.map((word) => `${word} `).join('');
+  const verb = verbs.findLast((known) => given.startsWith(`${titleOf(known)} `));
+  if (typed.startsWith('-'))
+    return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
+  const next = verbs
+    .map(titleOf)
+    .filter((title) => title.startsWith(given))
+    .flatMap((title) => title.split(' ')[words.length] ?? []);
+  if (verb === undefined || next.length > 0) return next;
+  const [prefix = '', name] = typed.split('/');
+  if (name !== undefined) return (await namesOf(sources, prefix)).map((found) => `${prefix}/${found}`);
+  const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
+  return type === undefined ? kinds.map(({ resource }) => resource) : namesOf(sources, type);
+}
+
+async function ofKubelab(sources: Sources, args: readonly string[]): Promise<readonly string[]> {
+  const { context, env } = sources;
+  const silent = { env, stdin: Pipe.of(''), stdout: () => {}, stderr: () => {}, signal: AbortSignal.abort() };
+  const words = wordsAfter(tabHost(context, context.wire.world, silent), args);
+  const [command = ''] = args;
+  if (
+    words.some((word) => !word.startsWith('-')) ||
+    ['exercise', 'scenario', 'verdict', 'status', 'incidents'].includes(command)
+  )
+    return words;
+  return [
+    ...words,
+    ...(command === 'why' ? await namesOf(sources, 'pods') : ['leader', ...Object.keys(context.components)]),
+  ];
+}
+
+function fileNames(sources: Sources, typed: string): string[] {
+  const files = new Files(sources.context.files);
+  const folder = typed.slice(0, typed.lastIndexOf('/') + 1);
+  const paths = (files.list(pathOf(sources, folder)) ?? []).map((name) => folder + name);
+  return paths.map((path) => (files.read(pathOf(sources, path)) === undefined ? `${path}/` : path));
+}
+
+async function namesOf({ reader, namespace }: Sources, type: string): Promise<string[]> {
+  const kind = findResourceByName(type);
+  if (kind === undefined) return [];
+  try {
+    const { items } = await new Client(reader)
+      .for(kind)
+      .list({ namespace: kind.namespaced ? namespace : undefined });
+    return items.map(({ metadata }) => metadata.name);
+  } catch (error) {
+    // While the API is down, there is nothing to offer.
+    if (error instanceof ApiError) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,89 @@
+import { connectApiserver } from '@kubelab/client';
+import { dialWire, type WireContext } from '@kubelab/wire';
+import { builtInKubectl, KubectlError, type ServerLink, userFiles } from 'kubelab/in-tab';
+import type { ShellContext } from '../contract.js';
+import type { Task } from '../pods/system/contract.js';
+import { ProgramError } from '../pods/system/errors.js';
+import { Options } from '../pods/system/options.js';
+import { onAbort, pathOf, printLines } from '../pods/system/task.js';
+import { commandWorld } from './command-world.js';
+import { podCommand } from './pod-command.js';
+import { type Session, stdinBytes, terminalOf } from './session.js';
+
+export async function kubectl(session: Session, task: Task, args: readonly string[]): Promise<number> {
+  if (args[0] === 'config') return config(session, task, args.slice(1));
+  const { context, io, settings } = session;
+  const { world, end } = commandWorld(context.wire.world, task.system.files);
+  const forget = onAbort(task.signal, end);
+  const surroundings = {
+    reach: (server: string | undefined) => linkOf(context, { ...context.wire, world }, task, server),
+    version: context.version,
+    command: undefined,
+    namespace: settings.namespace,
+    terminal: terminalOf(task, task.signal),
+    clock: world.clock,
+    timers: world.timers,
+    readFiles: (path: string) => userFiles(world.disk, pathOf(task, path), path),
+    readStdin: () => stdinBytes(task),
+    edit: async (name: string, text: string) => {
+      const saved = await io.edit(name, text);
+      return saved === undefined ? undefined : Buffer.from(saved);
+    },
+  };
+  try {
+    return await builtInKubectl(surroundings, withoutTty(args));
+  } finally {
+    forget();
+    end();
+  }
+}
+
+/** Tutorials pass `-it` to every command, although only a shell needs it. */
+function withoutTty(args: readonly string[]): readonly string[] {
+  const end = args.includes('--') ? args.indexOf('--') : args.length;
+  const [flags, command] = [args.slice(0, end), args.slice(end)];
+  if (!flags.some((word) => /^(-it|-ti|-t|--tty)$/.test(word))) return args;
+  if (/^(-- (\/bin\/)?(ba)?sh)?$/.test(command.join(' ')))
+    throw new ProgramError(
+      "this terminal cannot open a shell in a pod. Name the command instead, for example: -- sh -c 'hostname; env'",
+    );
+  return [
+    ...flags
+      .filter((word) => word !== '-t' && word !== '--tty')
+      .map((word) => word.replace(/^-(it|ti)$/, '-i')),
+    ...command,
+  ];
+}
+
+function linkOf(
+  { components, tls }: ShellContext,
+  wire: WireContext,
+  task: Task,
+  server: string | undefined,
+): ServerLink {
+  const addresses = Object.entries(components)
+    .filter(
+      ([name]) => name.startsWith('apiserver-') && (server === undefined || server === `https://${name}`),
+    )
+    .map(([, address]) => address);
+  if (addresses.length === 0)
+    throw new KubectlError('in a browser tab, --server takes a URL such as https://apiserver-0');
+  return {
+    transport: connectApiserver(wire, { addresses, tls }),
+    server: server ?? 'https://kubernetes.default.svc',
+    inputIsTerminal: false,
+    connect: (request) => podCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
+  };
+}
+
+function config({ settings }: Session, task: Task, args: readonly string[]): number {
+  if (args[0] === 'current-context') return printLines(task, ['kubelab']);
+  const namespace =
+    args[0] === 'set-context' ? new Options(args, 'current namespace|n=').text('namespace') : undefined;
+  if (namespace === undefined)
+    throw new ProgramError(
+      "a browser tab has no kubeconfig, but 'kubectl config set-context --current --namespace=NAME' works",
+    );
+  settings.namespace = namespace || 'default';
+  return printLines(task, ['Context "kubelab" modified.']);
+}

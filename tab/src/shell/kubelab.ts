@@ -1,0 +1,55 @@
+import type { World } from '@kubelab/world';
+import { kubelabInTab, type TabHost } from 'kubelab/in-tab';
+import type { ShellContext } from '../contract.js';
+import type { Task } from '../pods/system/contract.js';
+import { linesOf } from '../pods/system/pipe.js';
+import { onAbort, pathOf } from '../pods/system/task.js';
+import { commandWorld } from './command-world.js';
+import { kubectl } from './kubectl.js';
+import { type Session, stdinBytes, terminalOf } from './session.js';
+
+/** After Ctrl+C, a command has this time to heal its faults. */
+const cleanupMsMax = 10_000;
+const columns = 110;
+
+export async function kubelab(session: Session, task: Task, args: readonly string[]): Promise<number> {
+  if (args[0] === 'kubectl') return kubectl(session, task, args.slice(1));
+  const base = session.context.wire.world;
+  const { world, end } = commandWorld(base, task.system.files);
+  const ended = new AbortController();
+  onAbort(ended.signal, end);
+  const handlers: (() => Promise<void>)[] = [];
+  const host = tabHost(session.context, world, { ...task, signal: ended.signal });
+  const running = kubelabInTab({ ...host, onInterrupt: (handler) => handlers.push(handler) }, args);
+  const forget = onAbort(task.signal, () => {
+    if (handlers.length === 0) return ended.abort();
+    const cleaned = Promise.allSettled([running, ...handlers.map((handler) => handler())]);
+    session.cleanups.push(Promise.race([cleaned, base.timers.sleep(cleanupMsMax)]).then(() => ended.abort()));
+  });
+  try {
+    return await running;
+  } finally {
+    forget();
+    ended.abort();
+  }
+}
+
+export function tabHost(
+  { wire, tls, components, supervisor, version }: ShellContext,
+  world: World,
+  task: Omit<Task, 'system'>,
+): TabHost {
+  const lines = linesOf(task.stdin);
+  return {
+    world,
+    tls,
+    version,
+    addresses: new Map(Object.entries({ ...components, supervisor })),
+    terminal: { ...terminalOf(task, task.signal), columns },
+    resolvePath: (path) => pathOf(task, path),
+    wireContext: () => ({ ...wire, world }),
+    onInterrupt: () => {},
+    readStdin: () => stdinBytes(task),
+    readLine: async () => (await lines.next()).value,
+  };
+}

@@ -1,0 +1,32 @@
+import { type Terminal, terminalLine } from 'kubelab/in-tab';
+import type { CommandIo, ShellContext } from '../contract.js';
+import type { Task } from '../pods/system/contract.js';
+import { wholeText } from '../pods/system/pipe.js';
+
+/** The surroundings of the programs of one command line. */
+export interface Session {
+  readonly context: ShellContext;
+  readonly io: CommandIo;
+  /** Shared by all command lines, like a kubeconfig. */
+  readonly settings: { namespace: string };
+  /** Programs that clean up after Ctrl+C. The command line ends after them. */
+  readonly cleanups: Promise<unknown>[];
+}
+
+/** Drops the output of a program that has ended. */
+export function terminalOf(
+  { stdout, stderr }: Pick<Task, 'stdout' | 'stderr'>,
+  ended: AbortSignal,
+): Terminal {
+  const decoder = new TextDecoder();
+  return {
+    print: (line) => ended.aborted || stdout(`${terminalLine(line)}\n`),
+    progress: (line) => ended.aborted || stderr(`${terminalLine(line)}\n`),
+    write: (bytes) => ended.aborted || stdout(decoder.decode(bytes, { stream: true })),
+    colour: false,
+  };
+}
+
+export async function stdinBytes({ stdin }: Pick<Task, 'stdin'>): Promise<Uint8Array> {
+  return Buffer.from(await wholeText(stdin));
+}

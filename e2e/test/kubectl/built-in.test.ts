@@ -45,6 +45,7 @@ function start(args: readonly string[], { input = '', inputIsTerminal = false } 
     timers: world.timers,
     readFiles: (path: string) => userFiles(world.disk, resolve(cluster.directory, path), path),
     readStdin: async () => Buffer.from(input),
+    edit: async () => undefined,
   };
   const printed = builtInKubectl(context, args).then((code) => printedLines(output, code));
   return {

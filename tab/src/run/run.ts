@@ -1,6 +1,7 @@
 import type { InputMark, MessageFilter, ShellEvent, Site, Step } from '@kubelab/dashboard/tab';
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
+import { createShell } from '../shell/index.js';
 import { type Input, isInput, labelOf, limits, TabError, type TimedInput } from './inputs.js';
 import { Messages } from './messages.js';
 import type { Moment } from './moment.js';
@@ -36,7 +37,7 @@ export class Run {
     this.#seed = seed;
     this.cluster = new Cluster(seed);
     this.messages = new Messages(this.cluster);
-    this.shell = { run: async () => 127, complete: async () => [] };
+    this.shell = createShell({ ...this.cluster.user, pods: this.cluster.pods, version: site.version });
     this.user = new User(this.cluster.user, this.shell, (event) => {
       for (const listener of this.shellListeners) listener(event);
     });

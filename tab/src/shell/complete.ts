@@ -1,13 +1,13 @@
 import { ApiError, findResourceByName, kinds } from '@kubelab/api';
 import { type ApiTransport, Client } from '@kubelab/client';
 import { commonFlags, titleOf, verbs, wordsAfter } from 'kubelab/in-tab';
-import type { ShellContext } from '../contract.js';
 import { imageNames } from '../pods/images/catalogue.js';
 import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import { pathOf } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
 import { tabHost } from './kubelab.js';
+import type { Surroundings } from './session.js';
 
 const candidatesMax = 200;
 const fileFlags = ['-f', '--filename', '--file', '>', '>>', '<'];
@@ -26,7 +26,7 @@ const impliedTypes = new Map(
 );
 
 interface Sources {
-  readonly context: ShellContext;
+  readonly context: Surroundings;
   readonly reader: ApiTransport;
   readonly programs: readonly string[];
   readonly env: Map<string, string>;

@@ -1,5 +1,4 @@
-import type { CommandIo, Shell, ShellContext } from '../contract.js';
-import type { SimulatedPods } from '../pods/index.js';
+import type { CommandIo, Shell } from '../contract.js';
 import { commonPrograms } from '../pods/programs/index.js';
 import { Interpreter } from '../pods/sh/interpreter.js';
 import type { Program, Task } from '../pods/system/contract.js';
@@ -11,7 +10,7 @@ import { complete } from './complete.js';
 import { help } from './help.js';
 import { kubectl } from './kubectl.js';
 import { kubelab } from './kubelab.js';
-import type { Session } from './session.js';
+import type { Session, Surroundings } from './session.js';
 
 const interruptedCode = 130;
 
@@ -29,7 +28,7 @@ const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edi
 const otherPrograms = { ...commonPrograms, help, npx: runProgram };
 
 /** The shell of the user's machine. Variables and the working directory last from one line to the next. */
-export function createShell(context: ShellContext & { readonly pods: SimulatedPods }): Shell {
+export function createShell(context: Surroundings): Shell {
   const { world } = context.wire;
   const env = new Map(Object.entries({ PWD: '/', HOSTNAME: 'browser' }));
   const settings = { namespace: 'default' };

@@ -1,12 +1,11 @@
 import type { World } from '@kubelab/world';
 import { kubelabInTab, type TabHost } from 'kubelab/in-tab';
-import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, pathOf } from '../pods/system/task.js';
 import { commandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
-import { type Session, stdinBytes, terminalOf } from './session.js';
+import { type Session, type Surroundings, stdinBytes, terminalOf } from './session.js';
 
 /** After Ctrl+C, a command has this time to heal its faults. */
 const cleanupMsMax = 10_000;
@@ -35,7 +34,7 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
 }
 
 export function tabHost(
-  { wire, tls, components, supervisor, version }: ShellContext,
+  { wire, tls, components, supervisor, version }: Surroundings,
   world: World,
   task: Omit<Task, 'system'>,
 ): TabHost {

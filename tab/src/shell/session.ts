@@ -1,11 +1,18 @@
 import { type Terminal, terminalLine } from 'kubelab/in-tab';
 import type { CommandIo, ShellContext } from '../contract.js';
+import type { SimulatedPods } from '../pods/index.js';
 import type { Task } from '../pods/system/contract.js';
 import { wholeText } from '../pods/system/pipe.js';
 
-/** The surroundings of the programs of one command line. */
+export interface Surroundings extends ShellContext {
+  readonly pods: SimulatedPods;
+  /** kubelab's version. */
+  readonly version: string;
+}
+
+/** Shared by the programs of one command line. */
 export interface Session {
-  readonly context: ShellContext;
+  readonly context: Surroundings;
   readonly io: CommandIo;
   /** Shared by all command lines, like a kubeconfig. */
   readonly settings: { namespace: string };

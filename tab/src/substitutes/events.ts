@@ -1,0 +1,2 @@
+// The command line's parser extends it.
+export { EventEmitter } from 'eventemitter3';

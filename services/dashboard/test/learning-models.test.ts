@@ -1,6 +1,7 @@
 import type { ScenarioEvent } from '@kubelab/chaos';
 import t from 'tap';
 import { parseChapter, sectionAt } from '../page/src/learn/model/chapter.js';
+import { splitComment } from '../page/src/learn/model/comment.js';
 import { type LabRun, slidesOf, withEvent } from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
@@ -97,4 +98,9 @@ t.test('a vote and a refusal have different words', async (t) => {
   t.equal(messageWords({ raft: { term: 3 }, ...message })[0], 'a votes for b in term 3.');
   t.equal(messageWords({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses b its vote.');
   t.equal(stopwatchText(119_999.9), '1:59.999');
+});
+
+t.test('a comment is split from its command, but not within quotes', async (t) => {
+  t.same(splitComment(`echo 'a # b'  # it's "quoted"`), { line: "echo 'a # b'", comment: `it's "quoted"` });
+  t.same(splitComment('curl web/#top'), { line: 'curl web/#top', comment: '' });
 });

@@ -8,7 +8,9 @@ import {
 } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { clockSpeed } from '../cluster-clock.js';
 import { link } from '../router.js';
+import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { Paragraphs, topicText, WithCode } from './exercise-text.js';
@@ -62,7 +64,7 @@ function Sheet(props: {
         <Callout>
           <p class="lab-step lab-running">
             <span class="lab-mark" aria-hidden="true" />
-            {activity.value} …
+            {activity.value} {clockSpeed.value === 0 ? '(the cluster is paused)' : '…'}
           </p>
         </Callout>
       )}
@@ -80,12 +82,17 @@ function Action(props: {
   readonly children: ComponentChildren;
 }) {
   const [, name = ''] = guideParts.value;
+  const act = () => {
+    // A paused cluster would not answer.
+    void tab.value?.resume();
+    void perform(props.action, name);
+  };
   return (
     <button
       type="button"
       class={`button ${props.class ?? ''}`}
       disabled={props.disabled === true || activity.value !== ''}
-      onClick={() => void perform(props.action, name)}
+      onClick={act}
     >
       {props.children}
     </button>
@@ -164,7 +171,8 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
   return (
     <Sheet exercise={exercise} foot={foot}>
       <p>
-        It is broken now. Look around, repair it, and press <strong>Check</strong>.
+        It is broken now. The objects are in the namespace <code>{exerciseNamespace}</code>. Find the cause,
+        repair it, and press <strong>Check</strong>.
       </p>
       <Command text={`kubectl get all -n ${exerciseNamespace}`} />
       {hints.map((hint, at) => (

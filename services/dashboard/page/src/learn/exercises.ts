@@ -70,12 +70,11 @@ const actions = {
 
 export type ExerciseAction = keyof typeof actions;
 
-/** The result arrives in `openExercise` or `failure`. A paused cluster resumes, because it has to answer. */
+/** The result arrives in `openExercise` or `failure`. */
 export async function perform(action: ExerciseAction, name: string): Promise<void> {
   activity.value = actions[action].text;
   failure.value = undefined;
   try {
-    await tab.value?.resume();
     await actions[action].run(name);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
@@ -85,18 +84,31 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
   }
 }
 
+/**
+ * Yields the latest message of a stream each time. After a reload, a tab repeats all events of a set-up, and
+ * only the last one can be a task that is still to do.
+ */
 async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head> {
-  let close = () => {};
-  const reader = new ReadableStream<Head>({
-    start: (queue) => {
-      close = follow<Head>(engine, method, head, {
-        message: (message) => queue.enqueue(message),
-        closed: (error) => (error === undefined ? queue.close() : queue.error(new Error(error))),
-      });
-    },
-  }).getReader();
+  const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};
+  let wake = () => {};
+  const receive = (news: typeof inbox) => {
+    Object.assign(inbox, news);
+    wake();
+  };
+  const close = follow<Head>(engine, method, head, {
+    message: (latest) => receive({ latest }),
+    closed: (error) => receive({ end: { error } }),
+  });
   try {
-    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+    while (inbox.latest !== undefined || inbox.end === undefined) {
+      if (inbox.latest === undefined) await new Promise<void>((resolve) => (wake = resolve));
+      // The worker's answer arrives after all repeated events.
+      await tab.value?.openStreams();
+      const { latest } = inbox;
+      inbox.latest = undefined;
+      if (latest !== undefined) yield latest;
+    }
+    if (inbox.end.error !== undefined) throw new Error(inbox.end.error);
   } finally {
     close();
   }

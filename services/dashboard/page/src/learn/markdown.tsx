@@ -1,11 +1,11 @@
 import { courseLink } from '@kubelab/chaos';
 import type { Token, Tokens } from 'marked';
 import { type ComponentChildren, createContext } from 'preact';
-import { useContext } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { link } from '../router.js';
 import { courseTexts } from './chapters.js';
 import { Command } from './command.js';
-import { isToken, sectionAt } from './model/chapter.js';
+import { definitionAt, isToken, sectionAt } from './model/chapter.js';
 import { commandRunner } from './open-guide.js';
 
 /** The name of the chapter to which links without a file refer. */
@@ -98,7 +98,34 @@ function Link({ href, children }: { readonly href: string; readonly children: Co
   if (target.to !== 'chapter') return <a href={link(`/${target.to}s`, target.name)}>{children}</a>;
   const chapter = courseTexts.get(target.name || current);
   if (chapter === undefined) return <>{children}</>;
+  const definition = chapter.name === 'glossary' ? definitionAt(chapter, target.heading) : undefined;
+  if (definition !== undefined) return <Term definition={definition}>{children}</Term>;
   return (
     <a href={link('/course', chapter.name, String(sectionAt(chapter, target.heading) + 1))}>{children}</a>
+  );
+}
+
+/** A word of the glossary. A click shows its definition, so that the reader keeps the place. */
+function Term({
+  definition,
+  children,
+}: {
+  readonly definition: string;
+  readonly children: ComponentChildren;
+}) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button
+        type="button"
+        class="term"
+        title={definition}
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        {children}
+      </button>
+      {isOpen ? <span class="term-definition"> ({definition})</span> : null}
+    </>
   );
 }

@@ -1,8 +1,9 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
-import { clockSpeed, setClusterClock } from '../cluster-clock.js';
+import { setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
+import { tab } from '../tab/tab.js';
 import { type Socket, transport } from '../transport.js';
 
 /** The page's connection for live data. It reconnects after an interruption and keeps the previous data. */
@@ -102,7 +103,9 @@ export function startLive(): void {
 }
 
 function take(frame: Frame): void {
-  if (frame.hello !== undefined) setClusterClock({ nowMs: frame.hello.nowMs, speed: clockSpeed.peek() });
+  // The worker of a tab sets the clock itself.
+  if (frame.hello !== undefined && tab.peek() === undefined)
+    setClusterClock({ nowMs: frame.hello.nowMs, speed: 1 });
   if (frame.states !== undefined) components.value = frame.states;
   if (frame.traffic !== undefined) {
     const flows = reader.read(frame.traffic);

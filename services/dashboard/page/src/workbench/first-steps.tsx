@@ -10,6 +10,7 @@ import { Simulated } from './simulated.js';
 import { showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
 
+const easiestTopic = 'First steps';
 const pages = [
   { title: 'A Kubernetes cluster, running in this tab', Text: Welcome },
   { title: 'Run a Deployment', Text: Deploy },
@@ -152,6 +153,7 @@ function Repair() {
         {({ exercises }: ExerciseList) =>
           exercises
             .filter(({ runsInTab }) => runsInTab)
+            .toSorted((a, b) => Number(b.topic === easiestTopic) - Number(a.topic === easiestTopic))
             .slice(0, 3)
             .map(({ name, title }) => (
               <a class="callout" key={name} href={link('/exercises', name)}>

@@ -1,3 +1,4 @@
+import { components } from '../live/live.js';
 import { nextMessage } from '../live/next-message.js';
 import { raftChanges, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
@@ -50,6 +51,7 @@ export function Messages() {
 
 function Next({ message }: { readonly message: PendingMessage }) {
   const [sentence, rule] = messageWords(message);
+  const isForNobody = components.value.some(({ name, state }) => name === message.to && state === 'down');
   const loss = message.isDatagram
     ? 'The network loses this message'
     : 'TCP loses no single message, so its connection breaks';
@@ -57,7 +59,7 @@ function Next({ message }: { readonly message: PendingMessage }) {
     <>
       <div class="stepper-words">
         <strong>{sentence}</strong>
-        <p>{rule}</p>
+        <p>{isForNobody ? `${message.to} is down, so no answer will come.` : rule}</p>
         <code class="muted">
           {message.kind} {message.key}
         </code>

@@ -2,7 +2,7 @@ import { effect, signal } from '@preact/signals';
 import { inject } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
-import { attempt, cluster, isPaused, showPane } from './state.js';
+import { attempt, cluster, isPaused, pane, showPane } from './state.js';
 
 const passedMax = 30;
 
@@ -27,6 +27,8 @@ export function followPauses(): () => void {
 async function look(wanted: MessageFilter): Promise<void> {
   const [first] = await cluster().pending(wanted);
   if (isPaused.value) nextMessage.value = first;
+  // A link can lead into the middle of an election.
+  if (first !== undefined && pane.value === undefined) showPane('Messages');
 }
 
 function remember(messages: readonly PendingMessage[], isDropped: boolean): void {

@@ -38,6 +38,9 @@ async function rejoin(): Promise<void> {
     if (method === 'scenario.run' && 'lab' in head) {
       const { rejoinLab } = await import('../learn/lab-run.js');
       await rejoinLab(String(head.lab), { stepwise: 'step' in head && head.step === true });
+    } else if (method === 'exercise.start' && 'name' in head) {
+      const { perform } = await import('../learn/exercises.js');
+      void perform('start', String(head.name));
     }
   }
 }

@@ -32,7 +32,7 @@ export function parseChapter(name: string, markdown: string): Chapter {
   return { name, title, sections: sections.filter(({ blocks }) => blocks.length > 0) };
 }
 
-export function plainText(tokens: readonly Token[]): string {
+function plainText(tokens: readonly Token[]): string {
   const textOf = (token: Token) => {
     if ('tokens' in token && token.tokens !== undefined) return plainText(token.tokens);
     return isToken(token, 'codespan') ? token.text : token.raw;
@@ -54,4 +54,11 @@ function anchorOf(title: string): string {
     .toLowerCase()
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-');
+}
+
+/** Returns the paragraph that follows a heading of the glossary. */
+export function definitionAt({ sections }: Chapter, anchor: string | undefined): string | undefined {
+  const blocks = sections.flatMap((section) => section.blocks);
+  const at = blocks.findIndex((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
+  return at < 0 ? undefined : plainText(blocks.slice(at + 1, at + 2));
 }

@@ -85,6 +85,36 @@ function raftWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
   }
 }
 
+const storeRequests = new Map([
+  ['store.txn', 'to write, unless somebody else was faster'],
+  ['store.range', 'for stored objects'],
+  ['store.compact', 'to forget old revisions'],
+  ['store.status', 'for its state'],
+]);
+const apiVerbs = new Map([
+  ['GET', 'read'],
+  ['POST', 'create'],
+  ['PUT', 'replace'],
+  ['PATCH', 'change'],
+  ['DELETE', 'delete'],
+]);
+const watchEvents = new Map([
+  ['ADDED', 'was created'],
+  ['MODIFIED', 'has changed'],
+  ['DELETED', 'was deleted'],
+]);
+
+/** The kind of a response is that of its request with the outcome: `store.txn ok`, `PUT leases 200`. */
 function otherWords({ from, to, kind }: PendingMessage): string {
-  return `${from} sends ${kind} to ${to}.`;
+  const [method = '', second, third] = kind.split(' ');
+  const event = watchEvents.get(third ?? '');
+  if (method === 'watch' && event !== undefined)
+    return `${from} tells ${to} that one of the ${second} ${event}.`;
+  if (method === 'store.watch' && from.startsWith('etcd'))
+    return `${from} reports the store's changes to ${to}.`;
+  const isOfApi = apiVerbs.has(method) && second !== undefined;
+  const wish = isOfApi ? `to ${apiVerbs.get(method)} ${second}` : storeRequests.get(method);
+  if (wish === undefined) return `${from} sends ${kind} to ${to}.`;
+  const outcome = isOfApi ? third : second;
+  return outcome === undefined ? `${from} asks ${to} ${wish}.` : `${from} answers ${to}: ${outcome}.`;
 }

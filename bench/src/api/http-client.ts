@@ -1,4 +1,10 @@
-import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  type TLSSocket,
+} from 'node:tls';
 
 export interface Answer {
   readonly code: number;
@@ -23,15 +29,15 @@ const headEnd = Buffer.from('\r\n\r\n');
  */
 export class HttpClient {
   readonly #port: number;
-  readonly #tls: SecureContextOptions;
-  readonly #idle: Connection[] = [];
+  readonly #tls: SecureContext;
+  #idle: Connection[] = [];
   readonly #all = new Set<Connection>();
   /** Makes the next connection cheaper for both sides. */
   #session: Buffer | undefined;
 
   constructor(port: number, tls: SecureContextOptions) {
     this.#port = port;
-    this.#tls = tls;
+    this.#tls = createSecureContext(tls);
   }
 
   async call(method: string, path: string, headers: string, body: string): Promise<Answer> {
@@ -67,12 +73,18 @@ export class HttpClient {
   #connect(): Promise<Connection> {
     return new Promise((resolve, reject) => {
       const resumed = this.#session === undefined ? {} : { session: this.#session };
-      const socket = connect({ host: '127.0.0.1', port: this.#port, ...this.#tls, ...resumed }, () => {
-        const connection = new Connection(socket);
-        this.#all.add(connection);
-        socket.on('close', () => this.#all.delete(connection));
-        resolve(connection);
-      });
+      const socket = connect(
+        { host: '127.0.0.1', port: this.#port, secureContext: this.#tls, ...resumed },
+        () => {
+          const connection = new Connection(socket);
+          this.#all.add(connection);
+          socket.on('close', () => {
+            this.#all.delete(connection);
+            this.#idle = this.#idle.filter((other) => other !== connection);
+          });
+          resolve(connection);
+        },
+      );
       socket.setNoDelay(true);
       socket.on('error', reject);
       socket.on('session', (session) => {

@@ -206,6 +206,9 @@ async function send(
   // HTTP/1.0 has no chunks: the body ends with the connection.
   const chunked = reply.finite !== true && response.chunkedEncoding;
   if (chunked) frameByHand(response);
-  await pump(options, response, { ...reply, body }, chunked ? chunkOf : undefined);
+  // A response holds its writes back until the next tick, so no watcher would get an event before all have
+  // queued it. A pipelined response has no socket yet.
+  const to = (chunked ? response.socket : undefined) ?? response;
+  await pump(options, to, { ...reply, body }, chunked ? chunkOf : undefined);
   response.end(chunked ? lastChunk : undefined);
 }

@@ -1,0 +1,95 @@
+import t from 'tap';
+import type { Scenario, Session } from '../src/contract.js';
+import { searchSeed } from '../src/random/search.js';
+import { verdictOf } from '../src/report.js';
+import { differences, failureLabel, type Transcript, timedOut } from '../src/transcript/differences.js';
+import { Mask } from '../src/transcript/mask.js';
+import { snapshotOf } from '../src/transcript/snapshot.js';
+
+const idle: Scenario = { name: 'idle', run: async () => undefined };
+
+function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript) {
+  return { scenario, expected, actual, differences: differences(expected, actual), tookMs: 0 };
+}
+
+/** Two ReplicaSets of one Deployment, and pods with the given names. */
+function rollout(hashes: string[], pods: string[], more = {}) {
+  const mask = new Mask();
+  const objects = [
+    ...hashes.map((hash) => ({
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      metadata: { name: `web-${hash}`, labels: { 'pod-template-hash': hash } },
+    })),
+    ...pods.map((name) => ({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, uid: crypto.randomUUID(), creationTimestamp: new Date().toISOString() },
+      ...more,
+    })),
+  ];
+  for (const object of objects) mask.learn(object);
+  return snapshotOf(objects, mask, []);
+}
+
+t.test('hashes, suffixes and uids are masked, but revisions, numbers and empty values count', async (t) => {
+  const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
+  const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
+  const paths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
+  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
+  t.strictSame(paths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
+    'Pod/web-<hash 2>-*****',
+    'Pod/web-<hash 1>-*****',
+  ]);
+  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
+    'Pod/web-<hash 2>-***** (2)',
+  ]);
+  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
+    'Pod/web-<hash 2>-***** status',
+  ]);
+});
+
+t.test('ages are masked, but amounts, fixed times and the order of conditions stay', async (t) => {
+  const mask = new Mask();
+  t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
+  const fixed = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
+  t.strictSame(mask.value(fixed), fixed);
+});
+
+t.test('a scenario that fails on both sides is not equal', async (t) => {
+  for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timedOut }])
+    t.equal(verdictOf(outcomeOf(idle, transcript, transcript), false), 'broken');
+});
+
+t.test('a sequence shrinks to the steps that its difference needs', async (t) => {
+  // The planted difference shows when a Service is patched after its creation.
+  const run = async (scenario: Scenario) => {
+    const expected: Record<string, boolean> = {};
+    const actual: Record<string, boolean> = {};
+    let [exists, differs] = [false, false];
+    const session: Partial<Session> = {
+      create: async (object) => {
+        exists ||= JSON.stringify(object).includes('"Service"');
+      },
+      patch: async (target) => {
+        differs ||= exists && target.startsWith('services/');
+      },
+      delete: async () => undefined,
+      list: async () => [],
+      snapshot: async (label) => {
+        expected[label] = false;
+        actual[label] = differs;
+      },
+    };
+    await scenario.run(session as Session);
+    return outcomeOf(scenario, expected, actual);
+  };
+  const texts = async (seed: number) =>
+    (await searchSeed(seed, run)).operations.map(({ text }) => text).join('\n');
+  const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
+  const results = await Promise.all(seeds.map(texts));
+  const found = results.filter((text) => text !== '');
+  t.ok(found.length > 0 && found.length < seeds.length);
+  for (const text of found) t.match(text, /^create .*"Service".*\npatch services\/.*$/);
+  t.strictSame(await Promise.all(seeds.map(texts)), results, 'a seed repeats its sequence');
+});

@@ -46,6 +46,12 @@ export {
   type Resources,
   subtractResources,
 } from './shared/quota.js';
+export {
+  allocatedClaimFinalizer,
+  isReservedFor,
+  resourceClaimSource,
+  withReservation,
+} from './shared/resource-claims.js';
 export * from './shared/streams.js';
 export { apiError, fieldErrors, isStatusReason, statusErrors } from './status-errors.js';
 export { isCaBundle } from './validate/client-config.js';

@@ -1,19 +1,28 @@
 import {
+  type AllocationResult,
   ApiError,
+  allocatedClaimFinalizer,
+  deepEqual,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
   podKind,
+  type ResourceResourceClaim as ResourceClaim,
+  statusErrors,
   timestamp,
+  withReservation,
 } from '@kubelab/api';
-import { type Client, isNotFound } from '@kubelab/client';
+import { type Client, isConflict, isNotFound, keyOf } from '@kubelab/client';
 import type { Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { EventWriter } from './event-writer.js';
 import type { SchedulerActions } from './framework/contract.js';
 import type { PodInfo } from './framework/pod-info.js';
-import { claimKind, volumeKind } from './informers.js';
+import { claimKind, resourceClaimKind, volumeKind } from './informers.js';
 import { selectedNodeAnnotation } from './plugins/volume-claims.js';
+
+/** Pods that share a claim write to it at the same time. */
+const conflictsMax = 5;
 
 /** Carries out the plugins' actions through an apiserver. */
 export class ApiActions implements SchedulerActions {
@@ -55,6 +64,7 @@ export class ApiActions implements SchedulerActions {
       status: 'True',
       reason: 'PreemptionByScheduler',
       message: `${preemptor.pod.spec?.schedulerName ?? ''}: preempting to accommodate a higher priority pod`,
+      observedGeneration: pod.metadata.generation,
       lastProbeTime: null,
       lastTransitionTime: timestamp(this.#world.clock.nowMs()),
     };
@@ -80,6 +90,39 @@ export class ApiActions implements SchedulerActions {
     }
   }
 
+  async reserveClaim(
+    seen: ResourceClaim,
+    { pod }: PodInfo,
+    allocation: AllocationResult | undefined,
+  ): Promise<ResourceClaim> {
+    const claims = this.#client.for<ResourceClaim>(resourceClaimKind);
+    const { namespace, name, uid } = seen.metadata;
+    let claim = seen;
+    for (let conflicts = 0; ; conflicts += 1) {
+      try {
+        const { finalizers: known = [] } = claim.metadata;
+        if (allocation !== undefined && !known.includes(allocatedClaimFinalizer)) {
+          const finalizers = [...known, allocatedClaimFinalizer];
+          claim = await claims.update({ ...claim, metadata: { ...claim.metadata, finalizers } });
+        }
+        return await claims.updateStatus(
+          withReservation(allocation ? { ...claim, status: { allocation } } : claim, pod),
+        );
+      } catch (error) {
+        if (!isConflict(error) || conflicts === conflictsMax) throw error;
+      }
+      claim = await claims.get(namespace, name);
+      if (claim.metadata.uid !== uid || claim.metadata.deletionTimestamp !== undefined)
+        throw statusErrors.badRequest(`claim ${keyOf(claim)} got deleted in the meantime`);
+      if (!deepEqual(claim.status?.allocation, seen.status?.allocation))
+        throw statusErrors.badRequest(`claim ${keyOf(claim)} got allocated elsewhere in the meantime`);
+    }
+  }
+
+  async deallocateClaim(claim: ResourceClaim): Promise<void> {
+    await this.#client.for<ResourceClaim>(resourceClaimKind).updateStatus({ ...claim, status: {} });
+  }
+
   async selectNode({ metadata }: PersistentVolumeClaim, nodeName: string): Promise<void> {
     const { namespace, name, uid } = metadata;
     await this.#client.for<PersistentVolumeClaim>(claimKind).patch({ namespace, name }, 'merge', {
@@ -101,7 +144,7 @@ export class ApiActions implements SchedulerActions {
       // If somebody else has bound the volume in the meantime, its version differs and the patch is rejected.
       metadata: {
         resourceVersion: volume.metadata.resourceVersion,
-        annotations: { 'pv.kubernetes.io/bound-by-controller': 'yes' },
+        annotations: volume.spec?.claimRef ? undefined : { 'pv.kubernetes.io/bound-by-controller': 'yes' },
       },
       spec: { claimRef },
     });

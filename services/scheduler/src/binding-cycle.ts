@@ -60,7 +60,7 @@ export async function bindPod(
 ): Promise<Status | undefined> {
   for (const plugin of profile.plugins.preBind) {
     const status = await plugin.preBind?.(info, nodeName);
-    if (status !== undefined) return status;
+    if (status !== undefined) return inPhase('PreBind', status);
   }
   const status = await firstBinder(profile.plugins.bind, info, nodeName);
   if (status !== undefined) return status;
@@ -76,7 +76,15 @@ async function firstBinder(
   for (const binder of binders) {
     const result = await binder.bind?.(info, nodeName);
     if (result === 'bound') return undefined;
-    if (result !== undefined && result !== 'skip') return result;
+    if (result !== undefined && result !== 'skip') return inPhase('Bind', result);
   }
   return failure('Bind', 'no bind plugin took the pod');
+}
+
+/** Adds its origin to the message of an error. */
+function inPhase(phase: string, status: Status): Status {
+  const { code, plugin, reasons } = status;
+  return code === 'error'
+    ? failure(plugin, `running ${phase} plugin "${plugin}": ${reasons.join(', ')}`)
+    : status;
 }

@@ -59,10 +59,17 @@ export function connectEvents(targets: EventTargets): void {
     ['PersistentVolumeClaim/Change', informers.claims],
     ['StorageClass/Change', informers.storageClasses],
     ['CSINode/Change', informers.csiNodes],
+    ['CSIDriver/Change', informers.csiDrivers],
+    ['CSIStorageCapacity/Change', informers.storageCapacities],
+    ['DeviceClass/Change', informers.deviceClasses],
+    ['ResourceSlice/Change', informers.resourceSlices],
     ['ResourceClaim/Change', informers.resourceClaims],
   ];
   for (const [kind, informer] of others)
-    informer.handle({ changed: (object) => queue()?.event({ kind, object }) });
+    informer.handle({ changed: (object, before) => queue()?.event({ kind, object, before }) });
+  informers.volumeAttachments.handle({
+    deleted: (object) => queue()?.event({ kind: 'VolumeAttachment/Delete', object }),
+  });
 }
 
 class PodEvents {

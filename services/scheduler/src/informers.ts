@@ -1,5 +1,8 @@
 import {
+  type CSIDriver,
   type CSINode,
+  type CSIStorageCapacity,
+  type DeviceClass,
   type KindInfo,
   type KubeObject,
   kinds,
@@ -15,11 +18,13 @@ import {
   type ReplicaSet,
   type ReplicationController,
   type ResourceResourceClaim as ResourceClaim,
+  type ResourceSlice,
   replicaSetKind,
   type Service,
   type StatefulSet,
   type StorageClass,
   serviceKind,
+  type VolumeAttachment,
   viewKinds,
 } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
@@ -35,6 +40,7 @@ function kindOf(name: string, among = kinds): KindInfo {
 
 export const seriesEventKind = kindOf('Event', viewKinds);
 export const claimKind = kindOf('PersistentVolumeClaim');
+export const resourceClaimKind = kindOf('ResourceClaim');
 export const volumeKind = kindOf('PersistentVolume');
 
 /** The informers of all kinds that the scheduler watches. */
@@ -51,6 +57,11 @@ export class Informers implements Listers {
   readonly volumes: Informer<PersistentVolume>;
   readonly storageClasses: Informer<StorageClass>;
   readonly csiNodes: Informer<CSINode>;
+  readonly csiDrivers: Informer<CSIDriver>;
+  readonly storageCapacities: Informer<CSIStorageCapacity>;
+  readonly volumeAttachments: Informer<VolumeAttachment>;
+  readonly deviceClasses: Informer<DeviceClass>;
+  readonly resourceSlices: Informer<ResourceSlice>;
   readonly resourceClaims: Informer<ResourceClaim>;
 
   constructor(client: Client, options: { readonly world: World; readonly log: Logger }) {
@@ -68,7 +79,12 @@ export class Informers implements Listers {
     this.volumes = of<PersistentVolume>(volumeKind);
     this.storageClasses = of<StorageClass>(kindOf('StorageClass'));
     this.csiNodes = of<CSINode>(kindOf('CSINode'));
-    this.resourceClaims = of<ResourceClaim>(kindOf('ResourceClaim'));
+    this.csiDrivers = of<CSIDriver>(kindOf('CSIDriver'));
+    this.storageCapacities = of<CSIStorageCapacity>(kindOf('CSIStorageCapacity'));
+    this.volumeAttachments = of<VolumeAttachment>(kindOf('VolumeAttachment'));
+    this.deviceClasses = of<DeviceClass>(kindOf('DeviceClass'));
+    this.resourceSlices = of<ResourceSlice>(kindOf('ResourceSlice'));
+    this.resourceClaims = of<ResourceClaim>(resourceClaimKind);
   }
 
   get #all() {
@@ -84,6 +100,11 @@ export class Informers implements Listers {
       this.volumes,
       this.storageClasses,
       this.csiNodes,
+      this.csiDrivers,
+      this.storageCapacities,
+      this.volumeAttachments,
+      this.deviceClasses,
+      this.resourceSlices,
       this.resourceClaims,
       this.pods,
     ];

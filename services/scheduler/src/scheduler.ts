@@ -99,6 +99,7 @@ export class Scheduler {
       random: world.random,
       sleep: (delayMs) => this.#slots.without(() => world.timers.sleep(delayMs)),
       activate: ({ key }) => this.#queue?.activate(key),
+      retry: ({ key }) => this.#queue?.retry(key),
       now: () => world.clock.monotonicMs(),
     };
     const profiles = configuration.profiles.map((profile) => createProfile(profile, handle));
@@ -211,12 +212,8 @@ export class Scheduler {
 
   /** Records that preEnqueue rejected a pod. */
   #gated(info: PodInfo, status: Status): void {
-    const message = status.reasons.join(', ');
     const head = this.#head({ info, attempts: 0 }, this.#parts.world.clock.monotonicMs());
     this.#log.add(describeGate(head, status));
-    // A pod that waits for its claims, or for the end of its victims, keeps its current condition.
-    if (status.plugin === 'SchedulingGates')
-      this.#statuses.mark(info.pod, { reason: 'SchedulingGated', message });
   }
 
   #queueProfile(info: PodInfo) {
@@ -334,6 +331,7 @@ export class Scheduler {
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const refused =
       waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
+    await this.#statuses.finish(info.key);
     const timeMs = tracer?.nowMs();
     const status = refused ?? (await bindPod(profile, info, nodeName));
     if (status !== undefined) {
@@ -347,7 +345,6 @@ export class Scheduler {
     this.#cache.finishBinding(info, world.clock.monotonicMs());
     queue.done(info);
     this.#nominator.remove(info.key);
-    this.#statuses.drop(info.key);
     log.info({ pod: info.key, node: nodeName }, 'bound');
     if (journal?.isKept) keepDecision(journal, info.uid, job.record);
     const note = `Successfully assigned ${info.key} to ${nodeName}`;

@@ -8,7 +8,7 @@ import { truncated } from './framework/fit-error.js';
 const writesMax = 16;
 
 export interface PodMark {
-  readonly reason: 'Unschedulable' | 'SchedulerError' | 'SchedulingGated';
+  readonly reason: 'Unschedulable' | 'SchedulerError';
   readonly message: string;
   /** '' removes a nomination; undefined leaves it unchanged. */
   readonly nominatedNode?: string | undefined;
@@ -22,6 +22,8 @@ export interface PodMark {
 export class StatusWriter {
   readonly #parts: { readonly world: World; readonly log: Logger; readonly client: Client };
   readonly #waiting = new Map<string, { readonly pod: Pod; readonly mark: PodMark }>();
+  /** The latest write of each pod that has one under way. */
+  readonly #running = new Map<string, Promise<void>>();
   #writing = 0;
 
   constructor(parts: { readonly world: World; readonly log: Logger; readonly client: Client }) {
@@ -33,8 +35,10 @@ export class StatusWriter {
     const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const nominated = mark.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
     const isSame = known?.status === 'False' && known.reason === mark.reason && known.message === message;
-    if (isSame && nominated === (pod.status?.nominatedNodeName ?? '')) return;
-    this.#waiting.set(keyOf(pod), { pod, mark: { ...mark, message } });
+    const isChanging = this.#waiting.has(keyOf(pod)) || this.#running.has(keyOf(pod));
+    if (isSame && !isChanging && nominated === (pod.status?.nominatedNodeName ?? '')) return;
+    const nominatedNode = mark.nominatedNode ?? this.#waiting.get(keyOf(pod))?.mark.nominatedNode;
+    this.#waiting.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
     if (this.#writing < writesMax) void this.#write();
   }
 
@@ -43,12 +47,21 @@ export class StatusWriter {
     this.#waiting.delete(key);
   }
 
+  /** Like drop(), and resolves when no write of the pod is under way. A late one would undo PodScheduled. */
+  async finish(key: string): Promise<void> {
+    this.drop(key);
+    await this.#running.get(key);
+  }
+
   async #write(): Promise<void> {
     this.#writing += 1;
     for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
       const [key, { pod, mark }] = next;
       this.#waiting.delete(key);
-      await this.#writeOne(pod, mark);
+      const write = Promise.resolve(this.#running.get(key)).then(() => this.#writeOne(pod, mark));
+      this.#running.set(key, write);
+      await write;
+      if (this.#running.get(key) === write) this.#running.delete(key);
     }
     this.#writing -= 1;
   }
@@ -62,6 +75,7 @@ export class StatusWriter {
       status: 'False',
       reason,
       message,
+      observedGeneration: pod.metadata.generation,
       lastProbeTime: null,
       lastTransitionTime: known?.status === 'False' ? (known.lastTransitionTime ?? now) : now,
     };

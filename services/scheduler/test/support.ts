@@ -127,6 +127,7 @@ export function cluster(shape: ClusterShape): TestCluster {
   const handle: Handle = {
     listers: {
       pods: listerOf([]),
+      nodes: listerOf(nodes),
       namespaces: listerOf([]),
       services: listerOf([]),
       replicaSets: listerOf([]),
@@ -137,6 +138,11 @@ export function cluster(shape: ClusterShape): TestCluster {
       volumes: listerOf([]),
       storageClasses: listerOf([]),
       csiNodes: listerOf([]),
+      csiDrivers: listerOf([]),
+      storageCapacities: listerOf([]),
+      volumeAttachments: listerOf([]),
+      deviceClasses: listerOf([]),
+      resourceSlices: listerOf([]),
       resourceClaims: listerOf([]),
       ...listers,
     },
@@ -149,11 +155,14 @@ export function cluster(shape: ClusterShape): TestCluster {
       clearNomination: nothing,
       selectNode: nothing,
       bindVolume: nothing,
+      reserveClaim: async (claim) => claim,
+      deallocateClaim: nothing,
       ...actions,
     },
     random: { int: () => 0 },
     sleep: nothing,
     activate: () => {},
+    retry: () => {},
     now: () => 0,
   };
   const [configuration] = (config === undefined ? defaultConfiguration : parseConfiguration(config)).profiles;
@@ -175,10 +184,10 @@ export function cluster(shape: ClusterShape): TestCluster {
   };
 }
 
-/** Returns the chosen node's name, or the reason why there is none, without the part about preemption. */
+/** Returns the chosen node's name, or the reason why there is none, without the part of postFilter. */
 export function outcome(decision: Decision): string {
   if (decision.kind === 'fits') return decision.node.name;
-  return decision.message.replace(/ preemption: .*$/, '');
+  return decision.message.replace(/(?<=\.) (not found|([a-z ]+, )?preemption: .*)$/, '');
 }
 
 /** Returns the scores of one plugin by node. */

@@ -1,7 +1,12 @@
 import type {
+  AllocationResult,
+  CSIDriver,
   CSINode,
+  CSIStorageCapacity,
+  DeviceClass,
   KubeObject,
   Namespace,
+  Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
@@ -9,9 +14,11 @@ import type {
   ReplicaSet,
   ReplicationController,
   ResourceResourceClaim as ResourceClaim,
+  ResourceSlice,
   Service,
   StatefulSet,
   StorageClass,
+  VolumeAttachment,
 } from '@kubelab/api';
 import type { Snapshot } from '../cache/snapshot.js';
 import type { ClusterEvent, EventKind } from '../queue/cluster-event.js';
@@ -104,6 +111,8 @@ export interface PermitWait {
 export interface FailedCycle {
   readonly pod: PodInfo;
   readonly snapshot: Snapshot;
+  /** Set if a preFilter rejected the pod for all nodes. */
+  readonly refused: Status | undefined;
   /** If the status is `unschedulable`, removing pods from the node may help. */
   readonly refusals: readonly Refused[];
   /** Runs all filters of the cycle, taking nominated pods into account. */
@@ -119,6 +128,8 @@ export interface PostFilterResult {
   readonly nominatedNode: string | undefined;
   /** Appended to the message of the filters. */
   readonly message: string;
+  /** No further plugin is asked. */
+  readonly isFinal?: boolean;
 }
 
 export interface QueueingHint {
@@ -137,6 +148,7 @@ export interface QueuedPod {
 /** Read-only caches of the cluster's objects. The objects are shared and must not be changed. */
 export interface Listers {
   readonly pods: Lister<Pod>;
+  readonly nodes: Lister<Node>;
   readonly namespaces: Lister<Namespace>;
   readonly services: Lister<Service>;
   readonly replicaSets: Lister<ReplicaSet>;
@@ -147,6 +159,11 @@ export interface Listers {
   readonly volumes: Lister<PersistentVolume>;
   readonly storageClasses: Lister<StorageClass>;
   readonly csiNodes: Lister<CSINode>;
+  readonly csiDrivers: Lister<CSIDriver>;
+  readonly storageCapacities: Lister<CSIStorageCapacity>;
+  readonly volumeAttachments: Lister<VolumeAttachment>;
+  readonly deviceClasses: Lister<DeviceClass>;
+  readonly resourceSlices: Lister<ResourceSlice>;
   readonly resourceClaims: Lister<ResourceClaim>;
 }
 
@@ -166,6 +183,13 @@ export interface SchedulerActions {
   selectNode(claim: PersistentVolumeClaim, nodeName: string): Promise<void>;
   /** Sets the volume's claimRef. The volume binder then completes the binding. */
   bindVolume(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void>;
+  /** Adds the pod to the claim's consumers, together with a new allocation. Returns the written claim. */
+  reserveClaim(
+    claim: ResourceClaim,
+    pod: PodInfo,
+    allocation: AllocationResult | undefined,
+  ): Promise<ResourceClaim>;
+  deallocateClaim(claim: ResourceClaim): Promise<void>;
 }
 
 export interface Nominations {
@@ -188,5 +212,7 @@ export interface Handle {
   readonly sleep: (delayMs: number) => Promise<void>;
   /** Lets the pod be tried again immediately, because the event that it was waiting for will not happen. */
   activate(pod: PodInfo): void;
+  /** Lets the pod be tried again after its backoff, because an action for it has failed. */
+  retry(pod: PodInfo): void;
   now(): number;
 }

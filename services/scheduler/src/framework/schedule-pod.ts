@@ -1,5 +1,5 @@
 import type { Snapshot } from '../cache/snapshot.js';
-import type { FailedCycle, NodeFilter, Nominations, Plugin } from './contract.js';
+import type { FailedCycle, NodeFilter, Nominations, Plugin, PostFilterResult } from './contract.js';
 import { type Diagnosis, fitMessage } from './fit-error.js';
 import type { NodeInfo } from './node-info.js';
 import type { PodInfo } from './pod-info.js';
@@ -77,7 +77,7 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const refused = search.refusals;
   if (search.broken !== undefined) {
     const { reasons, plugin } = search.broken;
-    return { kind: 'error', message: `running "${plugin}" plugin: ${reasons.join(', ')}`, plugin };
+    return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
   }
   const [only] = feasible;
   if (only === undefined) return unfit(context, search);
@@ -111,20 +111,25 @@ function best(
 function unfit(context: CycleContext, search: Search): Decision {
   const { absent, refused, refusals } = search;
   const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, refused };
-  let message = fitMessage(diagnosis);
-  let nominatedNode: string | undefined;
   const plugins = new Set([...countStatuses(refusals).keys()].map(({ plugin }) => plugin));
   for (const status of [absent, refused]) if (status !== undefined) plugins.add(status.plugin);
-  if (context.dryRun !== true) {
-    for (const plugin of context.profile.plugins.postFilter) {
-      const result = plugin.postFilter?.(search.failed());
-      if (result === undefined) continue;
-      nominatedNode = result.nominatedNode;
-      if (result.message !== '') message = `${message} ${result.message}`;
-      if (nominatedNode !== undefined && nominatedNode !== '') break;
-    }
+  const after = context.dryRun === true ? undefined : postFilter(context.profile, search.failed());
+  const message = after?.message ? `${fitMessage(diagnosis)} ${after.message}` : fitMessage(diagnosis);
+  return { kind: 'unfit', message, diagnosis, plugins, nominatedNode: after?.nominatedNode };
+}
+
+/** Returns the result of the plugin that ends the phase, or else the reasons of all. */
+function postFilter(profile: Profile, failed: FailedCycle): PostFilterResult {
+  const messages: string[] = [];
+  let nominatedNode: string | undefined;
+  for (const plugin of profile.plugins.postFilter) {
+    const result = plugin.postFilter?.(failed);
+    if (result === undefined) continue;
+    if (result.nominatedNode || result.isFinal) return result;
+    nominatedNode ??= result.nominatedNode;
+    messages.push(result.message);
   }
-  return { kind: 'unfit', message, diagnosis, plugins, nominatedNode };
+  return { nominatedNode, message: messages.join(', ') };
 }
 
 interface RunningFilter {
@@ -270,6 +275,7 @@ class Search {
     return {
       pod: this.#pod,
       snapshot: this.#context.snapshot,
+      refused: this.refused,
       refusals: this.refusals,
       filter: (node) => this.filter(node),
       addPod: (added, node) => this.addPod(added, node),

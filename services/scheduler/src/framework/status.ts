@@ -5,6 +5,8 @@
 export interface Status {
   readonly code: 'unschedulable' | 'unresolvable' | 'error';
   readonly reasons: readonly string[];
+  /** Only for `kubelab why`; Events and conditions leave it out. */
+  readonly detail?: string;
   /** The plugin that returned the status. */
   readonly plugin: string;
 }

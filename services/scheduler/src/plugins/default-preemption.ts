@@ -38,28 +38,40 @@ export interface PreemptionArgs {
  * deletions have been requested.
  */
 export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin {
-  const running = new Set<string>();
+  /** By the pod's key. `isDue`: the queue wanted to try the pod meanwhile. */
+  const running = new Map<string, { isDue: boolean }>();
   return {
     name,
-    preEnqueue: ({ key }) => (running.has(key) ? busy : undefined),
+    preEnqueue: ({ key }) => {
+      const preemption = running.get(key);
+      if (preemption === undefined) return undefined;
+      preemption.isDue = true;
+      return busy;
+    },
     postFilter: (failed) => {
-      const reason = notEligible(failed);
+      const reason = notEligible(failed, handle);
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
       const { candidates, refusals } = findCandidates(failed, args, handle);
       const best = pickCandidate(candidates);
       if (best === undefined) return hopeless(failed, refusals);
-      running.add(failed.pod.key);
-      void evict(best, failed.pod, handle).finally(() => running.delete(failed.pod.key));
+      const { pod } = failed;
+      const preemption = { isDue: false };
+      running.set(pod.key, preemption);
+      void evict(best, pod, handle).then((hasSucceeded) => {
+        running.delete(pod.key);
+        if (!hasSucceeded) handle.retry(pod);
+        else if (preemption.isDue) handle.activate(pod);
+      });
       return { nominatedNode: best.node.name, message: '' };
     },
-    // The hints of other plugins requeue the pod when the victims are gone. This hint is only for preEnqueue.
-    hints: [{ on: ['AssignedPod/Delete'], helps: ({ key }) => !running.has(key) }],
+    // The hints of other plugins requeue the pod when the victims are gone.
+    hints: [],
   };
 }
 
-function notEligible({ pod, snapshot, refusals }: FailedCycle): string | undefined {
+function notEligible({ pod, snapshot, refusals }: FailedCycle, { nominations }: Handle): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
-  const nominated = pod.pod.status?.nominatedNodeName ?? '';
+  const nominated = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
   if (nominated === '' || isFinal(refusals, nominated)) return undefined;
   const going = snapshot
     .node(nominated)
@@ -163,7 +175,8 @@ function selectVictims(
   }
 }
 
-async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<void> {
+/** Returns false if victims may remain. */
+async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
   handle.preempted?.(victims.length);
   try {
     // Pods of lower priority that were nominated to this node look for another one immediately.
@@ -177,10 +190,9 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
         await handle.actions.preempt(victim, preemptor, node.name);
     };
     await Promise.all(Array.from({ length: Math.min(deletionsMax, waiting.length) }, deleteNext));
+    return true;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    // The victims may remain, so no event would requeue the pod. It is tried again
-    // now, and repeats the preemption.
-    handle.activate(preemptor);
+    return false;
   }
 }

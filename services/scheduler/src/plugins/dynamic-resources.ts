@@ -1,53 +1,204 @@
-import { compileNodeTerms, type Pod, type ResourceResourceClaim as ResourceClaim } from '@kubelab/api';
-import type { Handle, Listers, Plugin } from '../framework/contract.js';
-import { unresolvable } from '../framework/status.js';
+import {
+  type AllocationResult,
+  ApiError,
+  compileNodeTerms,
+  deepEqual,
+  isObject,
+  isReservedFor,
+  type KubeObject,
+  type Node,
+  type Pod,
+  type ResourceResourceClaim as ResourceClaim,
+  resourceClaimSource,
+} from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import { allocationOf } from '../devices/allocation.js';
+import { AssumedAllocations } from '../devices/assumed-allocations.js';
+import { poolFinder } from '../devices/pools.js';
+import { AllocationError, requestsOf } from '../devices/requests.js';
+import { type Choice, DeviceSearch } from '../devices/search.js';
+import type {
+  FailedCycle,
+  Handle,
+  Listers,
+  Plugin,
+  PostFilterResult,
+  QueueingHint,
+} from '../framework/contract.js';
+import type { PodInfo } from '../framework/pod-info.js';
+import { failure, type Status, unresolvable } from '../framework/status.js';
 
 const name = 'DynamicResources';
-const unallocated = unresolvable(name, 'cannot allocate all claims');
 const elsewhere = unresolvable(name, 'resourceclaim not available on the node');
+const refusals = {
+  impossible: unresolvable(name, 'cannot allocate all claims'),
+  abandoned: unresolvable(name, 'timed out trying to allocate devices'),
+};
+
+/** The state of one attempt to schedule a pod. */
+interface Attempt {
+  readonly claims: readonly ResourceClaim[];
+  /** Returns the devices for the claims that have none yet. */
+  choose(node: Node): readonly Choice[] | Status;
+  /** Allocated claims that kept the pod from a node. */
+  readonly obstacles: Set<ResourceClaim>;
+  readonly allocations: Map<ResourceClaim, AllocationResult>;
+}
 
 /**
- * Lets a pod wait until its ResourceClaims exist and are allocated, and keeps it on the nodes of their
- * devices (KEP-4381). It does not allocate devices itself.
+ * Lets a pod wait for its ResourceClaims, allocates devices of ResourceSlices to them, and keeps the pod on
+ * the nodes that reach its devices (KEP-4381).
  */
-export function dynamicResources({ listers }: Pick<Handle, 'listers'>): Plugin {
+export function dynamicResources(handle: Handle): Plugin {
+  const { listers, actions } = handle;
+  const assumed = new AssumedAllocations(listers.resourceClaims);
+  const attempts = new WeakMap<PodInfo, Attempt>();
   return {
     name,
+    hints: hintsWith(listers),
     preEnqueue: ({ pod }) => {
       const claims = resourceClaimsOf(pod, listers);
       return typeof claims === 'string' ? unresolvable(name, claims) : undefined;
     },
-    preFilter: ({ pod }) => {
-      const claims = resourceClaimsOf(pod, listers);
-      if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
-      if (claims.length === 0) return undefined;
-      if (claims.some(lacksDevices)) return { filter: { filter: () => unallocated } };
-      const matchers = claims
-        .flatMap(({ status }) => status?.allocation?.nodeSelector ?? [])
-        .map(({ nodeSelectorTerms = [] }) => compileNodeTerms(nodeSelectorTerms));
-      return {
-        filter: {
-          filter: ({ node }) => (matchers.every((matches) => matches(node)) ? undefined : elsewhere),
-        },
+    preFilter: (info) => {
+      if (info.pod.spec?.resourceClaims === undefined) return undefined;
+      attempts.delete(info);
+      const attempt = beginAttempt(info.pod, listers, assumed);
+      if (typeof attempt === 'string') return { refused: unresolvable(name, attempt) };
+      attempts.set(info, attempt);
+      const filter = ({ node }: { readonly node: Node }) => {
+        const choices = attempt.choose(node);
+        return 'code' in choices ? choices : undefined;
       };
+      return { filter: { filter } };
     },
-    hints: [{ on: ['ResourceClaim/Change', 'TargetPod/UpdateClaims', 'Node/Add', 'Node/UpdateLabel'] }],
+    postFilter: (failed) => removeObstacle(failed, attempts.get(failed.pod), handle),
+    reserve: (info, { node }) => {
+      const attempt = attempts.get(info);
+      if (attempt === undefined) return undefined;
+      const choices = attempt.choose(node);
+      if ('code' in choices) return choices;
+      for (const claim of attempt.claims)
+        if (!isAllocated(claim)) attempt.allocations.set(claim, allocationOf(claim, choices));
+      for (const [claim, allocation] of attempt.allocations) assumed.assume(claim, allocation);
+      return undefined;
+    },
+    unreserve: (info) => {
+      for (const claim of attempts.get(info)?.allocations.keys() ?? []) assumed.forgetUnconfirmed(claim);
+    },
+    preBind: async (info) => {
+      const attempt = attempts.get(info);
+      if (attempt === undefined) return undefined;
+      try {
+        for (const claim of attempt.claims)
+          if (!isReservedFor(claim, info.pod))
+            assumed.confirm(await actions.reserveClaim(claim, info, attempt.allocations.get(claim)));
+        return undefined;
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        return failure(name, error.message);
+      }
+    },
   };
 }
 
-function lacksDevices({ spec, status }: ResourceClaim): boolean {
-  return status?.allocation === undefined && (spec?.devices?.requests ?? []).length > 0;
+function isAllocated(claim: KubeObject | undefined): boolean {
+  return isObject(claim?.status) && claim.status.allocation !== undefined;
+}
+
+/** Returns a reason if the pod fits on no node. */
+function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): Attempt | string {
+  const claims = resourceClaimsOf(pod, listers);
+  if (typeof claims === 'string') return claims;
+  const open = claims.filter((claim) => !isAllocated(claim));
+  const busy = open.find((claim) => assumed.has(claim));
+  if (busy !== undefined) return `resource claim ${keyOf(busy)} is in the process of being allocated`;
+  const requests = requestsOf(open, listers.deviceClasses);
+  if (typeof requests === 'string') return requests;
+  const poolsOn = poolFinder(listers.resourceSlices.list());
+  const inUse = assumed.devicesInUse();
+  const obstacles = new Set<ResourceClaim>();
+  const choose = (node: Node) => {
+    try {
+      const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
+      if (typeof choices === 'string') return refusals[choices];
+      const distant = claims.filter((claim) => !reaches(node, claim));
+      for (const claim of distant) obstacles.add(claim);
+      return distant.length > 0 ? elsewhere : choices;
+    } catch (error) {
+      if (!(error instanceof AllocationError)) throw error;
+      return failure(name, error.message);
+    }
+  };
+  return { claims, choose, obstacles, allocations: new Map() };
+}
+
+function reaches(node: Node, { status }: ResourceClaim): boolean {
+  const selector = status?.allocation?.nodeSelector;
+  return selector === undefined || compileNodeTerms(selector.nodeSelectorTerms ?? [])(node);
+}
+
+/** Takes the devices from a claim that no other pod uses, so that it can get those of another node. */
+function removeObstacle(
+  { pod, refused }: FailedCycle,
+  attempt: Attempt | undefined,
+  handle: Handle,
+): PostFilterResult {
+  const nominatedNode = undefined;
+  // Kubernetes 1.34 fails here with these words if an earlier preFilter has ended the cycle.
+  if (refused !== undefined && refused.plugin !== name)
+    return { nominatedNode, message: 'not found', isFinal: true };
+  if (!attempt?.claims.length) return { nominatedNode, message: 'no new claims to deallocate' };
+  const unused = [...attempt.obstacles].find(({ status }) =>
+    (status?.reservedFor ?? []).every(({ uid }) => uid === pod.uid),
+  );
+  if (unused === undefined) return { nominatedNode, message: 'still not schedulable' };
+  handle.actions.deallocateClaim(unused).catch((error: unknown) => {
+    if (!(error instanceof ApiError)) throw error;
+    handle.retry(pod);
+  });
+  return { nominatedNode, message: 'deallocation of ResourceClaim completed' };
+}
+
+function hintsWith(listers: Listers): QueueingHint[] {
+  return [
+    {
+      on: [
+        'TargetPod/UpdateClaims',
+        'Node/Add',
+        'Node/UpdateLabel',
+        'DeviceClass/Change',
+        'ResourceSlice/Change',
+      ],
+    },
+    {
+      on: ['ResourceClaim/Change'],
+      helps: ({ pod }, event) => {
+        const claims = resourceClaimsOf(pod, listers);
+        if (!('object' in event) || typeof claims === 'string') return false;
+        const { object, before } = event;
+        if (isAllocated(before) && !isAllocated(object)) return true;
+        const isOwn = claims.some(({ metadata }) => metadata.uid === object.metadata.uid);
+        return isOwn && (before === undefined || !deepEqual(before.status, object.status));
+      },
+    },
+    {
+      // A binding that failed gives its assumed devices back.
+      on: ['AssignedPod/Delete'],
+      helps: (_info, event) => {
+        const gone = 'pod' in event ? event.pod.before : undefined;
+        return gone?.spec?.resourceClaims !== undefined && gone.status?.startTime === undefined;
+      },
+    },
+  ];
 }
 
 /** Returns the pod's claims, or the reason why one of them cannot be used. */
-function resourceClaimsOf({ metadata, spec, status }: Pod, listers: Listers): ResourceClaim[] | string {
+function resourceClaimsOf(pod: Pod, listers: Listers): ResourceClaim[] | string {
+  const { metadata, spec } = pod;
   const claims: ResourceClaim[] = [];
   for (const entry of spec?.resourceClaims ?? []) {
-    // The pod's status names a claim that was made from a template. No name there means that none is needed.
-    const source =
-      entry.resourceClaimName === undefined
-        ? status?.resourceClaimStatuses?.find((made) => made.name === entry.name)
-        : entry;
+    const source = resourceClaimSource(pod, entry);
     if (source === undefined)
       return `pod "${metadata.namespace}/${metadata.name}": ResourceClaim not created yet`;
     if (source.resourceClaimName === undefined) continue;
@@ -56,7 +207,12 @@ function resourceClaimsOf({ metadata, spec, status }: Pod, listers: Listers): Re
     if (claim === undefined) return `could not find ResourceClaim "${key}"`;
     if (claim.metadata.deletionTimestamp !== undefined)
       return `resourceclaim "${claim.metadata.name}" is being deleted`;
-    claims.push(claim);
+    const isOwn = claim.metadata.ownerReferences?.some(
+      ({ uid, controller }) => controller && uid === metadata.uid,
+    );
+    if (source !== entry && !isOwn)
+      return `ResourceClaim ${key} was not created for pod ${keyOf(pod)} (pod is not owner)`;
+    if (!claims.includes(claim)) claims.push(claim);
   }
   return claims;
 }

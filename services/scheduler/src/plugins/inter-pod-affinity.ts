@@ -6,6 +6,7 @@ import type { Handle, NodeFilter, NodeScorer, Plugin } from '../framework/contra
 import type { NodeInfo } from '../framework/node-info.js';
 import { createPodInfo, type PodInfo } from '../framework/pod-info.js';
 import { type Status, unresolvable, unschedulable } from '../framework/status.js';
+import { changesDomain } from '../queue/cluster-event.js';
 
 const name = 'InterPodAffinity';
 const noFriend = unresolvable(name, "node(s) didn't match pod affinity rules");
@@ -47,14 +48,19 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
             other !== undefined && terms.some((term) => termMatches(term, other, labelsOf));
           const old = before === undefined ? undefined : createPodInfo(before);
           const now = after === undefined ? undefined : createPodInfo(after);
-          // One of three things happened: a pod appeared that the new pod wants to be near, a pod disappeared
-          // that it avoids, or a pod disappeared that avoided it.
-          if (is(required, now)) return true;
+          // One of three things happened: a pod came or went that the new pod wants to be near, a pod went
+          // that it avoids, or a pod went that avoided it.
+          if (is(required, now) !== is(required, old)) return true;
           if (is(requiredAnti, old) && !is(requiredAnti, now)) return true;
-          return old !== undefined && is(old.affinities.requiredAnti, info);
+          return old !== undefined && now === undefined && is(old.affinities.requiredAnti, info);
         },
       },
-      { on: ['TargetPod/UpdateLabel', 'Node/Add', 'Node/UpdateLabel'] },
+      { on: ['TargetPod/UpdateLabel', 'Node/Add'] },
+      {
+        on: ['Node/UpdateLabel'],
+        helps: ({ affinities: { required, requiredAnti } }, event) =>
+          required.length + requiredAnti.length === 0 || changesDomain(event, [...required, ...requiredAnti]),
+      },
     ],
   };
 }

@@ -20,7 +20,10 @@ export function nodeUnschedulable(): Plugin {
     hints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
-        helps: (_pod, event) => 'node' in event && event.node.after?.spec?.unschedulable !== true,
+        helps: (_pod, event) =>
+          'node' in event &&
+          event.node.after?.spec?.unschedulable !== true &&
+          (event.node.before === undefined || event.node.before.spec?.unschedulable === true),
       },
       {
         on: ['TargetPod/UpdateToleration'],

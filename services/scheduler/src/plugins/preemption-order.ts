@@ -56,7 +56,8 @@ export function splitByBudget(
     for (const budget of open) {
       if (budget.namespace !== info.namespace || budget.selector.isEmpty) continue;
       // A pod that the apiserver is already evicting must not count twice.
-      if (!budget.selector.matches(info.labels) || info.pod.metadata.name in budget.disrupted) continue;
+      if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disrupted, info.pod.metadata.name))
+        continue;
       budget.allowed -= 1;
       if (budget.allowed < 0) isViolated = true;
     }

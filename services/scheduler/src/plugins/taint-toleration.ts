@@ -1,24 +1,23 @@
-import { type Taint, type Toleration, tolerates } from '@kubelab/api';
+import { type Node, type Taint, type Toleration, tolerates } from '@kubelab/api';
 import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import { normalizeToMax } from '../framework/score-nodes.js';
 import { type Status, unresolvable } from '../framework/status.js';
 import { untoleratedTaint } from '../framework/tolerations.js';
 
 const name = 'TaintToleration';
-/**
- * Caches one status per taint, because a thousand nodes may have the same one. The
- * cache is cleared when it is full.
- */
+/** A thousand nodes may have the same taint, so statuses are cached. The cache is cleared when it is full. */
 const statusesMax = 1_000;
 const statuses = new Map<string, Status>();
+/** Like Kubernetes, it does not name the taint: a pod's owner may have no right to read Nodes. */
+const tainted = unresolvable(name, 'node(s) had untolerated taint(s)');
 
-function refusal({ key, value = '' }: Taint): Status {
-  const text = `node(s) had untolerated taint {${key}: ${value}}`;
-  const known = statuses.get(text);
+function refusal({ key, value, effect }: Taint): Status {
+  const detail = `${key}${value ? `=${value}` : ''}:${effect}`;
+  const known = statuses.get(detail);
   if (known !== undefined) return known;
   if (statuses.size >= statusesMax) statuses.clear();
-  const status = unresolvable(name, text);
-  statuses.set(text, status);
+  const status = { detail, ...tainted };
+  statuses.set(detail, status);
   return status;
 }
 
@@ -62,9 +61,12 @@ export function taintToleration(): Plugin {
     hints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
-        helps: ({ pod }, event) =>
-          'node' in event &&
-          untoleratedTaint(pod.spec?.tolerations ?? [], event.node.after?.spec?.taints) === undefined,
+        helps: ({ pod }, event) => {
+          const admits = (node: Node | undefined) =>
+            node !== undefined &&
+            untoleratedTaint(pod.spec?.tolerations ?? [], node.spec?.taints) === undefined;
+          return 'node' in event && admits(event.node.after) && !admits(event.node.before);
+        },
       },
       { on: ['TargetPod/UpdateToleration'] },
     ],

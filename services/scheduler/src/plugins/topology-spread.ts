@@ -5,6 +5,7 @@ import type { Handle, NodeFilter, NodeScorer, Plugin } from '../framework/contra
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { type Status, unresolvable, unschedulable } from '../framework/status.js';
+import { changesDomain } from '../queue/cluster-event.js';
 import {
   type DefaultConstraint,
   defaultConstraints,
@@ -55,21 +56,25 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
         on: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
         helps: ({ pod, namespace }, event) => {
           if (!('pod' in event)) return false;
-          const touched = [event.pod.before, event.pod.after].filter((version) => version !== undefined);
-          const constraints = constraintsOf(pod, 'DoNotSchedule');
-          return touched.some(
-            ({ metadata }) =>
-              metadata.namespace === namespace &&
-              constraints.some(({ selector }) => selector.matches(metadata.labels)),
-          );
+          return constraintsOf(pod, 'DoNotSchedule').some(({ selector }) => {
+            const counts = (other: Pod | undefined) =>
+              other?.metadata.namespace === namespace && selector.matches(other.metadata.labels);
+            return counts(event.pod.before) !== counts(event.pod.after);
+          });
         },
       },
-      { on: ['TargetPod/UpdateLabel'] },
+      { on: ['TargetPod/UpdateLabel', 'TargetPod/UpdateToleration'] },
       {
         on: ['Node/Add', 'Node/Delete', 'Node/UpdateLabel', 'Node/UpdateTaint'],
-        helps: ({ pod }, event) => {
+        helps: ({ pod, requiredNodes }, event) => {
           if (!('node' in event)) return false;
           const constraints = constraintsOf(pod, 'DoNotSchedule');
+          if (
+            event.kind === 'Node/UpdateLabel' &&
+            requiredNodes === undefined &&
+            !changesDomain(event, constraints)
+          )
+            return false;
           return [event.node.before, event.node.after].some(
             (node) => node !== undefined && hasAllKeys(node.metadata.labels, constraints),
           );

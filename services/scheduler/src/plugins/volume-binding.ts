@@ -14,15 +14,18 @@ import {
   claimsOf,
   classOf,
   findVolume,
+  hasCapacity,
   isBound,
   isDelayed,
+  ownClaimHint,
   selectedNodeAnnotation,
   volumeFitsNode,
 } from './volume-claims.js';
 
 const name = 'VolumeBinding';
-const affinityConflict = unresolvable(name, 'node(s) had volume node affinity conflict');
+const affinityConflict = unresolvable(name, "node(s) didn't match PersistentVolume's node affinity");
 const noVolume = unresolvable(name, "node(s) didn't find available persistent volumes to bind");
+const noRoom = unresolvable(name, 'node(s) did not have enough free storage');
 const volumeGone = unresolvable(
   name,
   'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)',
@@ -68,16 +71,14 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     unreserve: (info) => binder.release(info),
     preBind: (info, nodeName) => binder.bind(info, nodeName),
     hints: [
-      {
-        on: ['PersistentVolumeClaim/Change'],
-        helps: ({ claims, namespace }, event) =>
-          'object' in event && claims.includes(`${namespace}/${event.object.metadata.name}`),
-      },
+      ownClaimHint,
       {
         on: [
           'PersistentVolume/Change',
           'StorageClass/Change',
           'CSINode/Change',
+          'CSIDriver/Change',
+          'CSIStorageCapacity/Change',
           'Node/Add',
           'Node/UpdateLabel',
         ],
@@ -103,17 +104,30 @@ class Binder {
   }
 
   plan(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
+    const conflict = this.#checkBound(claims.filter(isBound), node);
+    const plan = this.#planUnbound(
+      claims.filter((claim) => !isBound(claim)),
+      node,
+    );
+    if (conflict === undefined) return plan;
+    return 'code' in plan ? unresolvable(name, ...conflict.reasons, ...plan.reasons) : conflict;
+  }
+
+  #checkBound(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
+    for (const claim of claims) {
+      const volume = this.#handle.listers.volumes.get(claim.spec?.volumeName ?? '');
+      if (volume === undefined) return volumeGone;
+      if (!volumeFitsNode(volume, node)) return affinityConflict;
+    }
+    return undefined;
+  }
+
+  #planUnbound(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
     const { listers } = this.#handle;
     const bind: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
     const provision: PersistentVolumeClaim[] = [];
     const open: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
-      if (isBound(claim)) {
-        const volume = listers.volumes.get(claim.spec?.volumeName ?? '');
-        if (volume === undefined) return volumeGone;
-        if (!volumeFitsNode(volume, node)) return affinityConflict;
-        continue;
-      }
       const chosen = this.#nodes.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
       if (chosen === undefined) open.push(claim);
       else if (chosen !== node.metadata.name) return noVolume;
@@ -133,10 +147,11 @@ class Binder {
       if (volume === undefined) provision.push(claim);
       else bind.push({ claim, volume });
     }
-    const possible = provision.every((claim) =>
-      canProvision(listers.storageClasses.get(classOf(claim)), node),
-    );
-    return possible ? { bind, provision } : noVolume;
+    for (const claim of provision) {
+      if (!canProvision(listers.storageClasses.get(classOf(claim)), node)) return noVolume;
+      if (!hasCapacity(claim, node, listers)) return noRoom;
+    }
+    return { bind, provision };
   }
 
   reserve(info: PodInfo, node: Node): Status | undefined {
@@ -144,7 +159,7 @@ class Binder {
     if (typeof claims === 'string') return unresolvable(name, claims);
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
-    this.#plans.set(info.uid, plan);
+    if (plan.bind.length + plan.provision.length > 0) this.#plans.set(info.uid, plan);
     for (const { claim, volume } of plan.bind) this.#volumes.set(volume.metadata.name, claimKey(claim));
     for (const claim of plan.provision) this.#nodes.set(claimKey(claim), node.metadata.name);
     return undefined;
@@ -160,7 +175,7 @@ class Binder {
 
   async bind(info: PodInfo, nodeName: string): Promise<Status | undefined> {
     const plan = this.#plans.get(info.uid);
-    if (plan === undefined || plan.bind.length + plan.provision.length === 0) return undefined;
+    if (plan === undefined) return undefined;
     const { actions } = this.#handle;
     try {
       for (const { claim, volume } of plan.bind) await actions.bindVolume(volume, claim);
@@ -168,7 +183,7 @@ class Binder {
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
           await actions.selectNode(claim, nodeName);
       }
-      return await this.#untilBound(info);
+      return await this.#untilBound(info, nodeName);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       return failure(name, `binding volumes: ${error.message}`);
@@ -177,7 +192,15 @@ class Binder {
     }
   }
 
-  async #untilBound(info: PodInfo): Promise<Status | undefined> {
+  /** A provisioner may have made a volume that the selected node cannot reach. */
+  #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
+    const distant = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
+    if (distant === undefined) return undefined;
+    const mismatch = `pv "${distant.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
+    return failure(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
+  }
+
+  async #untilBound(info: PodInfo, nodeName: string): Promise<Status | undefined> {
     const { listers, now, sleep } = this.#handle;
     const deadlineMs = now() + this.#timeoutMs;
     const claimsWithSelectedNode = new Set<string>();
@@ -188,7 +211,13 @@ class Binder {
       const claims = claimsOf(info.pod, listers);
       if (typeof claims === 'string') return failure(name, `binding volumes: ${claims}`);
       const waiting = claims.filter((claim) => !isBound(claim));
-      if (waiting.length === 0) return undefined;
+      const node = listers.nodes.get(nodeName);
+      if (node === undefined)
+        return failure(
+          name,
+          `binding volumes: failed to get node "${nodeName}": node "${nodeName}" not found`,
+        );
+      if (waiting.length === 0) return this.#checkProvisioned(claims, node);
       for (const claim of waiting) {
         // The provisioner removes the annotation if it cannot provision the volume on that node.
         // Another node must then be chosen.

@@ -8,7 +8,7 @@ import {
   quantityValue,
   type StorageClass,
 } from '@kubelab/api';
-import type { Listers } from '../framework/contract.js';
+import type { Listers, QueueingHint } from '../framework/contract.js';
 import { claimNames } from '../framework/pod-info.js';
 import { compileSelector } from '../framework/selector.js';
 
@@ -22,6 +22,11 @@ export type VolumeListers = Pick<Listers, 'claims' | 'volumes' | 'storageClasses
 export function claimKey({ metadata }: PersistentVolumeClaim): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`;
 }
+
+export const ownClaimHint: QueueingHint = {
+  on: ['PersistentVolumeClaim/Change'],
+  helps: ({ claims }, event) => 'object' in event && claims.includes(claimKey(event.object)),
+};
 
 export function classOf(claim: PersistentVolumeClaim): string {
   return claim.metadata.annotations?.[classAnnotation] ?? claim.spec?.storageClassName ?? '';
@@ -88,7 +93,9 @@ export function findVolume(
   for (const volume of listers.volumes.list()) {
     const { spec, metadata, status } = volume;
     if (taken(metadata.name) || metadata.deletionTimestamp !== undefined) continue;
-    if ((spec?.storageClassName ?? '') !== classOf(claim)) continue;
+    if ((metadata.annotations?.[classAnnotation] ?? spec?.storageClassName ?? '') !== classOf(claim))
+      continue;
+    if ((spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '')) continue;
     if ((spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) continue;
     const size = quantityValue(spec?.capacity?.storage);
     if (size < wanted || !volumeFitsNode(volume, node)) continue;
@@ -124,4 +131,20 @@ export function canProvision(storageClass: StorageClass | undefined, node: Node)
       }),
     )
   );
+}
+
+/** Whether the node's storage has room for the claim. Drivers need not report that (KEP-1472). */
+export function hasCapacity(claim: PersistentVolumeClaim, node: Node, listers: Listers): boolean {
+  const driver = listers.storageClasses.get(classOf(claim))?.provisioner ?? '';
+  if (listers.csiDrivers.get(driver)?.spec.storageCapacity !== true) return true;
+  const wanted = quantityValue(claim.spec?.resources?.requests?.storage);
+  return listers.storageCapacities
+    .list()
+    .some(
+      ({ storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology }) =>
+        storageClassName === classOf(claim) &&
+        quantityValue(maximumVolumeSize) >= wanted &&
+        nodeTopology !== undefined &&
+        compileSelector(nodeTopology).matches(node.metadata.labels),
+    );
 }

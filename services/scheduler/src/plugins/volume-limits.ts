@@ -1,14 +1,14 @@
 import type { PersistentVolumeClaim } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unschedulable } from '../framework/status.js';
-import { classOf } from './volume-claims.js';
+import { classOf, ownClaimHint } from './volume-claims.js';
 
 const name = 'NodeVolumeLimits';
 const exceeded = unschedulable(name, 'node(s) exceed max volume count');
 
 /**
  * Enforces the maximum number of volumes per driver, which CSINode defines. A volume
- * that several pods use counts once.
+ * that several pods use counts once. So does one that no pod uses, but that is still attached.
  */
 export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
   const volumeOf = (claim: PersistentVolumeClaim | undefined) => {
@@ -21,6 +21,12 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
   };
   const volumesOf = (claims: Iterable<string>) =>
     [...claims].map((key) => volumeOf(listers.claims.get(key))).filter((volume) => volume !== undefined);
+  const attachedTo = (nodeName: string) =>
+    listers.volumeAttachments.list().flatMap(({ spec }) => {
+      if (spec.nodeName !== nodeName) return [];
+      const csi = listers.volumes.get(spec.source.persistentVolumeName ?? '')?.spec?.csi;
+      return csi === undefined ? [] : [{ driver: spec.attacher, id: csi.volumeHandle }];
+    });
   return {
     name,
     preFilter: ({ claims }) => {
@@ -34,7 +40,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             if (wanted.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
             const used = [...(node.claims ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const attached = new Map<string, Set<string>>();
-            for (const { driver, id } of volumesOf(used))
+            for (const { driver, id } of [...volumesOf(used), ...attachedTo(node.name)])
               attached.set(driver, (attached.get(driver) ?? new Set()).add(id));
             for (const { driver, id } of wanted) {
               const ids = attached.get(driver) ?? new Set();
@@ -48,6 +54,9 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
         },
       };
     },
-    hints: [{ on: ['CSINode/Change', 'AssignedPod/Delete', 'PersistentVolumeClaim/Change', 'Node/Add'] }],
+    hints: [
+      ownClaimHint,
+      { on: ['CSINode/Change', 'AssignedPod/Delete', 'VolumeAttachment/Delete', 'Node/Add'] },
+    ],
   };
 }

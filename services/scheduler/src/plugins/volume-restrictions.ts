@@ -2,13 +2,13 @@ import type { Pod, Volume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { claimNames, type PodInfo } from '../framework/pod-info.js';
 import { unresolvable, unschedulable } from '../framework/status.js';
-import { claimsOf } from './volume-claims.js';
+import { ownClaimHint } from './volume-claims.js';
 
 const name = 'VolumeRestrictions';
 const diskTaken = unschedulable(name, 'node(s) had no available disk');
 const podTaken = unschedulable(
   name,
-  'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
+  'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
 );
 
 /**
@@ -44,12 +44,13 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
     preFilter: (info, snapshot) => {
       const disks = disksOf(info);
       if (info.claims.length === 0 && disks.length === 0) return undefined;
-      const claims = info.claims.length === 0 ? [] : claimsOf(info.pod, listers);
-      if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
+      const missing = claimNames(info.pod).find(
+        (claim) => !claim.ephemeral && listers.claims.get(`${info.namespace}/${claim.name}`) === undefined,
+      );
+      if (missing !== undefined)
+        return { refused: unresolvable(name, `persistentvolumeclaim "${missing.name}" not found`) };
       const exclusive = new Set(
-        claims
-          .filter(({ spec }) => spec?.accessModes?.includes('ReadWriteOncePod') === true)
-          .map(({ metadata }) => `${metadata.namespace ?? ''}/${metadata.name}`),
+        info.claims.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );
       if (exclusive.size === 0 && disks.length === 0) return undefined;
       let users = 0;
@@ -80,7 +81,8 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         on: ['AssignedPod/Delete'],
         helps: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),
       },
-      { on: ['PersistentVolumeClaim/Change', 'Node/Add'] },
+      ownClaimHint,
+      { on: ['Node/Add'] },
     ],
   };
 }

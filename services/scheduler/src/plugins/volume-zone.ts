@@ -1,7 +1,7 @@
 import type { PersistentVolume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
-import { claimsOf, isBound } from './volume-claims.js';
+import { claimsOf, isBound, ownClaimHint } from './volume-claims.js';
 
 const name = 'VolumeZone';
 const conflict = unresolvable(name, 'node(s) had no available volume zone');
@@ -11,6 +11,8 @@ const zoneLabels = [
   'failure-domain.beta.kubernetes.io/zone',
   'failure-domain.beta.kubernetes.io/region',
 ];
+
+const currentLabel = (key: string) => key.replace('failure-domain.beta.', 'topology.');
 
 function zonesOf({ metadata }: PersistentVolume): { key: string; values: ReadonlySet<string> }[] {
   return zoneLabels.flatMap((key) => {
@@ -31,9 +33,12 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
       if (claims.length === 0) return undefined;
       const found = claimsOf(pod, listers);
       if (typeof found === 'string') return { refused: unresolvable(name, found) };
-      const zones = found
-        .filter(isBound)
-        .map(({ spec }) => listers.volumes.get(spec?.volumeName ?? ''))
+      const names = found.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
+      const missing = names.find((volume) => listers.volumes.get(volume) === undefined);
+      if (missing !== undefined)
+        return { refused: unresolvable(name, `persistentvolume "${missing}" not found`) };
+      const zones = names
+        .map((volume) => listers.volumes.get(volume))
         .flatMap((volume) => (volume === undefined ? [] : zonesOf(volume)));
       if (zones.length === 0) return undefined;
       return {
@@ -42,20 +47,19 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
             const { labels } = metadata;
             if (labels === undefined || zoneLabels.every((key) => labels[key] === undefined))
               return undefined;
-            return zones.every(({ key, values }) => values.has(labels[key] ?? '')) ? undefined : conflict;
+            return zones.every(({ key, values }) =>
+              values.has(labels[key] ?? labels[currentLabel(key)] ?? ''),
+            )
+              ? undefined
+              : conflict;
           },
         },
       };
     },
     hints: [
+      ownClaimHint,
       {
-        on: [
-          'Node/Add',
-          'Node/UpdateLabel',
-          'PersistentVolume/Change',
-          'PersistentVolumeClaim/Change',
-          'StorageClass/Change',
-        ],
+        on: ['Node/Add', 'Node/UpdateLabel', 'PersistentVolume/Change', 'StorageClass/Change'],
       },
     ],
   };

@@ -1,4 +1,4 @@
-import type { KubeObject, Node, Pod } from '@kubelab/api';
+import { getField, type KubeObject, type Node, type Pod } from '@kubelab/api';
 
 /** Kinds of changes that plugins distinguish (Kubernetes' EventResource and ActionType). */
 export type PodEventKind =
@@ -22,6 +22,11 @@ export type OtherEventKind =
   | 'PersistentVolumeClaim/Change'
   | 'StorageClass/Change'
   | 'ResourceClaim/Change'
+  | 'CSIDriver/Change'
+  | 'CSIStorageCapacity/Change'
+  | 'DeviceClass/Change'
+  | 'ResourceSlice/Change'
+  | 'VolumeAttachment/Delete'
   | 'CSINode/Change';
 export type EventKind = PodEventKind | NodeEventKind | OtherEventKind;
 
@@ -29,7 +34,7 @@ export type EventKind = PodEventKind | NodeEventKind | OtherEventKind;
 export type ClusterEvent =
   | { readonly kind: PodEventKind; readonly pod: { readonly before?: Pod; readonly after?: Pod } }
   | { readonly kind: NodeEventKind; readonly node: { readonly before?: Node; readonly after?: Node } }
-  | { readonly kind: OtherEventKind; readonly object: KubeObject };
+  | { readonly kind: OtherEventKind; readonly object: KubeObject; readonly before?: KubeObject | undefined };
 
 const same = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);
 
@@ -44,6 +49,19 @@ export function nodeEvents(before: Node, after: Node): ClusterEvent[] {
   )
     kinds.push('Node/UpdateTaint');
   return kinds.map((kind) => ({ kind, node: { before, after } }));
+}
+
+/** Whether the event moves a node to another domain of one of the topologies. */
+export function changesDomain(
+  event: ClusterEvent,
+  topologies: readonly { readonly topologyKey: string }[],
+): boolean {
+  if (!('node' in event)) return false;
+  const { before, after } = event.node;
+  return topologies.some(
+    ({ topologyKey: key }) =>
+      getField(before?.metadata.labels, key) !== getField(after?.metadata.labels, key),
+  );
 }
 
 const requestsOf = (pod: Pod) => [

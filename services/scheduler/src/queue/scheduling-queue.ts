@@ -36,12 +36,15 @@ interface Waiting extends QueuedPod {
   readonly triedMs: number;
   /** The plugins that rejected it. */
   readonly plugins: ReadonlySet<string>;
+  /** preEnqueue has rejected it. */
+  readonly isGated?: boolean;
 }
 
 export interface QueueSizes {
   readonly active: number;
   readonly backoff: number;
   readonly unschedulable: number;
+  readonly gated: number;
 }
 
 interface InFlight {
@@ -53,7 +56,8 @@ interface InFlight {
 /**
  * The pods that wait for a node. Each pod is in one of these places:
  * - `active`: can be tried now, in the order of the profile's queueSort;
- * - `backoff`: can be tried when its backoff is over (1 s, 2 s, ... 10 s, by attempts);
+ * - `backoff`: can be tried when its backoff is over (1 s, 2 s, ... 10 s, by attempts). Unless its
+ *   attempt ended with an error, it is tried earlier if no pod is active (KEP-5142);
  * - `unschedulable`: waits for an event that may help according to a plugin that rejected it, for at most
  *   five minutes. Pods that preEnqueue rejects are here too;
  * - in flight: from take() until done() or unschedulable(). Events during this time are
@@ -63,6 +67,8 @@ export class SchedulingQueue {
   readonly #options: QueueOptions;
   readonly #active: KeyedHeap<Waiting>;
   readonly #backoff = new KeyedHeap<Waiting>((a, b) => this.#readyMs(a) - this.#readyMs(b));
+  /** The pods of `#backoff` that may be tried early. */
+  readonly #early: KeyedHeap<Waiting>;
   readonly #unschedulable = new Map<string, Waiting>();
   readonly #byPlugin = new Map<string, Set<string>>();
   readonly #inFlight = new Map<string, InFlight>();
@@ -76,6 +82,8 @@ export class SchedulingQueue {
   constructor(options: QueueOptions) {
     this.#options = options;
     this.#active = new KeyedHeap<Waiting>(options.compare);
+    const second = (waiting: Waiting) => Math.floor(this.#readyMs(waiting) / 1_000);
+    this.#early = new KeyedHeap<Waiting>((a, b) => second(a) - second(b) || options.compare(a, b));
   }
 
   start(): void {
@@ -83,10 +91,12 @@ export class SchedulingQueue {
   }
 
   get sizes(): QueueSizes {
+    const gated = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
     return {
       active: this.#active.size,
       backoff: this.#backoff.size,
-      unschedulable: this.#unschedulable.size,
+      unschedulable: this.#unschedulable.size - gated,
+      gated,
     };
   }
 
@@ -111,7 +121,7 @@ export class SchedulingQueue {
     const active = this.#active.get(key);
     if (active !== undefined) this.#active.put(key, { ...active, info });
     const backoff = this.#backoff.get(key);
-    if (backoff !== undefined) this.#backoff.put(key, { ...backoff, info });
+    if (backoff !== undefined) this.#backOff({ ...backoff, info });
     const flight = this.#inFlight.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
     if (flight !== undefined && events.length > 0) this.#inFlight.set(key, { ...flight, from: -1 });
@@ -124,7 +134,7 @@ export class SchedulingQueue {
 
   remove(key: string): void {
     this.#active.remove(key);
-    this.#backoff.remove(key);
+    this.#endBackoff(key);
     this.#forget(key);
     this.#inFlight.delete(key);
   }
@@ -153,12 +163,23 @@ export class SchedulingQueue {
     const waiting = this.#unschedulable.get(key) ?? this.#backoff.get(key);
     if (waiting === undefined) return;
     this.#forget(key);
-    this.#backoff.remove(key);
+    this.#endBackoff(key);
     this.#enqueue(waiting);
+  }
+
+  /** Requeues an unschedulable pod as after an error. */
+  retry(key: string): void {
+    const waiting = this.#unschedulable.get(key);
+    if (waiting !== undefined) this.#requeue({ ...waiting, plugins: new Set() });
   }
 
   /** Returns the next pod, or undefined if there is none at the moment. */
   tryTake(): QueuedPod | undefined {
+    while (this.#active.size === 0) {
+      const early = this.#early.take();
+      if (early === undefined) break;
+      this.activate(early.info.key);
+    }
     const next = this.#closed ? undefined : this.#active.take();
     if (next === undefined) return undefined;
     const queued = { info: next.info, addedMs: next.addedMs, attempts: next.attempts + 1 };
@@ -231,10 +252,21 @@ export class SchedulingQueue {
   /** Moves a pod from unschedulable to backoff or, if its backoff is over, to active. */
   #requeue(waiting: Waiting): void {
     this.#forget(waiting.info.key);
-    if (this.#readyMs(waiting) > this.#nowMs) {
-      this.#backoff.put(waiting.info.key, waiting);
-      if (this.#backoff.peek() === waiting) this.#armBackoff();
-    } else this.#enqueue(waiting);
+    if (this.#readyMs(waiting) > this.#nowMs) this.#backOff(waiting);
+    else this.#enqueue(waiting);
+  }
+
+  #backOff(waiting: Waiting): void {
+    this.#backoff.put(waiting.info.key, waiting);
+    if (this.#backoff.peek() === waiting) this.#armBackoff();
+    if (waiting.plugins.size === 0) return;
+    this.#early.put(waiting.info.key, waiting);
+    this.#wake?.();
+  }
+
+  #endBackoff(key: string): void {
+    this.#backoff.remove(key);
+    this.#early.remove(key);
   }
 
   #enqueue(waiting: Waiting): void {
@@ -242,7 +274,7 @@ export class SchedulingQueue {
     for (const plugin of this.#options.profileOf(info)?.preEnqueue ?? []) {
       const status = plugin.preEnqueue?.(info);
       if (status === undefined) continue;
-      this.#wait({ ...waiting, plugins: new Set([plugin.name]) });
+      this.#wait({ ...waiting, plugins: new Set([plugin.name]), isGated: true });
       this.#options.gated(info, status);
       return;
     }
@@ -281,7 +313,7 @@ export class SchedulingQueue {
   #backoffOver(): void {
     for (let next = this.#backoff.peek(); next !== undefined; next = this.#backoff.peek()) {
       if (this.#readyMs(next) > this.#nowMs) break;
-      this.#backoff.take();
+      this.#endBackoff(next.info.key);
       this.#enqueue(next);
     }
     this.#armBackoff();

@@ -130,8 +130,8 @@ export function describeGate(head: DecisionHead, status: Status): DecisionRecord
   };
 }
 
-function wordsOf({ plugin, reasons }: Status): { plugin: string; reasons: readonly string[] } {
-  return { plugin, reasons };
+function wordsOf({ plugin, reasons, detail }: Status): { plugin: string; reasons: readonly string[] } {
+  return { plugin, reasons: detail === undefined ? reasons : [`${reasons.join(', ')}: ${detail}`] };
 }
 
 /** Groups the rejected nodes by reason. */

@@ -1,0 +1,25 @@
+import type { Pod, PodResourceClaim, ResourceResourceClaim as ResourceClaim } from '../generated/types.js';
+
+/** The scheduler adds it to the claims that it allocates. A controller removes it with the allocation. */
+export const allocatedClaimFinalizer = 'resource.kubernetes.io/delete-protection';
+
+/**
+ * Returns the entry that has the name of a pod's ResourceClaim. For a template, it is in the pod's status,
+ * and absent until the claim has been made. An entry without a name means that no claim is needed.
+ */
+export function resourceClaimSource(
+  { status }: Pod,
+  entry: PodResourceClaim,
+): { readonly resourceClaimName?: string } | undefined {
+  if (entry.resourceClaimName !== undefined) return entry;
+  return status?.resourceClaimStatuses?.find(({ name }) => name === entry.name);
+}
+
+export function isReservedFor({ status }: ResourceClaim, { metadata }: Pod): boolean {
+  return status?.reservedFor?.some(({ uid }) => uid === metadata.uid) === true;
+}
+
+export function withReservation(claim: ResourceClaim, { metadata: { name, uid = '' } }: Pod): ResourceClaim {
+  const others = (claim.status?.reservedFor ?? []).filter((consumer) => consumer.uid !== uid);
+  return { ...claim, status: { ...claim.status, reservedFor: [...others, { resource: 'pods', name, uid }] } };
+}

@@ -1,0 +1,51 @@
+import {
+  type AllocationResult,
+  deepEqual,
+  type NodeSelector,
+  type ResourceResourceClaim as ResourceClaim,
+} from '@kubelab/api';
+import { concerns } from './requests.js';
+import type { Choice } from './search.js';
+
+/** Returns a claim's `status.allocation` from the devices that were chosen for its pod. Pure. */
+export function allocationOf(claim: ResourceClaim, all: readonly Choice[]): AllocationResult {
+  const choices = all.filter(({ alternative }) => alternative.claim === claim);
+  const results = choices.map(({ alternative: { name, adminAccess }, offered: { slice, device } }) => ({
+    request: name,
+    driver: slice.driver,
+    pool: slice.pool.name,
+    device: device.name,
+    ...(adminAccess ? { adminAccess } : {}),
+  }));
+  const chosen = [...new Set(choices.map(({ alternative }) => alternative))];
+  const ofClasses = chosen.flatMap(({ deviceClass }) => deviceClass.spec?.config ?? []);
+  const ofClaim = (claim.spec?.devices?.config ?? []).filter((entry) =>
+    chosen.some((alternative) => concerns(entry, alternative)),
+  );
+  const config = [
+    ...ofClasses.map((entry) => ({ source: 'FromClass', ...entry })),
+    ...ofClaim.map((entry) => ({ source: 'FromClaim', ...entry })),
+  ];
+  const nodeSelector = nodesReaching(choices);
+  return { devices: { results, config }, ...(nodeSelector && { nodeSelector }) };
+}
+
+/** Undefined: all nodes reach the devices. */
+function nodesReaching(choices: readonly Choice[]): NodeSelector | undefined {
+  const slices = choices.map(({ offered }) => offered.slice);
+  const nodeName = slices.find((slice) => slice.nodeName)?.nodeName;
+  if (nodeName !== undefined)
+    return {
+      nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }],
+    };
+  // The selector of a slice has exactly one term.
+  const terms = slices.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms ?? []);
+  if (terms.length === 0) return undefined;
+  const matchExpressions = distinct(terms.flatMap((term) => term.matchExpressions ?? []));
+  const matchFields = distinct(terms.flatMap((term) => term.matchFields ?? []));
+  return { nodeSelectorTerms: [{ matchExpressions, matchFields }] };
+}
+
+function distinct<T>(values: readonly T[]): T[] {
+  return values.filter((value, at) => values.findIndex((other) => deepEqual(value, other)) === at);
+}

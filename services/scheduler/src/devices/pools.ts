@@ -1,0 +1,56 @@
+import { compileNodeTerms, type Device, type Node, type ResourceSlice } from '@kubelab/api';
+
+/** A device of a ResourceSlice. */
+export interface OfferedDevice {
+  /** `DRIVER/POOL/DEVICE` */
+  readonly id: string;
+  readonly device: Device;
+  readonly slice: ResourceSlice['spec'];
+}
+
+export interface Pool {
+  /** `DRIVER/POOL` */
+  readonly id: string;
+  /** False while its driver has published only some slices of the latest generation. */
+  readonly isComplete: boolean;
+  /** The name of a device that is in two slices, which makes the pool invalid. */
+  readonly duplicate: string | undefined;
+  readonly devices: readonly OfferedDevice[];
+}
+
+/** Returns a function that finds the pools which a node can use. */
+export function poolFinder(slices: readonly ResourceSlice[]): (node: Node) => Pool[] {
+  const byNode = grouped(slices, ({ spec }) => spec.nodeName ?? '');
+  const shared = (byNode.get('') ?? []).map((slice) => ({
+    slice,
+    matches: compileNodeTerms(slice.spec.nodeSelector?.nodeSelectorTerms ?? []),
+  }));
+  return (node) => {
+    const reached = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
+    const usable = [...(byNode.get(node.metadata.name) ?? []), ...reached.map(({ slice }) => slice)];
+    const byPool = grouped(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+    return [...byPool].map(([id, members]) => poolOf(id, members));
+  };
+}
+
+function grouped(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice) => string) {
+  const groups = new Map<string, ResourceSlice[]>();
+  for (const slice of slices) {
+    const group = groups.get(keyOf(slice)) ?? [];
+    group.push(slice);
+    groups.set(keyOf(slice), group);
+  }
+  return groups;
+}
+
+function poolOf(id: string, slices: readonly ResourceSlice[]): Pool {
+  const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
+  const latest = Math.max(...slices.map(generationOf));
+  const current = slices.filter((slice) => generationOf(slice) === latest).map(({ spec }) => spec);
+  const devices = current.flatMap((slice) =>
+    (slice.devices ?? []).map((device) => ({ id: `${id}/${device.name}`, device, slice })),
+  );
+  const lastByName = new Map(devices.map(({ device }) => [device.name, device]));
+  const duplicate = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device.name;
+  return { id, devices, duplicate, isComplete: current.length === current[0]?.pool.resourceSliceCount };
+}

@@ -1,0 +1,115 @@
+import type {
+  Device,
+  DeviceClass,
+  DeviceSelector,
+  ResourceResourceClaim as ResourceClaim,
+} from '@kubelab/api';
+import {
+  BudgetError,
+  type CelProgram,
+  CompileError,
+  compileDeviceSelector,
+  EvaluationError,
+  selectsDevice,
+} from '@kubelab/api/cel';
+import { keyOf } from '@kubelab/client';
+import type { Listers } from '../framework/contract.js';
+import type { OfferedDevice } from './pools.js';
+
+/** A claim, class or pool is faulty. The attempt to schedule the pod ends with this message. */
+export class AllocationError extends Error {
+  override readonly name = 'AllocationError';
+}
+
+/** One way to fulfil a request of a claim. */
+export interface Alternative {
+  readonly claim: ResourceClaim;
+  /** `REQUEST`, or `REQUEST/SUBREQUEST` for an entry of `firstAvailable`. */
+  readonly name: string;
+  readonly deviceClass: DeviceClass;
+  readonly count: number | 'all';
+  /** Such a request may have devices that are in use, and leaves them free. */
+  readonly adminAccess: boolean;
+  readonly selectors: readonly DeviceSelector[];
+}
+
+/** The alternatives of a request, the preferred one first. */
+export type Request = readonly Alternative[];
+
+/** Returns the requests of all claims, or the reason why they must wait. */
+export function requestsOf(
+  claims: readonly ResourceClaim[],
+  classes: Listers['deviceClasses'],
+): Request[] | string {
+  const requests: Request[] = [];
+  for (const claim of claims)
+    for (const { name: parent, exactly, firstAvailable = [] } of claim.spec?.devices?.requests ?? []) {
+      const entries = exactly
+        ? [{ ...exactly, name: parent }]
+        : firstAvailable.map((entry) => ({ ...entry, name: `${parent}/${entry.name}` }));
+      const alternatives: Alternative[] = [];
+      for (const { name, deviceClassName, allocationMode, count: exact = 1, selectors = [] } of entries) {
+        const deviceClass = classes.get(deviceClassName);
+        if (deviceClass === undefined)
+          return `request ${name}: device class ${deviceClassName} does not exist`;
+        const count = allocationMode === 'All' ? 'all' : Number(exact);
+        alternatives.push({
+          claim,
+          name,
+          deviceClass,
+          count,
+          selectors,
+          adminAccess: exactly?.adminAccess === true,
+        });
+      }
+      requests.push(alternatives);
+    }
+  return requests;
+}
+
+/** Whether a constraint or configuration concerns the alternative. Without names, it concerns all. */
+export function concerns(
+  { requests = [] }: { readonly requests?: string[] },
+  { name }: Alternative,
+): boolean {
+  return (
+    requests.length === 0 || requests.some((request) => name === request || name.startsWith(`${request}/`))
+  );
+}
+
+/** Whether the selectors of the class and of the request accept the device. Throws AllocationError. */
+export function accepts({ claim, deviceClass, selectors }: Alternative, offered: OfferedDevice): boolean {
+  return (
+    allSelect(deviceClass.spec?.selectors ?? [], offered, `class ${deviceClass.metadata.name}`) &&
+    allSelect(selectors, offered, `claim ${keyOf(claim)}`)
+  );
+}
+
+function allSelect(selectors: readonly DeviceSelector[], offered: OfferedDevice, owner: string): boolean {
+  return selectors.every((selector, at) => {
+    try {
+      return selects(selector, offered);
+    } catch (error) {
+      if (
+        !(error instanceof CompileError || error instanceof EvaluationError || error instanceof BudgetError)
+      )
+        throw error;
+      const stage = error instanceof CompileError ? 'compile' : 'runtime';
+      throw new AllocationError(`${owner}: selector #${at}: CEL ${stage} error: ${error.message}`);
+    }
+  });
+}
+
+/** Informers never change their objects, so a result holds as long as its selector and device exist. */
+const compiled = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
+
+function selects(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
+  const known = compiled.get(selector) ?? {
+    program: compileDeviceSelector(selector.cel?.expression ?? ''),
+    results: new WeakMap<Device, boolean>(),
+  };
+  compiled.set(selector, known);
+  const result = known.results.get(device) ?? selectsDevice(known.program, slice.driver, device);
+  known.results.set(device, result);
+  return result;
+}

@@ -1,0 +1,143 @@
+import { deepEqual, getField } from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { OfferedDevice, Pool } from './pools.js';
+import { AllocationError, type Alternative, accepts, concerns, type Request } from './requests.js';
+
+/** Kubernetes' limit for one claim. */
+const claimDevicesMax = 32;
+/** The search is exponential, and blocks the scheduler. It gives up on a node after this many steps. */
+const stepsMax = 20_000;
+/** It also gives up beyond this many devices for one pod, because each takes a part of the stack. */
+const podDevicesMax = 512;
+
+export interface Choice {
+  readonly alternative: Alternative;
+  readonly offered: OfferedDevice;
+}
+
+/** Finds devices for all requests of a pod on one node. It takes the first that fit, and backtracks. */
+export class DeviceSearch {
+  readonly #requests: readonly Request[];
+  readonly #pools: readonly Pool[];
+  readonly #inUse: ReadonlySet<string>;
+  readonly #candidates = new Map<Alternative, readonly OfferedDevice[]>();
+  readonly #choices: Choice[] = [];
+  #stepsLeft = stepsMax;
+
+  constructor(requests: readonly Request[], pools: readonly Pool[], inUse: ReadonlySet<string>) {
+    this.#requests = requests;
+    this.#pools = pools;
+    this.#inUse = inUse;
+  }
+
+  /** Throws AllocationError. */
+  run(): readonly Choice[] | 'impossible' | 'abandoned' {
+    this.#checkSizes();
+    if (this.#fulfilFrom(0)) return this.#choices;
+    return this.#stepsLeft > 0 ? 'impossible' : 'abandoned';
+  }
+
+  #checkSizes(): void {
+    const sizes = new Map<string, number>();
+    for (const request of this.#requests) {
+      if (request[0] === undefined) continue;
+      const key = keyOf(request[0].claim);
+      const least = Math.min(...request.map((alternative) => this.#countOf(alternative)));
+      sizes.set(key, (sizes.get(key) ?? 0) + least);
+    }
+    for (const [key, size] of sizes)
+      if (size > claimDevicesMax)
+        throw new AllocationError(
+          `claim ${key}: number of requested devices ${size} exceeds the claim limit of ${claimDevicesMax}`,
+        );
+  }
+
+  #fulfilFrom(index: number): boolean {
+    const request = this.#requests[index];
+    if (request === undefined) return true;
+    return request.some((alternative) => {
+      const count = this.#countOf(alternative);
+      if (count < 1 || this.#choicesBeside(alternative).length + count > claimDevicesMax) return false;
+      return this.#choose(alternative, { count, from: 0 }, () => this.#fulfilFrom(index + 1));
+    });
+  }
+
+  /** Chooses `count` of the candidates after `from`, so that `rest` succeeds too. */
+  #choose(
+    alternative: Alternative,
+    { count, from }: { count: number; from: number },
+    rest: () => boolean,
+  ): boolean {
+    if (count === 0) return rest();
+    if (this.#choices.length === podDevicesMax) this.#stepsLeft = 0;
+    const candidates = this.#candidatesOf(alternative);
+    for (let at = from; at + count <= candidates.length && this.#stepsLeft > 0; at += 1) {
+      this.#stepsLeft -= 1;
+      const offered = candidates[at];
+      if (offered === undefined || !this.#allows({ alternative, offered })) continue;
+      this.#choices.push({ alternative, offered });
+      if (this.#choose(alternative, { count: count - 1, from: at + 1 }, rest)) return true;
+      this.#choices.pop();
+    }
+    return false;
+  }
+
+  #allows({ alternative, offered }: Choice): boolean {
+    const siblings = this.#choicesBeside(alternative);
+    const rivals = alternative.adminAccess ? siblings : this.#choices;
+    if (!this.#isFree(alternative, offered) || rivals.some((choice) => choice.offered === offered))
+      return false;
+    return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
+      const { matchAttribute } = constraint;
+      if (matchAttribute === undefined || !concerns(constraint, alternative)) return true;
+      const first = siblings.find((choice) => concerns(constraint, choice.alternative))?.offered ?? offered;
+      const value = attributeOf(offered, matchAttribute);
+      return value !== undefined && deepEqual(value, attributeOf(first, matchAttribute));
+    });
+  }
+
+  #isFree({ adminAccess }: Alternative, { id }: OfferedDevice): boolean {
+    return adminAccess || !this.#inUse.has(id);
+  }
+
+  #choicesBeside({ claim }: Alternative): Choice[] {
+    return this.#choices.filter(({ alternative }) => alternative.claim === claim);
+  }
+
+  #countOf(alternative: Alternative): number {
+    return alternative.count === 'all' ? this.#candidatesOf(alternative).length : alternative.count;
+  }
+
+  #candidatesOf(alternative: Alternative): readonly OfferedDevice[] {
+    const candidates =
+      this.#candidates.get(alternative) ??
+      this.#pools.flatMap((pool) => this.#candidatesIn(pool, alternative));
+    this.#candidates.set(alternative, candidates);
+    return candidates;
+  }
+
+  /** A request for all devices also needs those that are in use. */
+  #candidatesIn({ id, devices, duplicate, isComplete }: Pool, alternative: Alternative): OfferedDevice[] {
+    const wantsAll = alternative.count === 'all';
+    if (wantsAll && (!isComplete || duplicate !== undefined)) {
+      const request = `claim ${keyOf(alternative.claim)}, request ${alternative.name}`;
+      const state = isComplete ? 'invalid' : 'being updated';
+      throw new AllocationError(
+        `${request}: asks for all devices, but resource pool ${id} is currently ${state}`,
+      );
+    }
+    const found = devices.filter(
+      (offered) => (wantsAll || this.#isFree(alternative, offered)) && accepts(alternative, offered),
+    );
+    if (duplicate === undefined || found[0] === undefined) return found;
+    throw new AllocationError(
+      `pool ${found[0].slice.pool.name} is invalid: duplicate device name ${duplicate}`,
+    );
+  }
+}
+
+/** A device may leave out the domain of its own driver. */
+function attributeOf({ device: { attributes }, slice }: OfferedDevice, name: string) {
+  const [domain, short = ''] = name.split('/');
+  return getField(attributes, name) ?? (domain === slice.driver ? getField(attributes, short) : undefined);
+}

@@ -46,7 +46,7 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
 
   await apply(podOf('selective', { nodeSelector: { disk: 'ssd' } }));
   const message =
-    "0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector. preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.";
+    "0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector. no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.";
   await until('a condition', async () => (await messageOf('selective')) === message, patience);
   const events = await until(
     'an event',

@@ -36,6 +36,7 @@ export * from './shared/host-ports.js';
 export { programName } from './shared/program-name.js';
 export {
   addResources,
+  changingScopes,
   containerResources,
   countedBy,
   isPodLevelResource,

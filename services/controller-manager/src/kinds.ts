@@ -12,3 +12,6 @@ export const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass'
 export const disruptionBudgetKind = knownKind('policy', 'v1', 'PodDisruptionBudget');
 export const autoscalerKind = knownKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');
 export const certificateRequestKind = knownKind('certificates.k8s.io', 'v1', 'CertificateSigningRequest');
+export const attributesClassKind = knownKind('storage.k8s.io', 'v1', 'VolumeAttributesClass');
+export const resourceClaimKind = knownKind('resource.k8s.io', 'v1', 'ResourceClaim');
+export const claimTemplateKind = knownKind('resource.k8s.io', 'v1', 'ResourceClaimTemplate');

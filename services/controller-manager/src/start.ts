@@ -21,7 +21,8 @@ import {
 import { clusterRoleAggregationController } from './controllers/auth/clusterrole-aggregation.js';
 import { serviceAccountTokenController } from './controllers/auth/service-account-tokens.js';
 import { deploymentController } from './controllers/deployment.js';
-import { endpointSliceController, endpointSliceMirroringController } from './controllers/endpointslice.js';
+import { resourceClaimController } from './controllers/devices/resource-claims.js';
+import { endpointSliceController } from './controllers/endpointslice.js';
 import { ephemeralVolumeController } from './controllers/ephemeral-volume.js';
 import { garbageCollector } from './controllers/garbage-collector.js';
 import { cronJobController } from './controllers/jobs/cronjob.js';
@@ -38,10 +39,16 @@ import { resourceQuotaController } from './controllers/resource-quota.js';
 import { autoscalerController } from './controllers/scaling/autoscaler.js';
 import { disruptionController } from './controllers/scaling/disruption.js';
 import { endpointsController } from './controllers/services/endpoints.js';
+import { endpointSliceMirroringController } from './controllers/services/mirroring.js';
 import { statefulSetController } from './controllers/statefulset.js';
 import { attachDetachController } from './controllers/volumes/attach-detach.js';
-import { claimProtection, volumeProtection } from './controllers/volumes/storage-protection.js';
+import {
+  attributesClassProtection,
+  claimProtection,
+  volumeProtection,
+} from './controllers/volumes/storage-protection.js';
 import { volumeBinderController } from './controllers/volumes/volume-binder.js';
+import { volumeExpander } from './controllers/volumes/volume-expander.js';
 import { daemonSetController } from './controllers/workloads/daemonset.js';
 import { replicaSetController, replicationController } from './controllers/workloads/replicaset.js';
 
@@ -66,7 +73,10 @@ export const controllers: readonly Controller[] = [
   attachDetachController,
   claimProtection,
   volumeProtection,
+  attributesClassProtection,
+  volumeExpander,
   ephemeralVolumeController,
+  resourceClaimController,
   nodeIpamController,
   nodeLifecycleController,
   taintEvictionController,

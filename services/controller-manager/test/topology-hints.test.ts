@@ -75,7 +75,7 @@ t.test(
       ],
     ];
     for (const [title, nodes, all, wanted] of cases)
-      t.same(zoneHints(withHints(auto, all, nodes)), wanted, title);
+      t.same(zoneHints(withHints(auto, all, nodes).endpoints), wanted, title);
   },
 );
 
@@ -89,8 +89,8 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
   const [ready, other] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
   const all = [ready, other, unready].flatMap((endpoint) => endpoint ?? []);
-  t.same(zoneHints(withHints(service('PreferClose'), all, [])), ['a>a', 'b>b', 'a>']);
-  t.same(withHints(service('PreferSameNode'), all, [])[1]?.hints, {
+  t.same(zoneHints(withHints(service('PreferClose'), all, []).endpoints), ['a>a', 'b>b', 'a>']);
+  t.same(withHints(service('PreferSameNode'), all, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
   });

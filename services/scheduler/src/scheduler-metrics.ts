@@ -65,11 +65,7 @@ export class SchedulerMetrics {
       [],
       powers(1, 7),
     );
-    const pending = metrics.gauge(
-      'scheduler_pending_pods',
-      'Pending pods by queue. Gated pods count as unschedulable.',
-      ['queue'],
-    );
+    const pending = metrics.gauge('scheduler_pending_pods', 'Pending pods by queue.', ['queue']);
     const cached = metrics.gauge(
       'scheduler_scheduler_cache_size',
       'Number of pods, assumed pods and nodes in the cache.',
@@ -78,7 +74,7 @@ export class SchedulerMetrics {
     this.#preemptions.add({}, 0);
     metrics.collect(() => {
       const { queue, cache } = sizes();
-      for (const name of ['active', 'backoff', 'unschedulable'] as const)
+      for (const name of ['active', 'backoff', 'unschedulable', 'gated'] as const)
         pending.set({ queue: name }, queue?.[name] ?? 0);
       for (const [type, count] of Object.entries(cache)) cached.set({ type }, count);
     });

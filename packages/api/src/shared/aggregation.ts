@@ -14,10 +14,12 @@ export function aggregatedRules(
 ): readonly PolicyRule[] | undefined {
   const selectors = role.aggregationRule?.clusterRoleSelectors;
   if (selectors === undefined) return undefined;
-  const sources = all
+  const others = all
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
-    .filter(({ metadata }) => selectors.some((selector) => matchesSelector(selector, metadata.labels)))
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const sources = selectors.flatMap((selector) =>
+    others.filter(({ metadata }) => matchesSelector(selector, metadata.labels)),
+  );
   const rules: PolicyRule[] = [];
   for (const rule of sources.flatMap((source) => source.rules ?? []))
     if (!rules.some((known) => deepEqual(known, rule))) rules.push(rule);

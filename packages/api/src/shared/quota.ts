@@ -5,6 +5,7 @@ import type {
   Pod,
   PodAffinityTerm,
   PodSpec,
+  ResourceResourceClaim as ResourceClaim,
   ResourceQuota,
   ScopedResourceSelectorRequirement,
   Service,
@@ -12,6 +13,7 @@ import type {
 import { getField } from '../json/json.js';
 import { qualifiedResource } from '../kinds.js';
 import { addQuantities, compareQuantities, subtractQuantities } from '../values/quantity.js';
+import { attributesClassesOf } from '../volumes/pod-claims.js';
 
 /**
  * Amounts of resources that a ResourceQuota counts
@@ -39,11 +41,16 @@ function countName(kind: KindInfo): string {
 
 const countedByPlural = new Set(['configmaps', 'secrets', 'replicationcontrollers', 'resourcequotas']);
 const storageClassSuffix = '.storageclass.storage.k8s.io/';
+const deviceClassSuffix = '.deviceclass.resource.k8s.io/devices';
+/** A request for all devices counts as the most that a claim can have. */
+const claimDevicesMax = 32;
+
+const isResourceClaim = (kind: KindInfo) => qualifiedResource(kind) === 'resourceclaims.resource.k8s.io';
 
 /** Whether a resource of a quota applies to a kind. */
 export function countedBy(resource: string, kind: KindInfo): boolean {
   if (resource === countName(kind)) return true;
-  if (kind.group !== '') return false;
+  if (kind.group !== '') return isResourceClaim(kind) && resource.endsWith(deviceClassSuffix);
   switch (kind.resource) {
     case 'pods':
       return isPodResource(resource);
@@ -67,12 +74,13 @@ function isPodResource(resource: string): boolean {
 }
 
 /** The usage of an object, for all resources that a quota may limit. */
-export function quotaUsage(kind: KindInfo, object: KubeObject): Resources {
+export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resources {
   const count = { [countName(kind)]: '1' };
+  if (isResourceClaim(kind)) return { ...count, ...deviceUsage(object as ResourceClaim) };
   if (kind.group !== '') return count;
   switch (kind.resource) {
     case 'pods':
-      return { ...count, ...podUsage(object as Pod) };
+      return { ...count, ...podUsage(object as Pod, nowMs) };
     case 'services':
       return { ...count, ...serviceUsage(object as Service) };
     case 'persistentvolumeclaims':
@@ -82,8 +90,30 @@ export function quotaUsage(kind: KindInfo, object: KubeObject): Resources {
   }
 }
 
-/** A finished pod uses only its count as an object. */
-function podUsage({ spec, status }: Pod): Resources {
+/** Of a request's alternatives, the largest of each class counts. */
+function deviceUsage({ spec }: ResourceClaim): Resources {
+  const usages = (spec?.devices?.requests ?? []).map(({ exactly, firstAvailable = [] }) =>
+    (exactly ? [exactly] : firstAvailable)
+      .map(
+        ({ deviceClassName, allocationMode, count = 1 }): Resources => ({
+          [`${deviceClassName}${deviceClassSuffix}`]: String(
+            allocationMode === 'All' ? claimDevicesMax : count,
+          ),
+        }),
+      )
+      .reduce(greater, {}),
+  );
+  return usages.reduce(addResources, {});
+}
+
+/** A pod that has finished, or is stuck in its deletion, uses only its count as an object. */
+function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
+  if (
+    deletionTimestamp !== undefined &&
+    Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1_000 < nowMs
+  )
+    return {};
   if (spec === undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed') return {};
   const used: Record<string, string> = { pods: '1' };
   for (const [name, value] of Object.entries(podResources(spec, 'requests'))) {
@@ -171,7 +201,7 @@ function claimUsage({ metadata, spec, status }: PersistentVolumeClaim): Resource
   };
 }
 
-/** Whether a quota applies to an object. All of its scopes must match. Scopes refer to pods. */
+/** Whether a quota applies to an object. All of its scopes must match. */
 export function matchesQuotaScopes(quota: ResourceQuota, kind: KindInfo, object: KubeObject): boolean {
   const { scopes = [], scopeSelector } = quota.spec ?? {};
   const wanted: ScopedResourceSelectorRequirement[] = [
@@ -179,16 +209,33 @@ export function matchesQuotaScopes(quota: ResourceQuota, kind: KindInfo, object:
     ...(scopeSelector?.matchExpressions ?? []),
   ];
   if (wanted.length === 0) return true;
+  if (qualifiedResource(kind) === 'persistentvolumeclaims')
+    return wanted.every(
+      (scope) =>
+        scope.scopeName === 'VolumeAttributesClass' && selectsClass(scope, attributesClassesOf(object)),
+    );
   if (kind.group !== '' || kind.resource !== 'pods') return false;
   const { spec } = object as Pod;
   return spec !== undefined && wanted.every((requirement) => podInScope(requirement, spec));
 }
 
-function podInScope(
-  { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
-  spec: PodSpec,
+/** Returns the fields by which an update can move an object from one quota's scope to another's. */
+export function changingScopes(kind: KindInfo, object: KubeObject): unknown {
+  if (qualifiedResource(kind) === 'persistentvolumeclaims') return attributesClassesOf(object);
+  return qualifiedResource(kind) === 'pods' && (object as Pod).spec?.activeDeadlineSeconds !== undefined;
+}
+
+function selectsClass(
+  { operator, values = [] }: ScopedResourceSelectorRequirement,
+  names: readonly string[],
 ): boolean {
-  switch (scopeName) {
+  if (names.length === 0) return operator === 'DoesNotExist' || operator === 'NotIn';
+  if (operator === 'Exists' || operator === 'DoesNotExist') return operator === 'Exists';
+  return names.some((name) => values.includes(name) === (operator === 'In'));
+}
+
+function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): boolean {
+  switch (scope.scopeName) {
     case 'Terminating':
       return (spec.activeDeadlineSeconds ?? -1) >= 0;
     case 'NotTerminating':
@@ -199,12 +246,8 @@ function podInScope(
       return !isBestEffort(spec);
     case 'CrossNamespacePodAffinity':
       return reachesOtherNamespaces(spec);
-    case 'PriorityClass': {
-      const name = spec.priorityClassName ?? '';
-      if (operator === 'Exists') return name !== '';
-      if (operator === 'DoesNotExist') return name === '';
-      return values.includes(name) === (operator === 'In');
-    }
+    case 'PriorityClass':
+      return selectsClass(scope, spec.priorityClassName ? [spec.priorityClassName] : []);
     default:
       return false;
   }

@@ -8,6 +8,16 @@ export function claimNamesOf({ metadata, spec }: Pod): string[] {
   );
 }
 
+/** Returns the VolumeAttributesClasses that a claim or a volume asks for, has, or is getting. */
+export function attributesClassesOf({ spec, status }: PersistentVolumeClaim): string[] {
+  const names = [
+    spec?.volumeAttributesClassName,
+    status?.currentVolumeAttributesClassName,
+    status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
+  ];
+  return names.flatMap((name) => name || []);
+}
+
 /** The objects that lead from a pod to its data. */
 export interface ClaimChain {
   readonly name: string;

@@ -1,6 +1,7 @@
 import {
   ApiError,
   addResources,
+  changingScopes,
   countedBy,
   deepEqual,
   type KindInfo,
@@ -14,6 +15,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../controller.js';
+import { followCustomKinds } from '../custom-kinds.js';
 
 /** Several deletions within this time cause a single count. */
 const settleMs = 100;
@@ -53,9 +55,24 @@ export const resourceQuotaController: Controller = {
           queue.addAfter(keyOf(quota), settleMs);
     });
     for (const kind of watched) follow(kind);
+    const served = new Set(kinds);
+    const countedKinds = (quota: ResourceQuota) =>
+      [...served].filter((kind) => kind.namespaced && concerns(quota, kind));
+    const recountFor = (kind: KindInfo) => {
+      for (const quota of quotas.list()) if (concerns(quota, kind)) queue.add(keyOf(quota));
+    };
+    followCustomKinds(context, {
+      came: (kind) => {
+        served.add(kind);
+        recountFor(kind);
+      },
+      went: (kind) => {
+        served.delete(kind);
+        context.release(kind);
+      },
+    });
     quotas.handle({
       changed: (quota, old, trace) => {
-        for (const kind of countedKinds(quota)) follow(kind);
         // Objects may have been deleted while no controller was running.
         if (old === undefined || !deepEqual(quota.spec?.hard ?? {}, quota.status?.hard ?? {}))
           queue.add(keyOf(quota), trace);
@@ -63,7 +80,9 @@ export const resourceQuotaController: Controller = {
     });
     return async (key, call) => {
       const quota = quotas.get(key);
-      return quota === undefined ? undefined : recount(context, quota, call);
+      if (quota === undefined) return undefined;
+      for (const kind of countedKinds(quota)) follow(kind);
+      return recount(context, quota, countedKinds, call);
     };
   },
 };
@@ -73,14 +92,15 @@ function follower(
   context: ControllerContext,
   freed: (namespace: string, kind: KindInfo) => void,
 ): (kind: KindInfo) => void {
-  const followed = new Set<KindInfo>();
+  const followed = new WeakSet<KindInfo>();
   return (kind) => {
     if (followed.has(kind)) return;
     followed.add(kind);
     const namespaceOf = (object: KubeObject) => object.metadata.namespace ?? '';
+    const chargeOf = (object: KubeObject) => [quotaUsage(kind, object), changingScopes(kind, object)];
     context.informer<KubeObject>(kind).handle({
       changed: (object, old) => {
-        if (old !== undefined && !deepEqual(quotaUsage(kind, object), quotaUsage(kind, old)))
+        if (old !== undefined && !deepEqual(chargeOf(object), chargeOf(old)))
           freed(namespaceOf(object), kind);
       },
       deleted: (object) => freed(namespaceOf(object), kind),
@@ -92,28 +112,33 @@ function concerns({ spec }: ResourceQuota, kind: KindInfo): boolean {
   return Object.keys(spec?.hard ?? {}).some((name) => countedBy(name, kind));
 }
 
-function countedKinds(quota: ResourceQuota): KindInfo[] {
-  return kinds.filter((kind) => kind.namespaced && concerns(quota, kind));
-}
-
 async function recount(
   context: ControllerContext,
   { metadata: { namespace = '', name } }: ResourceQuota,
+  countedKinds: (quota: ResourceQuota) => readonly KindInfo[],
   call: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const client = context.client.for<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
   try {
     const quota = await client.get(namespace, name, call);
     const hard = quota.spec?.hard ?? {};
-    let used: Resources = Object.fromEntries(Object.keys(hard).map((resource) => [resource, '0']));
-    for (const kind of countedKinds(quota)) {
+    const counted = countedKinds(quota);
+    // The usage of a resource that no kind has is unknown, unless somebody else reports it.
+    const known = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
+    let used: Resources = {
+      ...only(quota.status?.used ?? {}, hard),
+      ...Object.fromEntries(known.map((resource) => [resource, '0'])),
+    };
+    const nowMs = context.world.clock.nowMs();
+    for (const kind of counted) {
       const { items } = await context.client.for(kind).list({ namespace }, call);
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))
-          used = addResources(used, only(quotaUsage(kind, item), hard));
+          used = addResources(used, only(quotaUsage(kind, item, nowMs), hard));
     }
     const status = { hard: { ...hard }, used: { ...used } };
-    if (!deepEqual(quota.status ?? {}, status)) await client.updateStatus({ ...quota, status }, call);
+    if (!deepEqual({ hard: {}, used: {}, ...quota.status }, status))
+      await client.updateStatus({ ...quota, status }, call);
   } catch (error) {
     if (isNotFound(error)) return undefined;
     // An object was admitted in the meantime, so count again.

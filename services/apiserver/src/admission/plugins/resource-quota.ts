@@ -1,5 +1,6 @@
 import {
   addResources,
+  changingScopes,
   compareQuantities,
   countedBy,
   deepEqual,
@@ -37,10 +38,12 @@ const chargedOnUpdate = (kind: KindInfo) =>
  */
 export function resourceQuota({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const quotasFor = async ({ kind, object, operation, subresource }: Attributes) => {
+  const quotasFor = async ({ kind, object, old, operation, subresource }: Attributes) => {
     if (!kind.namespaced || kind.group === 'events.k8s.io' || kind.resource === 'events') return [];
     const resized = kind === podKind && subresource === 'resize';
-    const charged = resized || (subresource === '' && chargedOnUpdate(kind));
+    const movesScope = () =>
+      old !== undefined && !deepEqual(changingScopes(kind, old), changingScopes(kind, object));
+    const charged = resized || (subresource === '' && (chargedOnUpdate(kind) || movesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !charged)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
     const quotas = await lookup.all<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
@@ -98,7 +101,10 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
   }
   const { hard = {}, used = {} } = quota.status ?? {};
   const charged = only(quotaUsage(kind, object), names);
-  const delta = old === undefined ? charged : subtractResources(charged, only(quotaUsage(kind, old), names));
+  const delta =
+    old === undefined || !matchesQuotaScopes(quota, kind, old)
+      ? charged
+      : subtractResources(charged, only(quotaUsage(kind, old), names));
   const asked = nonZero(delta);
   if (Object.keys(asked).length === 0) return undefined;
   const unknown = Object.keys(asked)

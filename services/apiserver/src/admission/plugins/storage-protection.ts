@@ -1,13 +1,15 @@
+import { knownKind } from '@kubelab/api';
 import type { AdmissionPlugin } from '../contract.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../kinds.js';
 
 const finalizers = new Map([
   [persistentVolumeClaimKind, 'kubernetes.io/pvc-protection'],
   [persistentVolumeKind, 'kubernetes.io/pv-protection'],
+  [knownKind('storage.k8s.io', 'v1', 'VolumeAttributesClass'), 'kubernetes.io/vac-protection'],
 ]);
 
 /**
- * Adds finalizers that keep claims while pods use them, and volumes while claims use them.
+ * Adds finalizers that keep claims while pods use them, and volumes and their attributes while claims do.
  * Controllers remove the finalizers.
  */
 export const storageObjectInUseProtection: AdmissionPlugin = {

@@ -54,20 +54,34 @@ export function refusal(
   requested: RequestedCertificate,
   usages: readonly string[],
 ): string | undefined {
+  if (signerName !== clientSigner) return nodeRefusal(signerName === servingSigner, requested, usages);
+  const extra = usages.find(
+    (usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage),
+  );
+  if (extra !== undefined) return `invalid usage for client certificate: ${extra}`;
+  return usages.includes('client auth')
+    ? undefined
+    : 'missing required usage for client certificate: client auth';
+}
+
+function nodeRefusal(
+  isServer: boolean,
+  requested: RequestedCertificate,
+  usages: readonly string[],
+): string | undefined {
   const { commonName, organizations, dnsNames, ipAddresses, otherNames } = requested;
-  const auth = signerName === servingSigner ? 'server auth' : 'client auth';
-  const allowed = ['digital signature', 'key encipherment', auth];
-  const extra = usages.find((usage) => !allowed.includes(usage));
-  if (extra !== undefined) return `usage ${JSON.stringify(extra)} is not allowed`;
-  if (!usages.includes(auth)) return `usages did not include ${JSON.stringify(auth)}`;
-  if (signerName === clientSigner) return undefined;
   if (organizations.length !== 1 || organizations[0] !== 'system:nodes')
     return 'subject organization is not system:nodes';
-  if (!commonName.startsWith('system:node:')) return "subject common name does not begin with 'system:node:'";
-  const names = dnsNames.length + ipAddresses.length;
-  if (otherNames.length > 0) return 'only DNS and IP subjectAltNames are allowed';
-  if (signerName === servingSigner) return names > 0 ? undefined : 'DNS or IP subjectAltName is required';
-  return names === 0 ? undefined : 'DNS and IP subjectAltNames are not allowed';
+  if (isServer && dnsNames.length + ipAddresses.length === 0) return 'DNS or IP subjectAltName is required';
+  if (!isServer && dnsNames.length > 0) return 'DNS subjectAltNames are not allowed';
+  if (!isServer && ipAddresses.length > 0) return 'IP subjectAltNames are not allowed';
+  if (otherNames.length > 0)
+    return `${otherNames.some((name) => name.includes('@')) ? 'Email' : 'URI'} subjectAltNames are not allowed`;
+  if (!commonName.startsWith('system:node:')) return 'subject common name does not begin with system:node:';
+  const allowed = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
+  // Only RSA keys need `key encipherment`.
+  const given = [...new Set([...usages, 'key encipherment'])].sort();
+  return given.join() === allowed.join() ? undefined : `usages did not match [${allowed.join(' ')}]`;
 }
 
 /** Approves the client certificates of kubelets if the requesting user is authorized (csrapproving). */

@@ -1,6 +1,8 @@
 import { aggregatedRules, type ClusterRole, clusterRoleKind, deepEqual } from '@kubelab/api';
-import { isNotFound } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
+
+const fieldManager = 'clusterrole-aggregation-controller';
 
 /**
  * Fills ClusterRoles that have an aggregationRule (`admin`, `edit`, `view`, and users' own) with the rules of
@@ -20,11 +22,16 @@ export const clusterRoleAggregationController: Controller = {
       const role = roles.get(name);
       const rules = role === undefined ? undefined : aggregatedRules(role, roles.list());
       if (role === undefined || rules === undefined || deepEqual(role.rules ?? [], rules)) return undefined;
-      try {
-        await context.client.for<ClusterRole>(clusterRoleKind).update({ ...role, rules: [...rules] }, call);
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      const {
+        apiVersion,
+        kind,
+        metadata: { uid, managedFields = [] },
+      } = role;
+      // Leaving the rules out only removes them if this manager has written them.
+      const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
+      const applied = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
+      const options = { fieldManager, force: true, ...call };
+      await unlessGone(context.client.for(clusterRoleKind).patch({ name }, 'apply', applied, options));
       return undefined;
     };
   },

@@ -1,5 +1,5 @@
 import { ApiError, type Secret, type ServiceAccount, secretKind, serviceAccountKind } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
+import { type CallContext, isNotFound, keyOf, splitKey } from '@kubelab/client';
 import { readSigningKey, type SigningKey, signLegacyToken } from '@kubelab/pki/tokens';
 import { readPemFile, type World } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -29,7 +29,8 @@ export const serviceAccountTokenController: Controller = {
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
-    secrets.handle({ changed: (secret) => secret.type === tokenType && queue.add(keyOf(secret)) });
+    const add = (secret: Secret) => secret.type === tokenType && queue.add(keyOf(secret));
+    secrets.handle({ changed: add, deleted: add });
     const ofAccount = ({ metadata }: ServiceAccount) => {
       for (const secret of secrets.list())
         if (secret.type === tokenType && secret.metadata.namespace === metadata.namespace)
@@ -38,11 +39,22 @@ export const serviceAccountTokenController: Controller = {
     accounts.handle({ changed: ofAccount, deleted: ofAccount });
     return async (key, call) => {
       const secret = secrets.get(key);
-      if (secret !== undefined && secret.type === tokenType) await reconcile(context, secret, call);
+      if (secret === undefined) await unlist(context, key, call);
+      else if (secret.type === tokenType) await reconcile(context, secret, call);
       return undefined;
     };
   },
 };
+
+/** Removes a deleted token from the `secrets` of accounts. */
+async function unlist(context: ControllerContext, key: string, call: CallContext): Promise<void> {
+  const { namespace, name } = splitKey(key);
+  for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
+    const secrets = account.secrets?.filter((listed) => listed.name !== name);
+    if (secrets?.length !== account.secrets?.length)
+      await context.client.for(serviceAccountKind).update({ ...account, secrets }, call);
+  }
+}
 
 async function reconcile(context: ControllerContext, secret: Secret, call: CallContext): Promise<void> {
   const { metadata } = secret;

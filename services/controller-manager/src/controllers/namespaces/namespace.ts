@@ -3,12 +3,13 @@ import {
   deepEqual,
   definitionKind,
   type KindInfo,
+  type KubeObject,
   kinds,
   type Namespace,
   namespaceKind,
   podKind,
 } from '@kubelab/api';
-import { type CallContext, isNotFound } from '@kubelab/client';
+import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
@@ -17,6 +18,8 @@ import { type NamespaceContent, namespaceConditions } from './namespace-conditio
 const againMinMs = 500;
 /** The time after which Kubernetes looks again if finalizers remain. */
 const againMaxMs = 8_000;
+/** Limit of concurrent deletions in one namespace. */
+const deletionsAtOnce = 32;
 const finalizer = 'kubernetes';
 
 const isEmpty = ({ kinds: left, failures }: NamespaceContent) => left.size + failures.length === 0;
@@ -50,11 +53,11 @@ async function reconcile(
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const namespace = context.informer<Namespace>(namespaceKind).get(name);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
+  if (!namespace.spec?.finalizers?.length) return undefined;
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
-  // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
-  await empty(context, name, podKind, left, call);
-  const others = [...kinds, ...customKinds(context)].filter((kind) => kind.namespaced && kind !== podKind);
-  if (isEmpty(left)) for (const kind of others) await empty(context, name, kind, left, call);
+  // A create that was admitted before the deletion may arrive late, so the last round must find nothing.
+  let deleted = await emptyAll(context, name, left, call);
+  while (deleted > 0 && isEmpty(left)) deleted = await emptyAll(context, name, left, call);
   const current = await tell(context, namespace, left, call);
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
@@ -69,29 +72,60 @@ async function reconcile(
   return undefined;
 }
 
-/** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
+/** Returns the number of deleted objects. */
+async function emptyAll(
+  context: ControllerContext,
+  namespace: string,
+  left: NamespaceContent,
+  call: CallContext,
+): Promise<number> {
+  // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
+  let deleted = await empty(context, namespace, podKind, left, call);
+  if (!isEmpty(left)) return deleted;
+  const others = [...kinds, ...customKinds(context)].filter((kind) => kind.namespaced && kind !== podKind);
+  for (const kind of others) deleted += await empty(context, namespace, kind, left, call);
+  return deleted;
+}
+
+/** Does the same for one kind. Errors are recorded, so that the other kinds are still deleted. */
 async function empty(
   context: ControllerContext,
   namespace: string,
   kind: KindInfo,
   left: NamespaceContent,
   call: CallContext,
-): Promise<void> {
+): Promise<number> {
   const client = context.client.for(kind);
   const count = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
   try {
     const { items } = await client.list({ namespace }, call);
-    for (const { metadata } of items) {
+    const live = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    await deleteAll(client, live, call);
+    const remaining = live.length === 0 ? items : (await client.list({ namespace }, call)).items;
+    for (const { metadata } of remaining) {
       count(left.kinds, `${kind.resource}.${kind.group}`);
       for (const held of metadata.finalizers ?? []) count(left.finalizers, held);
-      if (metadata.deletionTimestamp !== undefined) continue;
-      const target = { namespace, name: metadata.name };
-      await unlessGone(client.delete(target, { propagationPolicy: 'Background' }, call));
     }
+    return live.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (!isNotFound(error) || !(await isRemoved(context, kind, call))) left.failures.push(error);
+    return 0;
   }
+}
+
+async function deleteAll(
+  client: KindClient<KubeObject>,
+  objects: readonly KubeObject[],
+  call: CallContext,
+): Promise<void> {
+  const waiting = objects.values();
+  const work = async () => {
+    for (const { metadata } of waiting)
+      await unlessGone(client.delete(metadata, { propagationPolicy: 'Background' }, call));
+  };
+  const results = await Promise.allSettled(objects.slice(0, deletionsAtOnce).map(work));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
 /** Whether a custom kind no longer exists. Its lists may also fail with 404 while its definition changes. */
@@ -112,8 +146,6 @@ async function tell(
   call: CallContext,
 ): Promise<Namespace> {
   const known = namespace.status?.conditions;
-  // If everything was deleted immediately, no explanation is needed.
-  if (known === undefined && isEmpty(content)) return namespace;
   const conditions = namespaceConditions(known, content, context.world.clock.nowMs());
   if (deepEqual(conditions, known)) return namespace;
   const next = { ...namespace, status: { ...namespace.status, conditions } };

@@ -14,16 +14,16 @@ import {
   type ServicePort,
   serviceKind,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
+import { type CallContext, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
+import { definedMarks, headlessLabel, leaderAnnotation } from './marks.js';
+import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 
 /** Limit of addresses in Endpoints. EndpointSlices contain all of them. */
 const addressesMax = 1_000;
 const overCapacity = 'endpoints.kubernetes.io/over-capacity';
-/** Marks Endpoints that an older client uses as a lock. They have no Service. */
-export const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
-const headlessLabel = 'service.kubernetes.io/headless';
 /** The label with the name of the controller that wrote the Endpoints. */
 const managedBy = 'endpoints.kubernetes.io/managed-by';
 const ownName = 'endpoint-controller';
@@ -71,19 +71,23 @@ function selects(service: Service, pod: Pod): boolean {
   );
 }
 
-/** Returns the Service's pods that have an address and have not ended. */
-export function backends(context: ControllerContext, service: Service): Pod[] {
+/** The controllers leave the endpoints of other Services as they are, also those that they wrote earlier. */
+export function followsPods({ spec }: Service): boolean {
+  return Object.keys(spec?.selector ?? {}).length > 0 && spec?.type !== 'ExternalName';
+}
+
+export function selectedPods(context: ControllerContext, service: Service): Pod[] {
   return context
     .informer<Pod>(podKind)
     .inNamespace(service.metadata.namespace)
-    .filter(
-      (pod) =>
-        selects(service, pod) &&
-        (pod.status?.podIP ?? '') !== '' &&
-        pod.status?.phase !== 'Failed' &&
-        pod.status?.phase !== 'Succeeded',
-    )
+    .filter((pod) => selects(service, pod))
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+}
+
+/** Whether the pod has an address of the family, and has not ended. */
+export function isBackend(pod: Pod, family: IpFamily): boolean {
+  const phase = pod.status?.phase;
+  return phase !== 'Failed' && phase !== 'Succeeded' && podAddress(pod, family) !== undefined;
 }
 
 /** Returns the families of a Service's addresses. A headless Service has none, so it names its families. */
@@ -173,12 +177,15 @@ export const endpointsController: Controller = {
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });
-    return (key, call) => reconcileEndpoints(context, key, call);
+    const times = new TriggerTimes();
+    services.handle({ deleted: (service) => times.forget(keyOf(service)) });
+    return (key, call) => reconcileEndpoints(context, times, key, call);
   },
 };
 
 async function reconcileEndpoints(
   context: ControllerContext,
+  times: TriggerTimes,
   key: string,
   call: CallContext,
 ): Promise<undefined> {
@@ -187,80 +194,76 @@ async function reconcileEndpoints(
   const client = context.client.for<Endpoints>(endpointsKind);
   if (service === undefined) {
     if (known !== undefined)
-      await quietly(client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call));
+      await unlessGone(client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call));
     return undefined;
   }
-  if (service.spec?.selector === undefined || Object.keys(service.spec.selector).length === 0)
-    return undefined;
-  if (service.spec.type === 'ExternalName') return undefined;
-  const { namespace, name, labels } = service.metadata;
-  // Endpoints have only the first family of a Service. Its EndpointSlices have both.
-  const [family = 'IPv4'] = serviceFamilies(service);
-  const all = backends(context, service).filter((pod) => podAddress(pod, family) !== undefined);
-  const count = all.length;
-  const chosen = [...all].sort((a, b) => Number(isReady(b)) - Number(isReady(a))).slice(0, addressesMax);
-  const subsets = byPorts(service, count > addressesMax ? chosen : all).flatMap(({ ports, pods }) =>
-    subset(service, { ports, pods, family }),
-  );
-  const isHeadless = service.spec.clusterIP === 'None';
-  const wantedLabels = { ...labels, [managedBy]: ownName, ...(isHeadless ? { [headlessLabel]: '' } : {}) };
-  const truncated = count > addressesMax;
-  const { [overCapacity]: _over, ...kept } = known?.metadata.annotations ?? {};
-  const annotations = { ...kept, ...(truncated ? { [overCapacity]: 'truncated' } : {}) };
-  const isSame =
-    known !== undefined &&
-    deepEqual([known.subsets ?? [], known.metadata.labels ?? {}], [subsets, wantedLabels]) &&
-    deepEqual(known.metadata.annotations ?? {}, annotations);
-  if (isSame) return undefined;
-  const wanted: Endpoints = {
-    apiVersion: 'v1',
-    kind: 'Endpoints',
-    metadata: {
-      ...known?.metadata,
-      name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: wantedLabels,
-      ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
-    },
-    ...(subsets.length === 0 ? {} : { subsets }),
-  };
+  if (!followsPods(service)) return undefined;
+  const selected = selectedPods(context, service);
+  const triggerTime = times.next(service, selected);
+  const { subsets, isTruncated } = subsetsOf(service, selected);
+  const headless = service.spec?.clusterIP === 'None' ? '' : undefined;
+  const labels = definedMarks({
+    ...service.metadata.labels,
+    [managedBy]: ownName,
+    [headlessLabel]: headless,
+  });
+  const capacity = isTruncated ? 'truncated' : undefined;
+  const stored = [known?.subsets ?? [], known?.metadata.labels, known?.metadata.annotations?.[overCapacity]];
+  if (deepEqual(stored, [subsets, labels, capacity])) return undefined;
+  const annotations = definedMarks({
+    ...known?.metadata.annotations,
+    [overCapacity]: capacity,
+    [triggerTimeAnnotation]: triggerTime,
+  });
+  const { namespace = '', name } = service.metadata;
+  const metadata = { ...known?.metadata, namespace, name, labels, annotations };
+  const wanted: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
   await (known === undefined ? client.create(wanted, call) : client.update(wanted, call));
   return undefined;
 }
 
-function subset(
-  service: Service,
-  { ports, pods, family }: { ports: readonly ResolvedPort[]; pods: readonly Pod[]; family: IpFamily },
-): EndpointSubset[] {
-  // Pods that have none of the Service's ports are left out. A headless Service needs no ports.
-  if (ports.length === 0 && (service.spec?.ports ?? []).length > 0) return [];
-  const all = service.spec?.publishNotReadyAddresses === true;
-  const address = (pod: Pod): EndpointAddress => ({
+function subsetsOf(service: Service, selected: readonly Pod[]) {
+  // Endpoints have only the first family of a Service. Its EndpointSlices have both.
+  const [family = 'IPv4'] = serviceFamilies(service);
+  const takesAll = service.spec?.publishNotReadyAddresses === true;
+  const serves = (pod: Pod) => takesAll || isReady(pod);
+  const all = selected
+    .filter((pod) => isBackend(pod, family) && (takesAll || pod.metadata.deletionTimestamp === undefined))
+    .sort((a, b) => Number(serves(b)) - Number(serves(a)));
+  const addressOf = (pod: Pod): EndpointAddress => ({
     ip: podAddress(pod, family) ?? '',
     ...hostnameIn(service, pod),
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     targetRef: targetRef(pod),
   });
-  const serves = (pod: Pod) => all || (pod.metadata.deletionTimestamp === undefined && isReady(pod));
-  const ofPods = (some: readonly Pod[]) => some.map(address).sort((a, b) => (a.ip < b.ip ? -1 : 1));
-  const addresses = ofPods(pods.filter(serves));
-  const notReadyAddresses = ofPods(
-    pods.filter((pod) => !serves(pod) && pod.metadata.deletionTimestamp === undefined),
-  );
-  if (addresses.length + notReadyAddresses.length === 0) return [];
-  return [
-    {
+  const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
+  const subsets = byPods(service, all.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
+    const addresses = addressesOf(pods.filter(serves));
+    const notReadyAddresses = addressesOf(pods.filter((pod) => !serves(pod)));
+    return {
       ...(addresses.length === 0 ? {} : { addresses }),
       ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
-      ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })),
-    },
-  ];
+      ...(ports.length === 0
+        ? {}
+        : { ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })) }),
+    };
+  });
+  return { subsets, isTruncated: all.length > addressesMax };
 }
 
-async function quietly(call: Promise<void>): Promise<void> {
-  try {
-    await call;
-  } catch (error) {
-    if (!isNotFound(error)) throw error; // The object has already been deleted.
+/** Groups the ports that the same pods have. So each port is in one subset, and a pod may be in several. */
+function byPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+  const groups = byPorts(service, all);
+  // A headless Service needs no ports.
+  if ((service.spec?.ports ?? []).length === 0) return groups;
+  const distinct = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
+  const subsets = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
+  for (const port of distinct.values()) {
+    const having = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));
+    const key = having.map((group) => groups.indexOf(group)).join();
+    const subset = subsets.get(key) ?? { ports: [], pods: having.flatMap(({ pods }) => pods) };
+    subset.ports.push(port);
+    subsets.set(key, subset);
   }
+  return [...subsets.values()];
 }

@@ -9,7 +9,7 @@ export interface EndpointGroup {
 
 export interface SlicesPlan {
   readonly create: readonly EndpointGroup[];
-  readonly update: readonly { readonly slice: EndpointSlice; readonly endpoints: Endpoint[] }[];
+  readonly update: readonly { readonly slice: EndpointSlice; readonly group: EndpointGroup }[];
   readonly remove: readonly EndpointSlice[];
 }
 
@@ -22,7 +22,8 @@ const groupKey = ({ addressType, ports }: Pick<EndpointSlice | EndpointGroup, 'a
       )
       .sort(),
   ].join(',');
-const endpointKey = (endpoint: Endpoint): string => endpoint.targetRef?.uid ?? endpoint.addresses.join(',');
+const endpointKey = (endpoint: Endpoint): string =>
+  `${endpoint.targetRef?.uid} ${endpoint.addresses.join(',')}`;
 
 /**
  * Plans the fewest writes that produce the wanted endpoints (KEP-752). Existing endpoints stay in their
@@ -36,9 +37,13 @@ export function planSlices(
   isLabelled: (slice: EndpointSlice) => boolean,
 ): SlicesPlan {
   const create: EndpointGroup[] = [];
-  const update: { slice: EndpointSlice; endpoints: Endpoint[] }[] = [];
+  const update: { slice: EndpointSlice; group: EndpointGroup }[] = [];
   const remove: EndpointSlice[] = [];
-  const wanted = new Map(groups.map((group) => [groupKey(group), group]));
+  const wanted = new Map<string, EndpointGroup>();
+  for (const group of groups) {
+    const earlier = wanted.get(groupKey(group))?.endpoints ?? [];
+    wanted.set(groupKey(group), { ...group, endpoints: [...earlier, ...group.endpoints] });
+  }
   const sorted = [...existing].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   for (const slice of sorted) if (!wanted.has(groupKey(slice))) remove.push(slice);
   for (const [key, group] of wanted) {
@@ -67,12 +72,28 @@ export function planSlices(
     while (rest.length > 0) create.push({ ...group, endpoints: rest.splice(0, endpointsMax) });
     const full = states.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that there are none.
-    const keeps = full.length + create.length === 0 ? states.slice(0, 1) : full;
+    const keeps = group.endpoints.length === 0 ? states.slice(0, 1) : full;
     remove.push(...states.filter((state) => !keeps.includes(state)).map(({ slice }) => slice));
     update.push(
-      ...keeps.filter(({ changed }) => changed).map(({ slice, endpoints }) => ({ slice, endpoints })),
+      ...keeps
+        .filter(({ changed }) => changed)
+        .map(({ slice, endpoints }) => ({ slice, group: { ...group, endpoints } })),
     );
     if (keeps.length === 0 && group.endpoints.length === 0) create.push(group);
+  }
+  return recycled({ create, update, remove });
+}
+
+/** Replaces a deletion and a creation by one update. So a Service's only slice keeps its name. */
+function recycled(plan: SlicesPlan): SlicesPlan {
+  const create: EndpointGroup[] = [];
+  const update = [...plan.update];
+  const remove = [...plan.remove];
+  for (const group of plan.create) {
+    const at = remove.findIndex(({ addressType }) => addressType === group.addressType);
+    const [slice] = at < 0 ? [] : remove.splice(at, 1);
+    if (slice === undefined) create.push(group);
+    else update.push({ slice, group });
   }
   return { create, update, remove };
 }

@@ -1,4 +1,5 @@
 import { type Endpoint, type Node, quantityValue, type Service } from '@kubelab/api';
+import { type EventRecorder, keyOf } from '@kubelab/client';
 import { isTrue } from '../../common/conditions.js';
 
 const modeAnnotations = ['service.kubernetes.io/topology-mode', 'service.kubernetes.io/topology-aware-hints'];
@@ -31,73 +32,116 @@ function partOf({ metadata, status }: Node): { zone: string; cpu: number } | und
     : undefined;
 }
 
+interface Hinted {
+  readonly endpoints: readonly Endpoint[];
+  /** The reason why the mode Auto gives no hints, in Kubernetes' words. */
+  readonly obstacle?: string;
+}
+
 /**
  * Adds the zones or nodes that should use each endpoint. Pure. `trafficDistribution` (KEP-2433, KEP-3015)
  * keeps traffic in its own zone or node. The mode Auto assigns endpoints to zones in proportion to their
  * CPUs. It adds no hints if that would be unfair: with fewer endpoints than zones, with an endpoint or node
  * without a zone, or if a zone would get more than 20 % above its share.
  */
-export function withHints(
-  service: Service,
-  endpoints: readonly Endpoint[],
-  nodes: readonly Node[],
-): readonly Endpoint[] {
+export function withHints(service: Service, endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
   if (isTopologyAware(service)) return sharedOut(endpoints, nodes);
   const { trafficDistribution } = service.spec ?? {};
-  if (trafficDistribution === undefined) return endpoints;
-  return endpoints.map((endpoint) => {
-    if (endpoint.conditions?.ready === false || endpoint.zone === undefined) return endpoint;
-    const toNode = trafficDistribution === 'PreferSameNode' && endpoint.nodeName !== undefined;
-    const forNodes = toNode ? { forNodes: [{ name: endpoint.nodeName ?? '' }] } : {};
-    return { ...endpoint, hints: { ...forNodes, forZones: [{ name: endpoint.zone }] } };
-  });
+  if (trafficDistribution === undefined) return { endpoints };
+  return { endpoints: endpoints.map((endpoint) => keptClose(endpoint, trafficDistribution)) };
 }
 
-function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): readonly Endpoint[] {
+function keptClose(endpoint: Endpoint, distribution: string): Endpoint {
+  const { conditions, zone, nodeName } = endpoint;
+  const hints = {
+    ...(zone ? { forZones: [{ name: zone }] } : {}),
+    ...(nodeName && distribution === 'PreferSameNode' ? { forNodes: [{ name: nodeName }] } : {}),
+  };
+  return conditions?.ready === false || Object.keys(hints).length === 0 ? endpoint : { ...endpoint, hints };
+}
+
+function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
   const ready = endpoints.filter(({ conditions }) => conditions?.ready !== false);
   const shares = sharesOf(nodes, ready.length);
-  if (shares === undefined || ready.some(({ zone }) => zone === undefined)) return endpoints;
-  const zones = new Map<string, Endpoint[]>([...shares.keys()].map((zone) => [zone, []]));
-  const surplus: Endpoint[] = [];
-  for (const endpoint of ready) {
-    const zone = endpoint.zone ?? '';
-    const kept = zones.get(zone);
-    if (kept !== undefined && kept.length < (shares.get(zone)?.maximum ?? 0)) kept.push(endpoint);
-    else surplus.push(endpoint);
+  if (typeof shares === 'string') return { endpoints, obstacle: shares };
+  if (ready.some(({ zone }) => !zone))
+    return { endpoints, obstacle: '1 or more Endpoints do not have a Zone specified' };
+  const zones = [...shares].map(([name, share]) => ({
+    name,
+    share,
+    members: ready.filter(({ zone }) => zone === name),
+  }));
+  const surplus = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
+  const lent = new Map<Endpoint, string>();
+  for (;;) {
+    zones.sort((a, b) => surplus(a) - surplus(b));
+    const [poorest, richest] = [zones.at(0), zones.at(-1)];
+    const gaps = [surplus(richest), -surplus(poorest)];
+    // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
+    const moved = Math.min(...gaps) >= 0.5 && Math.max(...gaps) >= 1 ? richest?.members.pop() : undefined;
+    if (moved === undefined || poorest === undefined) break;
+    poorest.members.push(moved);
+    lent.set(moved, poorest.name);
   }
-  const missing = (zone: string) => (shares.get(zone)?.minimum ?? 0) - (zones.get(zone)?.length ?? 0);
-  const poorest = () => [...zones.keys()].sort((a, b) => missing(b) - missing(a))[0] ?? '';
-  for (const endpoint of surplus) zones.get(poorest())?.push(endpoint);
-  // Zones with more than their minimum give endpoints to others, until every zone has its minimum.
-  for (let zone = poorest(); missing(zone) > 0; zone = poorest()) {
-    const richest = [...zones.keys()].sort((a, b) => missing(a) - missing(b))[0] ?? '';
-    const given = missing(richest) < 0 ? zones.get(richest)?.pop() : undefined;
-    if (given === undefined) return endpoints;
-    zones.get(zone)?.push(given);
-  }
-  const zoneOf = new Map(
-    [...zones].flatMap(([zone, members]) => members.map((endpoint) => [endpoint, zone] as const)),
-  );
-  return endpoints.map((endpoint) => {
-    const name = zoneOf.get(endpoint);
-    return name === undefined ? endpoint : { ...endpoint, hints: { forZones: [{ name }] } };
+  const hinted = (endpoint: Endpoint) => ({
+    ...endpoint,
+    hints: { forZones: [{ name: lent.get(endpoint) ?? endpoint.zone ?? '' }] },
   });
+  return {
+    endpoints: endpoints.map((endpoint) =>
+      endpoint.conditions?.ready === false ? endpoint : hinted(endpoint),
+    ),
+  };
 }
 
-function sharesOf(
-  nodes: readonly Node[],
-  count: number,
-): Map<string, { minimum: number; maximum: number }> | undefined {
+/** Returns how many of `count` endpoints each zone deserves, or the reason why they cannot be shared out. */
+function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
   const parts = nodes.flatMap((node) => partOf(node) ?? []);
-  if (parts.some(({ zone, cpu }) => zone === '' || cpu === 0)) return undefined;
   const cpus = new Map<string, number>();
   for (const { zone, cpu } of parts) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
-  if (cpus.size < 2 || count < cpus.size) return undefined;
-  const total = [...cpus.values()].reduce((sum, cpu) => sum + cpu, 0);
-  const minima = [...cpus]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([zone, cpu]) => [zone, Math.ceil((cpu / total) * count * (1 / (1 + overload)))] as const);
-  const slack = count - minima.reduce((sum, [, minimum]) => sum + minimum, 0);
-  if (slack < 0) return undefined;
-  return new Map(minima.map(([zone, minimum]) => [zone, { minimum, maximum: minimum + slack }]));
+  if (cpus.size < 2 || parts.some(({ zone, cpu }) => zone === '' || cpu === 0))
+    return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';
+  const numbers = `(${count} endpoints, ${cpus.size} zones)`;
+  if (count < cpus.size) return `Insufficient number of endpoints ${numbers}`;
+  const total = parts.reduce((sum, { cpu }) => sum + cpu, 0);
+  const shares = new Map<string, number>();
+  let needed = 0;
+  for (const [zone, cpu] of [...cpus].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const exact = (cpu / total) * count;
+    const minimum = Math.ceil(exact * (1 / (1 + overload)));
+    needed += minimum;
+    shares.set(zone, Math.max(exact, minimum));
+  }
+  if (needed <= count) return shares;
+  return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${numbers}`;
+}
+
+const enabled = 'Topology Aware Hints has been enabled';
+
+/** Writes an Event when the mode Auto begins or ceases to give hints. */
+export class HintReports {
+  readonly #events: EventRecorder;
+  /** By the Service's key and the type of addresses. */
+  readonly #reported = new Map<string, string>();
+
+  constructor(events: EventRecorder) {
+    this.#events = events;
+  }
+
+  update(service: Service, addressType: string, obstacle: string | undefined): void {
+    const key = `${keyOf(service)} ${addressType}`;
+    const before = this.#reported.get(key);
+    const withoutMode = before === enabled ? 'Topology Aware Hints has been disabled' : before;
+    const state = isTopologyAware(service) ? (obstacle ?? enabled) : withoutMode;
+    if (state === undefined || state === before) return;
+    this.#reported.set(key, state);
+    const message = `${state}, addressType: ${addressType}`;
+    if (state === enabled)
+      this.#events.record(service, { type: 'Normal', reason: 'TopologyAwareHintsEnabled', message });
+    else this.#events.record(service, { type: 'Warning', reason: 'TopologyAwareHintsDisabled', message });
+  }
+
+  forget(service: Service): void {
+    for (const addressType of ['IPv4', 'IPv6']) this.#reported.delete(`${keyOf(service)} ${addressType}`);
+  }
 }

@@ -11,11 +11,9 @@ import { type CallContext, keyOf } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
-import { classOf, selectedNodeAnnotation } from './volume-match.js';
+import { classOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
 import { provision, removeData } from './volume-provisioner.js';
 
-/** A binder sets it when it has found no volume for a claim. */
-const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner';
 /** A claim that still waits is tried again after this time, because a node may have become ready. */
 const retryMs = 15_000;
 

@@ -1,62 +1,20 @@
-import {
-  ApiError,
-  type KindInfo,
-  type KubeObject,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  type Pod,
-  podKind,
-} from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
-import type { Controller, ControllerContext } from '../../controller.js';
-import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+import { type PersistentVolume, type PersistentVolumeClaim, type Pod, podKind } from '@kubelab/api';
+import { attributesClassesOf, claimNamesOf } from '@kubelab/api/pod-claims';
+import { protect } from '../../common/protection.js';
+import type { Controller } from '../../controller.js';
+import { attributesClassKind, persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+import { isOwnedBy } from '../../owners.js';
 
-const claimFinalizer = 'kubernetes.io/pvc-protection';
-const volumeFinalizer = 'kubernetes.io/pv-protection';
-const againMs = 200;
+const isShutDown = ({ metadata }: Pod) => metadata.deletionGracePeriodSeconds === 0;
 
-/**
- * Returns the names of the claims that a pod uses. The claim of an ephemeral volume is named after the pod.
- */
-function claimsOf({ metadata, spec }: Pod): string[] {
-  return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
-    if (persistentVolumeClaim !== undefined) return [persistentVolumeClaim.claimName];
-    return ephemeral === undefined ? [] : [`${metadata.name}-${name}`];
-  });
-}
-
-/** A pod that is bound to a node and has not ended uses its volumes, or is about to. */
-function holds(pod: Pod, claim: string): boolean {
-  const phase = pod.status?.phase;
-  const ended = phase === 'Succeeded' || phase === 'Failed';
-  return !ended && (pod.spec?.nodeName ?? '') !== '' && claimsOf(pod).includes(claim);
-}
-
-function isGoing(object: KubeObject, finalizer: string): boolean {
-  const { deletionTimestamp, finalizers = [] } = object.metadata;
-  return deletionTimestamp !== undefined && finalizers.includes(finalizer);
-}
-
-/** Removes the finalizer, if the object has not changed in the meantime. */
-async function release(
-  context: ControllerContext,
-  kind: KindInfo,
-  object: KubeObject,
-  finalizer: string,
-  call: CallContext,
-): Promise<{ requeueAfterMs: number } | undefined> {
-  const { namespace, name, resourceVersion } = object.metadata;
-  const finalizers = (object.metadata.finalizers ?? []).filter((entry) => entry !== finalizer);
-  try {
-    await context.client
-      .for(kind)
-      .patch({ namespace, name }, 'merge', { metadata: { resourceVersion, finalizers } }, call);
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    if (error instanceof ApiError && error.reason === 'Conflict') return { requeueAfterMs: againMs };
-    throw error;
-  }
-  return undefined;
+/** A pod with a node holds its claims until it is gone, also after it has ended. */
+function holds(pod: Pod, claim: PersistentVolumeClaim): boolean {
+  const { name } = claim.metadata;
+  if (!pod.spec?.nodeName || !claimNamesOf(pod).includes(name)) return false;
+  if (pod.spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name))
+    return true;
+  // A pod that is deleted in the foreground waits for its ephemeral claims, so they must not wait for it.
+  return isOwnedBy(claim, pod) && !isShutDown(pod);
 }
 
 /** Keeps a deleted claim until no pod uses it. */
@@ -64,26 +22,23 @@ export const claimProtection: Controller = {
   name: 'persistentvolumeclaim-protection',
   workers: 1,
   start: (context, queue) => {
-    const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
-    claims.handle({
-      changed: (claim, _old, trace) => isGoing(claim, claimFinalizer) && queue.add(keyOf(claim), trace),
-    });
     const released = (pod: Pod) => {
-      for (const name of claimsOf(pod)) queue.add(`${pod.metadata.namespace ?? ''}/${name}`);
+      for (const name of claimNamesOf(pod)) queue.add(`${pod.metadata.namespace}/${name}`);
     };
-    context.informer<Pod>(podKind).handle({
-      changed: (pod) => ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '') && released(pod),
-      deleted: released,
+    context
+      .informer<Pod>(podKind)
+      .handle({ changed: (pod) => isShutDown(pod) && released(pod), deleted: released });
+    return protect<PersistentVolumeClaim>(context, queue, {
+      kind: persistentVolumeClaimKind,
+      finalizer: 'kubernetes.io/pvc-protection',
+      isInUse: async (claim, call) => {
+        // Ask the apiserver, because a pod may just have been bound.
+        const { items } = await context.client
+          .for<Pod>(podKind)
+          .list({ namespace: claim.metadata.namespace }, call);
+        return items.some((pod) => holds(pod, claim));
+      },
     });
-    return async (key, call) => {
-      const claim = claims.get(key);
-      if (claim === undefined || !isGoing(claim, claimFinalizer)) return undefined;
-      const { namespace, name } = claim.metadata;
-      // Ask the apiserver, because a pod may just have been bound.
-      const { items } = await context.client.for<Pod>(podKind).list({ namespace }, call);
-      if (items.some((pod) => holds(pod, name))) return undefined;
-      return release(context, persistentVolumeClaimKind, claim, claimFinalizer, call);
-    };
   },
 };
 
@@ -91,16 +46,33 @@ export const claimProtection: Controller = {
 export const volumeProtection: Controller = {
   name: 'persistentvolume-protection',
   workers: 1,
+  start: (context, queue) =>
+    protect<PersistentVolume>(context, queue, {
+      kind: persistentVolumeKind,
+      finalizer: 'kubernetes.io/pv-protection',
+      isInUse: ({ status }) => status?.phase === 'Bound',
+    }),
+};
+
+/** Keeps a deleted VolumeAttributesClass while a claim or a volume names it. */
+export const attributesClassProtection: Controller = {
+  name: 'volumeattributesclass-protection',
+  workers: 1,
   start: (context, queue) => {
+    const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    volumes.handle({
-      changed: (volume, _old, trace) => isGoing(volume, volumeFinalizer) && queue.add(keyOf(volume), trace),
-    });
-    return async (key, call) => {
-      const volume = volumes.get(key);
-      const bound = volume?.status?.phase === 'Bound';
-      if (volume === undefined || !isGoing(volume, volumeFinalizer) || bound) return undefined;
-      return release(context, persistentVolumeKind, volume, volumeFinalizer, call);
+    const released = (user: PersistentVolumeClaim | PersistentVolume) => {
+      for (const name of attributesClassesOf(user)) queue.add(name);
     };
+    claims.handle({ changed: (_claim, old) => old && released(old), deleted: released });
+    volumes.handle({ changed: (_volume, old) => old && released(old), deleted: released });
+    return protect(context, queue, {
+      kind: attributesClassKind,
+      finalizer: 'kubernetes.io/vac-protection',
+      isInUse: ({ metadata }) =>
+        [...claims.list(), ...volumes.list()].some((user) =>
+          attributesClassesOf(user).includes(metadata.name),
+        ),
+    });
   },
 };

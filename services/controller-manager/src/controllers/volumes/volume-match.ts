@@ -1,7 +1,5 @@
 import {
-  compileNodeTerms,
   matchesSelector,
-  type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
   quantityValue,
@@ -9,6 +7,8 @@ import {
 } from '@kubelab/api';
 
 export const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
+/** A binder sets it when it has found no volume for a claim. */
+export const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner';
 const legacyClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
 /** Returns '' for a claim that must not have a class, or undefined for the default class. */
@@ -22,6 +22,11 @@ export function isDefaultClass({ metadata }: StorageClass): boolean {
   );
 }
 
+/** Returns the key of the claim that the volume names, or '' if it names none. */
+export function claimKeyOf({ spec }: PersistentVolume): string {
+  return spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace}/${spec.claimRef.name}`;
+}
+
 export function isFor(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const reference = volume.spec?.claimRef;
   const { namespace, name, uid } = claim.metadata;
@@ -33,12 +38,14 @@ export function isFor(volume: PersistentVolume, claim: PersistentVolumeClaim): b
 export function mismatchOf(
   { metadata, spec }: PersistentVolume,
   claim: PersistentVolumeClaim,
+  { anyClass = false } = {},
 ): string | undefined {
   const wanted = claim.spec ?? {};
   if (metadata.deletionTimestamp !== undefined) return `the volume is marked for deletion "${metadata.name}"`;
   if (quantityValue(spec?.capacity?.storage) < quantityValue(wanted.resources?.requests?.storage))
     return 'requested PV is too small';
   if (
+    !anyClass &&
     (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (classOf(claim) ?? '')
   )
     return 'storageClassName does not match';
@@ -51,34 +58,26 @@ export function mismatchOf(
 }
 
 /**
- * Returns the smallest free volume that fulfils the claim. A volume that is reserved for
- * the claim has precedence. Pure.
+ * Returns the volume that is reserved for the claim, whatever its class. Otherwise returns the smallest of the
+ * fitting volumes with the fewest access modes. Pure.
  */
 export function findVolume(
   volumes: readonly PersistentVolume[],
   claim: PersistentVolumeClaim,
-  node: Node | undefined,
 ): PersistentVolume | undefined {
-  const wanted = quantityValue(claim.spec?.resources?.requests?.storage);
-  const size = (volume: PersistentVolume) => quantityValue(volume.spec?.capacity?.storage);
-  const usable = volumes.filter((volume) => {
-    const { spec, metadata } = volume;
-    if (spec === undefined || metadata.deletionTimestamp !== undefined || size(volume) < wanted) return false;
-    if ((spec.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) return false;
-    const modes = spec.accessModes ?? [];
-    if (!(claim.spec?.accessModes ?? []).every((mode) => modes.includes(mode))) return false;
-    const required = spec.nodeAffinity?.required;
-    if (node !== undefined && required !== undefined && !compileNodeTerms(required.nodeSelectorTerms)(node))
-      return false;
-    return true;
-  });
-  const reserved = usable.find((volume) => isFor(volume, claim));
+  const reserved = volumes.find(
+    (volume) => isFor(volume, claim) && mismatchOf(volume, claim, { anyClass: true }) === undefined,
+  );
   if (reserved !== undefined) return reserved;
-  const free = usable.filter(
+  const free = volumes.filter(
     (volume) =>
       volume.spec?.claimRef === undefined &&
-      (volume.spec?.storageClassName ?? '') === (classOf(claim) ?? '') &&
-      (claim.spec?.selector === undefined || matchesSelector(claim.spec.selector, volume.metadata.labels)),
+      mismatchOf(volume, claim) === undefined &&
+      matchesSelector(claim.spec?.selector ?? {}, volume.metadata.labels),
   );
-  return free.sort((a, b) => size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
+  const modes = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
+  const size = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
+  return free.sort(
+    (a, b) => modes(a) - modes(b) || size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+  )[0];
 }

@@ -1,7 +1,6 @@
 import {
   ApiError,
   inOwnFolderAnnotation,
-  isLocallyProvisioned,
   localProvisioner,
   localVolumeFolder,
   type Node,
@@ -119,8 +118,6 @@ export async function removeData(
   volume: PersistentVolume,
 ): Promise<string | undefined> {
   const { name } = volume.metadata;
-  if (!isLocallyProvisioned(volume))
-    return 'error getting deleter volume plugin for volume: no volume plugin matched';
   const path = await localVolumeFolder(volume, context.options.localVolumeDir, context.world.disk);
   if (!/^pvc-[0-9a-f-]{36}$/.test(name) || !path.endsWith(`/${name}`))
     return `the folder ${path} is not one of ${localProvisioner}`;

@@ -1,0 +1,39 @@
+import type { KindInfo, KubeObject } from '@kubelab/api';
+import { type CallContext, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
+import type { ControllerContext } from '../controller.js';
+import { unlessGone } from './claim.js';
+
+interface Protection<T> {
+  readonly kind: KindInfo;
+  readonly finalizer: string;
+  /** Asked for deleted objects. The caller queues an object again when its use may have ended. */
+  isInUse(object: T, call: CallContext): boolean | Promise<boolean>;
+}
+
+/** Keeps a finalizer on each object of a kind, until the object is deleted and no longer in use. */
+export function protect<T extends KubeObject>(
+  context: ControllerContext,
+  queue: WorkQueue,
+  { kind, finalizer, isInUse }: Protection<T>,
+): Reconcile {
+  const objects = context.informer<T>(kind);
+  const isDeleted = ({ metadata }: T) => metadata.deletionTimestamp !== undefined;
+  const needsWork = (object: T) =>
+    isDeleted(object) === (object.metadata.finalizers ?? []).includes(finalizer);
+  objects.handle({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
+  return async (key, call) => {
+    const object = objects.get(key);
+    if (object === undefined || !needsWork(object)) return undefined;
+    if (isDeleted(object) && (await isInUse(object, call))) return undefined;
+    const { resourceVersion, finalizers: known = [] } = object.metadata;
+    const finalizers = isDeleted(object)
+      ? known.filter((entry) => entry !== finalizer)
+      : [...known, finalizer];
+    await unlessGone(
+      context.client
+        .for(kind)
+        .patch(object.metadata, 'merge', { metadata: { resourceVersion, finalizers } }, call),
+    );
+    return undefined;
+  };
+}

@@ -1,0 +1,111 @@
+import {
+  ApiError,
+  isReservedFor,
+  type Pod,
+  type PodResourceClaim,
+  podKind,
+  type ResourceResourceClaim as ResourceClaim,
+  type ResourceClaimTemplate,
+  resourceClaimSource,
+  withReservation,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import type { ControllerContext } from '../../controller.js';
+import { claimTemplateKind, resourceClaimKind } from '../../kinds.js';
+import { controllerReference, isOwnedBy } from '../../owners.js';
+
+/** Names the entry of the pod's `resourceClaims` for which a claim was made. */
+const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
+const prefixLengthMax = 57;
+
+export function claimKeysOf(pod: Pod): string[] {
+  return (pod.spec?.resourceClaims ?? [])
+    .flatMap((entry) => resourceClaimSource(pod, entry)?.resourceClaimName ?? [])
+    .map((name) => `${pod.metadata.namespace}/${name}`);
+}
+
+/** Makes a pod's missing claims. If no scheduler has placed the pod, it also reserves the allocated ones. */
+export async function provideClaims(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
+  const claims = context.informer<ResourceClaim>(resourceClaimKind);
+  const missing = (pod.spec?.resourceClaims ?? []).filter((entry) => {
+    const source = resourceClaimSource(pod, entry);
+    if (source === undefined) return true;
+    if (source === entry || source.resourceClaimName === undefined) return false;
+    const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
+    return claim === undefined || !isOwnedBy(claim, pod);
+  });
+  if (missing.length > 0) return makeClaims(context, pod, missing, call);
+  if (!pod.spec?.nodeName) return;
+  for (const key of claimKeysOf(pod)) {
+    const claim = claims.get(key);
+    if (claim?.status?.allocation !== undefined && !isReservedFor(claim, pod))
+      await context.client.for(resourceClaimKind).updateStatus(withReservation(claim, pod), call);
+  }
+}
+
+async function makeClaims(
+  context: ControllerContext,
+  pod: Pod,
+  entries: readonly PodResourceClaim[],
+  call: CallContext,
+): Promise<void> {
+  const { namespace, name, uid } = pod.metadata;
+  // An earlier attempt may have made claims that neither the informer nor the pod's status has yet.
+  const { items } = await context.client.for(resourceClaimKind).list({ namespace }, call);
+  const own = items.filter((claim) => isOwnedBy(claim, pod));
+  const statuses = new Map(pod.status?.resourceClaimStatuses?.map((known) => [known.name, known]));
+  for (const entry of entries) {
+    const claim =
+      own.find(({ metadata }) => metadata.annotations?.[entryAnnotation] === entry.name) ??
+      (await makeClaim(context, pod, entry, call));
+    if (claim === undefined) return;
+    statuses.set(entry.name, { name: entry.name, resourceClaimName: claim.metadata.name });
+  }
+  const status = { resourceClaimStatuses: [...statuses.values()] };
+  const applied = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid }, status };
+  const options = { fieldManager: 'ResourceClaimController', force: true, ...call };
+  await context.client
+    .for(podKind)
+    .patch({ namespace, name, subresource: 'status' }, 'apply', applied, options);
+}
+
+/** Returns undefined if the template does not exist. */
+async function makeClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, call: CallContext) {
+  const warn = (problem: string) => {
+    const message = `PodResourceClaim ${entry.name}: ${problem}`;
+    context.events.record(pod, { type: 'Warning', reason: 'FailedResourceClaimCreation', message });
+  };
+  const { namespace = '' } = pod.metadata;
+  const templateName = entry.resourceClaimTemplateName;
+  const template = context
+    .informer<ResourceClaimTemplate>(claimTemplateKind)
+    .get(`${namespace}/${templateName}`)?.spec;
+  if (template === undefined) {
+    warn(
+      `resource claim template "${templateName}": resourceclaimtemplate.resource.k8s.io "${templateName}" not found`,
+    );
+    return undefined;
+  }
+  const metadata = {
+    namespace,
+    name: '',
+    generateName: prefixOf([pod.metadata.name, entry.name]),
+    labels: template.metadata?.labels ?? {},
+    annotations: { ...template.metadata?.annotations, [entryAnnotation]: entry.name },
+    ownerReferences: [controllerReference(podKind, pod)],
+  };
+  const claim = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: template.spec };
+  try {
+    return await context.client.for(resourceClaimKind).create(claim, call);
+  } catch (error) {
+    if (error instanceof ApiError) warn(`create ResourceClaim : ${error.message}`);
+    throw error;
+  }
+}
+
+/** If the names are too long together, each keeps the same share of its length. */
+function prefixOf(names: readonly string[]): string {
+  const whole = `${names.join('-')}-`;
+  if (whole.length <= prefixLengthMax) return whole;
+  return names.map((name) => name.slice(0, (name.length * prefixLengthMax) / whole.length)).join('-');
+}

@@ -1,0 +1,101 @@
+import {
+  allocatedClaimFinalizer,
+  type Pod,
+  podKind,
+  type ResourceResourceClaim as ResourceClaim,
+  type ResourceClaimConsumerReference,
+} from '@kubelab/api';
+import { type CallContext, keyOf } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { claimTemplateKind, resourceClaimKind } from '../../kinds.js';
+import { controllerOf } from '../../owners.js';
+import { claimKeysOf, provideClaims } from './pod-claims.js';
+
+/** Whether the pod will never use a device again. */
+function isDone({ metadata, spec, status }: Pod): boolean {
+  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return true;
+  return metadata.deletionTimestamp !== undefined && !spec?.nodeName;
+}
+
+/** Makes pods' ResourceClaims from templates, and frees the claims of pods that are done (KEP-4381). */
+export const resourceClaimController: Controller = {
+  name: 'resourceclaim',
+  eventSource: 'resource_claim',
+  workers: 2,
+  start: (context, queue) => {
+    const pods = context.informer<Pod>(podKind);
+    const claims = context.informer<ResourceClaim>(resourceClaimKind);
+    const podsByClaim = pods.index(claimKeysOf);
+    const addPods = (some: readonly Pod[]) => {
+      for (const pod of some) if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
+    };
+    const addClaimsOf = (pod: Pod) => {
+      for (const key of claimKeysOf(pod)) queue.add(`claim ${key}`);
+    };
+    const claimChanged = (claim: ResourceClaim) => {
+      queue.add(`claim ${keyOf(claim)}`);
+      addPods(podsByClaim.get(keyOf(claim)));
+    };
+    pods.handle({
+      changed: (pod) => (isDone(pod) ? addClaimsOf(pod) : addPods([pod])),
+      deleted: addClaimsOf,
+    });
+    claims.handle({ changed: claimChanged, deleted: claimChanged });
+    context
+      .informer(claimTemplateKind)
+      .handle({ changed: ({ metadata }) => addPods(pods.inNamespace(metadata.namespace)) });
+    return async (key, call) => {
+      const [kind, name = ''] = key.split(' ');
+      const pod = kind === 'pod' ? pods.get(name) : undefined;
+      if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isDone(pod))
+        await provideClaims(context, pod, call);
+      const claim = kind === 'claim' ? claims.get(name) : undefined;
+      if (claim !== undefined) await unlessGone(release(context, claim, call));
+      return undefined;
+    };
+  },
+};
+
+/** Removes the reservations of pods that are done. With the last one, the claim loses its devices. */
+async function release(context: ControllerContext, claim: ResourceClaim, call: CallContext): Promise<void> {
+  const client = context.client.for<ResourceClaim>(resourceClaimKind);
+  const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
+  const before = claim.status?.reservedFor ?? [];
+  const reservedFor: ResourceClaimConsumerReference[] = [];
+  for (const consumer of before)
+    if (await stillNeeds(context, namespace, consumer, call)) reservedFor.push(consumer);
+  const hasShrunk = reservedFor.length < before.length;
+  const isUnused = reservedFor.length === 0;
+  if (
+    isUnused &&
+    finalizers.includes(allocatedClaimFinalizer) &&
+    (hasShrunk || deletionTimestamp !== undefined)
+  ) {
+    const freed = await client.updateStatus({ ...claim, status: {} }, call);
+    const others = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
+    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, call);
+  } else if (hasShrunk)
+    await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, call);
+  // A pod that is done may stay for long. The garbage collector only deletes the claims of those that are gone.
+  const owner = controllerOf(claim);
+  const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
+  if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isDone(pod))
+    await client.delete(claim.metadata, { preconditions: { uid } }, call);
+}
+
+async function stillNeeds(
+  context: ControllerContext,
+  namespace: string | undefined,
+  { apiGroup = '', resource, name, uid }: ResourceClaimConsumerReference,
+  call: CallContext,
+): Promise<boolean> {
+  if (apiGroup !== '' || resource !== 'pods') return true;
+  const known = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
+  // The scheduler may have seen a new pod before this informer.
+  const pod =
+    known?.metadata.uid === uid
+      ? known
+      : await unlessGone(context.client.for<Pod>(podKind).get(namespace, name, call));
+  return pod?.metadata.uid === uid && !isDone(pod);
+}

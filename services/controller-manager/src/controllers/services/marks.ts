@@ -1,0 +1,12 @@
+export const headlessLabel = 'service.kubernetes.io/headless';
+/** Marks Endpoints that an older client uses as a lock. They have no Service. */
+export const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
+
+/** Labels or annotations. Undefined removes one. */
+export type Marks = Readonly<Record<string, string | undefined>>;
+
+export function definedMarks(marks: Marks): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(marks).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+  );
+}

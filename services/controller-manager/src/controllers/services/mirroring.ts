@@ -1,0 +1,66 @@
+import {
+  type Endpoints,
+  endpointsKind,
+  ipFamilyOf,
+  type KubeObject,
+  type Service,
+  serviceKind,
+} from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { Controller } from '../../controller.js';
+import { leaderAnnotation } from './marks.js';
+import { SliceWriter } from './slice-writer.js';
+import type { EndpointGroup } from './slices-plan.js';
+
+/** Limit of mirrored endpoints per subset (Kubernetes' --mirroring-max-endpoints-per-subset). */
+const endpointsMax = 1_000;
+const manager = 'endpointslicemirroring-controller.k8s.io';
+const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
+const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
+
+/** Mirrors Endpoints that users wrote for Services without a selector. */
+export const endpointSliceMirroringController: Controller = {
+  name: 'endpointslicemirroring',
+  workers: 1,
+  start: (context, queue) => {
+    const services = context.informer<Service>(serviceKind);
+    const endpoints = context.informer<Endpoints>(endpointsKind);
+    const add = (object: KubeObject) => queue.add(keyOf(object));
+    services.handle({ changed: add, deleted: add });
+    endpoints.handle({ changed: add, deleted: add });
+    const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
+    return async (key, call) => {
+      if (writer.isBehind(key, call)) return undefined;
+      const owner = endpoints.get(key);
+      if (owner === undefined || !isMirrored(owner, services.get(key))) {
+        await writer.remove(key, writer.slicesOf(key), call);
+        return undefined;
+      }
+      const annotations = { ...owner.metadata.annotations, [appliedAnnotation]: undefined };
+      await writer.write(
+        { owner, groups: groupsOf(owner), labels: owner.metadata.labels ?? {}, annotations },
+        call,
+      );
+      return undefined;
+    };
+  },
+};
+
+function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: Service | undefined): boolean {
+  if (service === undefined || Object.keys(service.spec?.selector ?? {}).length > 0) return false;
+  return labels?.[skipLabel] !== 'true' && annotations?.[leaderAnnotation] === undefined;
+}
+
+function groupsOf({ subsets = [] }: Endpoints): EndpointGroup[] {
+  return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
+    const all = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, at) => ({
+      family: ipFamilyOf(ip),
+      endpoint: { addresses: [ip], conditions: { ready: at < addresses.length }, ...rest },
+    }));
+    return [...new Set(all.map(({ family }) => family))].map((addressType) => ({
+      addressType,
+      ports: ports.map((port) => ({ name: '', ...port })),
+      endpoints: all.filter(({ family }) => family === addressType).map(({ endpoint }) => endpoint),
+    }));
+  });
+}

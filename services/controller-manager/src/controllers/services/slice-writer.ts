@@ -1,0 +1,176 @@
+import {
+  deepEqual,
+  type Endpoint,
+  type EndpointSlice,
+  endpointSliceKind,
+  type KindInfo,
+  type KubeObject,
+} from '@kubelab/api';
+import {
+  type CallContext,
+  endpointChanges,
+  type Index,
+  keyOf,
+  splitKey,
+  type WorkQueue,
+} from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { ControllerContext } from '../../controller.js';
+import { controllerReference, isOwnedBy } from '../../owners.js';
+import { definedMarks, type Marks } from './marks.js';
+import { type EndpointGroup, planSlices } from './slices-plan.js';
+import { triggerTimeAnnotation } from './trigger-times.js';
+
+/** A change of a pod that is older than this is not taken as the reason for a change of endpoints. */
+const podNewsMs = 30_000;
+/** A write that the watch has not reported after this time is no longer waited for. */
+const unseenMs = 2_000;
+const serviceLabel = 'kubernetes.io/service-name';
+const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
+
+interface WriterOptions {
+  readonly manager: string;
+  readonly ownerKind: KindInfo;
+  readonly endpointsMax: number;
+}
+
+interface Wanted {
+  /** The Service or the Endpoints. */
+  readonly owner: KubeObject;
+  readonly groups: readonly EndpointGroup[];
+  readonly labels: Marks;
+  /** Absent: slices keep theirs. */
+  readonly annotations?: Marks;
+  readonly triggerTime?: string | undefined;
+}
+
+/** Writes the EndpointSlices of one controller. Keys are those of Services. */
+export class SliceWriter {
+  readonly #context: ControllerContext;
+  readonly #queue: WorkQueue;
+  readonly #options: WriterOptions;
+  readonly #slices: Index<EndpointSlice>;
+  /** The last write for each key. `trace` belongs to a change that waits for it. */
+  readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
+  #seenVersion = 0;
+
+  constructor(context: ControllerContext, queue: WorkQueue, options: WriterOptions) {
+    this.#context = context;
+    this.#queue = queue;
+    this.#options = options;
+    const keysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
+      labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
+    const notice = (slice: EndpointSlice) => {
+      this.#seenVersion = Math.max(this.#seenVersion, Number(slice.metadata.resourceVersion));
+      for (const key of keysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
+    };
+    const informer = context.informer<EndpointSlice>(endpointSliceKind);
+    this.#slices = informer.index(keysOf);
+    informer.handle({
+      changed: (slice, old) => {
+        notice(slice);
+        if (old !== undefined && !deepEqual(keysOf(old), keysOf(slice))) notice(old);
+      },
+      deleted: notice,
+    });
+  }
+
+  slicesOf(key: string): EndpointSlice[] {
+    return this.#slices.get(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  }
+
+  /** Whether the informer lacks the last write, so that a plan would repeat it. The key is then queued again. */
+  isBehind(key: string, { trace }: CallContext): boolean {
+    const written = this.#written.get(key);
+    if (written === undefined) return false;
+    const leftMs = written.untilMs - this.#context.world.clock.monotonicMs();
+    if (written.version <= this.#seenVersion || leftMs <= 0) {
+      this.#written.delete(key);
+      return false;
+    }
+    written.trace = trace ?? written.trace;
+    this.#queue.addAfter(key, leftMs);
+    return true;
+  }
+
+  async write({ owner, groups, triggerTime, ...marks }: Wanted, call: CallContext): Promise<void> {
+    const { manager, ownerKind, endpointsMax } = this.#options;
+    const { namespace = '', name, deletionTimestamp } = owner.metadata;
+    const key = keyOf(owner);
+    const labels = definedMarks({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
+    const annotationsOf = (known: Marks | undefined, time?: string) =>
+      definedMarks({ ...known, [triggerTimeAnnotation]: time });
+    const isMarked = ({ metadata }: EndpointSlice) =>
+      deepEqual(metadata.labels, labels) &&
+      (marks.annotations === undefined ||
+        deepEqual(annotationsOf(metadata.annotations), annotationsOf(marks.annotations)));
+    const existing = this.slicesOf(key);
+    const owned = existing.filter((slice) => isOwnedBy(slice, owner));
+    const { create, update, remove } = planSlices(owned, groups, endpointsMax, isMarked);
+    const fresh = {
+      namespace,
+      name: '',
+      generateName: `${name}-`,
+      ownerReferences: [controllerReference(ownerKind, owner)],
+    };
+    const save = async (
+      slice: EndpointSlice | undefined,
+      { addressType, ports, endpoints }: EndpointGroup,
+    ) => {
+      const annotations = annotationsOf(marks.annotations ?? slice?.metadata.annotations, triggerTime);
+      const metadata = { ...(slice?.metadata ?? fresh), labels, annotations };
+      const content = { addressType, ports: [...ports], endpoints: [...endpoints] };
+      await this.#save(
+        key,
+        slice,
+        { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, ...content },
+        call,
+      );
+    };
+    for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
+    for (const { slice, group } of update) await save(slice, group);
+    await this.remove(key, [...remove, ...existing.filter((slice) => !owned.includes(slice))], call);
+  }
+
+  async remove(key: string, slices: readonly EndpointSlice[], call: CallContext): Promise<void> {
+    const client = this.#context.client.for(endpointSliceKind);
+    for (const { metadata, endpoints } of slices) {
+      const record = prepareSteps(this.#context, key, call);
+      await unlessGone(client.delete(metadata, { preconditions: { uid: metadata.uid } }, call));
+      record(endpoints ?? [], []);
+    }
+  }
+
+  async #save(key: string, old: EndpointSlice | undefined, slice: EndpointSlice, call: CallContext) {
+    const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
+    const record = prepareSteps(this.#context, key, call);
+    const { metadata } = await (old === undefined ? client.create(slice, call) : client.update(slice, call));
+    const untilMs = this.#context.world.clock.monotonicMs() + unseenMs;
+    this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
+    record(old?.endpoints ?? [], slice.endpoints ?? []);
+  }
+}
+
+/** Call it before a write. The result records the pods that the write has added or removed. */
+function prepareSteps({ tracer }: ControllerContext, key: string, { trace }: CallContext) {
+  const timeMs = tracer?.nowMs();
+  const { namespace, name: service } = splitKey(key);
+  return (before: readonly Endpoint[], after: readonly Endpoint[]) => {
+    for (const { subject, pod, isAdded, isLeaving } of endpointChanges(
+      { namespace, service },
+      before,
+      after,
+    )) {
+      const kinds = isLeaving ? (['pod.evicted', 'pod.deleted'] as const) : (['pod.notReady'] as const);
+      const cause = { subject: `pod/${namespace}/${pod}`, withinMs: podNewsMs, otherwise: true } as const;
+      tracer?.step({
+        kind: isAdded ? 'endpoint.added' : 'endpoint.removed',
+        subject,
+        text: `${isAdded ? 'adds' : 'removes'} ${pod} ${isAdded ? 'to' : 'from'} the ready endpoints of Service ${key}`,
+        causes: (isAdded ? (['pod.ready'] as const) : kinds).map((kind) => ({ kind, ...cause })),
+        timeMs,
+        trace,
+      });
+    }
+  };
+}

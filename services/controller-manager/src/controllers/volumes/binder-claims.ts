@@ -1,0 +1,251 @@
+import {
+  deepEqual,
+  type KubeObject,
+  localProvisioner,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  type StorageClass,
+} from '@kubelab/api';
+import { claimNamesOf } from '@kubelab/api/pod-claims';
+import type { CallContext } from '@kubelab/client';
+import type { ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
+import { isActive } from '../../pods.js';
+import { boundByController, setPhase } from './binder-volumes.js';
+import {
+  classOf,
+  findVolume,
+  isDefaultClass,
+  isFor,
+  mismatchOf,
+  provisionerAnnotation,
+  selectedNodeAnnotation,
+} from './volume-match.js';
+import { isBuiltIn, migratedDrivers } from './volume-plugins.js';
+import { provision } from './volume-provisioner.js';
+
+const bindCompleted = 'pv.kubernetes.io/bind-completed';
+const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provisioner';
+
+type Claim = PersistentVolumeClaim;
+
+/** Takes the next step from a claim to its volume. */
+export function reconcileClaim(context: ControllerContext, claim: Claim, call: CallContext): Promise<void> {
+  const binder = new ClaimBinder(context, claim, call);
+  if (claim.metadata.annotations?.[bindCompleted] !== undefined) return binder.checkBinding();
+  return claim.spec?.volumeName ? binder.bindNamedVolume() : binder.bindAnyVolume();
+}
+
+function annotated<T extends KubeObject>(object: T, added: Readonly<Record<string, string>>): T {
+  return {
+    ...object,
+    metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...added } },
+  };
+}
+
+class ClaimBinder {
+  readonly #context: ControllerContext;
+  readonly #call: CallContext;
+  /** The latest version, also after an own write. */
+  #claim: Claim;
+
+  constructor(context: ControllerContext, claim: Claim, call: CallContext) {
+    this.#context = context;
+    this.#claim = claim;
+    this.#call = call;
+  }
+
+  async bindAnyVolume(): Promise<void> {
+    const claim = this.#claim;
+    if (claim.metadata.deletionTimestamp !== undefined) return;
+    const className = classOf(claim);
+    const storageClass = this.#classes.get(className ?? '');
+    const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
+    // For a delayed claim, the scheduler chooses among the free volumes.
+    const volume = findVolume(
+      this.#volumes.list().filter((other) => !isDelayed || isFor(other, claim)),
+      claim,
+    );
+    if (volume !== undefined) return this.#bind(volume);
+    // A claim gets a default class that was added after it (KEP-3333).
+    const storageClassName = className === undefined ? this.#defaultClass() : undefined;
+    if (storageClassName !== undefined)
+      return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
+    if (isDelayed && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
+      return this.#reportDelay();
+    if (storageClass !== undefined) return this.#provision(storageClass);
+    if (className) this.#warn('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
+    else
+      this.#inform(
+        'FailedBinding',
+        'no persistent volumes available for this claim and no storage class is set',
+      );
+  }
+
+  async bindNamedVolume(): Promise<void> {
+    const name = this.#claim.spec?.volumeName ?? '';
+    const volume = this.#volumes.get(name);
+    if (volume === undefined) return;
+    if (isFor(volume, this.#claim)) return this.#bind(volume);
+    if (volume.spec?.claimRef !== undefined)
+      return this.#warn('FailedBinding', `volume "${name}" already bound to a different claim.`);
+    const mismatch = mismatchOf(volume, this.#claim);
+    if (mismatch === undefined) return this.#bind(volume);
+    this.#warn('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
+  }
+
+  async checkBinding(): Promise<void> {
+    const { spec, metadata } = this.#claim;
+    const volume = this.#volumes.get(spec?.volumeName ?? '');
+    if (volume === undefined) {
+      const lost = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
+      return this.#lose('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
+    }
+    // A reference without a uid may be the informer's state from before the binding.
+    if (
+      volume.spec?.claimRef === undefined ||
+      volume.spec.claimRef.uid === metadata.uid ||
+      isFor(volume, this.#claim)
+    )
+      return this.#bind(volume);
+    return this.#lose(
+      'ClaimMisbound',
+      'Two claims are bound to the same volume, this one is bound incorrectly',
+    );
+  }
+
+  /**
+   * Writes the missing parts of a binding, first to the volume and then to the claim. An interrupted binding
+   * is completed later, because no other claim can have a volume that names a claim.
+   */
+  async #bind(chosen: PersistentVolume): Promise<void> {
+    const volume = await setPhase(this.#context, await this.#reserve(chosen), { phase: 'Bound' }, this.#call);
+    const { metadata, spec } = this.#claim;
+    if (metadata.annotations?.[bindCompleted] === undefined) {
+      const claim = spec?.volumeName ? this.#claim : annotated(this.#claim, { [boundByController]: 'yes' });
+      await this.#update({
+        ...annotated(claim, { [bindCompleted]: 'yes' }),
+        spec: { ...spec, volumeName: volume.metadata.name },
+      });
+    }
+    const { accessModes = [], capacity = {}, volumeAttributesClassName: attributes } = volume.spec ?? {};
+    const { status } = this.#claim;
+    // Later changes of size and attributes are reported by the resizer or the kubelet.
+    const initial =
+      status?.phase === 'Bound'
+        ? {}
+        : { capacity, ...(attributes ? { currentVolumeAttributesClassName: attributes } : {}) };
+    await this.#setStatus({ ...status, ...initial, phase: 'Bound', accessModes });
+  }
+
+  async #reserve(volume: PersistentVolume): Promise<PersistentVolume> {
+    const { namespace = '', name, uid = '', resourceVersion = '' } = this.#claim.metadata;
+    if (volume.spec?.claimRef?.uid === uid) return volume;
+    const claimRef = {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      namespace,
+      name,
+      uid,
+      resourceVersion,
+    };
+    const marked = volume.spec?.claimRef ? volume : annotated(volume, { [boundByController]: 'yes' });
+    return this.#context.client
+      .for<PersistentVolume>(persistentVolumeKind)
+      .update({ ...marked, spec: { ...volume.spec, claimRef } }, this.#call);
+  }
+
+  async #provision(storageClass: StorageClass): Promise<void> {
+    const provisioner = migratedDrivers.get(storageClass.provisioner) ?? storageClass.provisioner;
+    if (isBuiltIn(provisioner))
+      return this.#warn('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
+    const { annotations = {} } = this.#claim.metadata;
+    if (annotations[provisionerAnnotation] !== provisioner)
+      await this.#update(
+        annotated(this.#claim, {
+          [provisionerAnnotation]: provisioner,
+          [legacyProvisionerAnnotation]: provisioner,
+        }),
+      );
+    if (provisioner === localProvisioner)
+      return provision(
+        this.#context,
+        this.#claim,
+        storageClass,
+        annotations[selectedNodeAnnotation],
+        this.#call,
+      );
+    const message =
+      `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually ` +
+      'by the system administrator. If volume creation is delayed, please verify that the provisioner is ' +
+      'running and correctly registered.';
+    this.#inform('ExternalProvisioning', message);
+  }
+
+  #reportDelay(): void {
+    const { namespace, name } = this.#claim.metadata;
+    const pods = this.#context
+      .informer<Pod>(podKind)
+      .inNamespace(namespace)
+      .filter((pod) => !pod.spec?.nodeName && isActive(pod) && claimNamesOf(pod).includes(name))
+      .map(({ metadata }) => metadata.name);
+    if (pods.length === 0)
+      this.#inform('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+    else
+      this.#inform(
+        'WaitForPodScheduled',
+        `waiting for ${pods.length === 1 ? 'pod' : 'pods'} ${pods.join(',')} to be scheduled`,
+      );
+  }
+
+  /** Returns the newest default class, and of equally old ones the first by name. */
+  #defaultClass(): string | undefined {
+    const defaults = this.#classes
+      .list()
+      .filter(isDefaultClass)
+      .map(({ metadata }) => metadata);
+    defaults.sort(
+      (a, b) =>
+        Date.parse(b.creationTimestamp ?? '') - Date.parse(a.creationTimestamp ?? '') ||
+        (a.name < b.name ? -1 : 1),
+    );
+    return defaults[0]?.name;
+  }
+
+  async #lose(reason: string, message: string): Promise<void> {
+    const { phase, accessModes, capacity, currentVolumeAttributesClassName, ...kept } =
+      this.#claim.status ?? {};
+    if (phase === 'Lost') return;
+    await this.#setStatus({ ...kept, phase: 'Lost' });
+    this.#warn(reason, message);
+  }
+
+  async #update(claim: Claim): Promise<void> {
+    this.#claim = await this.#context.client.for<Claim>(persistentVolumeClaimKind).update(claim, this.#call);
+  }
+
+  async #setStatus(status: NonNullable<Claim['status']>): Promise<void> {
+    if (deepEqual(status, this.#claim.status)) return;
+    await this.#context.client
+      .for<Claim>(persistentVolumeClaimKind)
+      .updateStatus({ ...this.#claim, status }, this.#call);
+  }
+
+  #inform(reason: string, message: string): void {
+    this.#context.events.record(this.#claim, { type: 'Normal', reason, message });
+  }
+
+  #warn(reason: string, message: string): void {
+    this.#context.events.record(this.#claim, { type: 'Warning', reason, message });
+  }
+
+  get #volumes() {
+    return this.#context.informer<PersistentVolume>(persistentVolumeKind);
+  }
+
+  get #classes() {
+    return this.#context.informer<StorageClass>(storageClassKind);
+  }
+}

@@ -1,0 +1,93 @@
+import {
+  isLocallyProvisioned,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  provisionedByAnnotation,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+import { claimKeyOf } from './volume-match.js';
+import { deletionObstacle, hasExternalDeleter } from './volume-plugins.js';
+import { removeData } from './volume-provisioner.js';
+
+/** The binder or the scheduler has made the reference, and not a user. */
+export const boundByController = 'pv.kubernetes.io/bound-by-controller';
+
+/** Keeps a volume's phase in line with its claim, and reclaims the volume when the claim is gone. */
+export async function reconcileVolume(
+  context: ControllerContext,
+  volume: PersistentVolume,
+  call: CallContext,
+): Promise<void> {
+  if (!volume.spec?.claimRef?.uid) {
+    await setPhase(context, volume, { phase: 'Available' }, call);
+    return;
+  }
+  const claim = await claimOf(context, volume, call);
+  if (claim === undefined) return reclaim(context, volume, call);
+  // The claim's reconciliation completes a binding.
+  if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name) return;
+  // The claim has got another volume in the meantime.
+  const isProvisioned = volume.metadata.annotations?.[provisionedByAnnotation] !== undefined;
+  if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
+    return reclaim(context, volume, call);
+  await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), call);
+}
+
+/** Returns the volume as it is afterwards. */
+export async function setPhase(
+  { client }: ControllerContext,
+  volume: PersistentVolume,
+  wanted: { readonly phase: 'Available' | 'Bound' | 'Released' | 'Failed'; readonly message?: string },
+  call: CallContext,
+): Promise<PersistentVolume> {
+  const { phase, message, ...kept } = volume.status ?? {};
+  if (phase === wanted.phase) return volume;
+  return client
+    .for<PersistentVolume>(persistentVolumeKind)
+    .updateStatus({ ...volume, status: { ...kept, ...wanted } }, call);
+}
+
+async function claimOf(context: ControllerContext, volume: PersistentVolume, call: CallContext) {
+  const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
+  const known = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
+  if (known?.metadata.uid === uid) return known;
+  // The watch may be behind.
+  const live = await unlessGone(
+    context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, call),
+  );
+  return live?.metadata.uid === uid ? live : undefined;
+}
+
+/** A volume that a user has reserved stays reserved for the claim's name. */
+function unbound(volume: PersistentVolume): PersistentVolume {
+  const { [boundByController]: mark, ...annotations } = volume.metadata.annotations ?? {};
+  const { claimRef: { uid, ...claimRef } = {}, ...spec } = volume.spec ?? {};
+  return {
+    ...volume,
+    metadata: { ...volume.metadata, annotations },
+    spec: mark === undefined ? { ...spec, claimRef } : spec,
+  };
+}
+
+async function reclaim(context: ControllerContext, seen: PersistentVolume, call: CallContext): Promise<void> {
+  const volume =
+    seen.status?.phase === 'Failed' ? seen : await setPhase(context, seen, { phase: 'Released' }, call);
+  const fail = async (reason: string, message: string) => {
+    const failed = await setPhase(context, volume, { phase: 'Failed', message }, call);
+    if (failed !== volume) context.events.record(failed, { type: 'Warning', reason, message });
+  };
+  const { persistentVolumeReclaimPolicy: policy, hostPath, nfs } = volume.spec ?? {};
+  if (policy === 'Recycle' && (hostPath ?? nfs) === undefined)
+    return fail('VolumeFailedRecycle', 'No recycler plugin found for the volume!');
+  const isLocal = isLocallyProvisioned(volume);
+  if (policy !== 'Delete' || (!isLocal && hasExternalDeleter(volume))) return;
+  const obstacle = isLocal ? await removeData(context, volume) : deletionObstacle(volume);
+  if (obstacle !== undefined) return fail('VolumeFailedDelete', obstacle);
+  const { name, uid } = volume.metadata;
+  await unlessGone(
+    context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
+  );
+}

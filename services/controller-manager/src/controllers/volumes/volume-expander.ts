@@ -1,0 +1,38 @@
+import {
+  isLocallyProvisioned,
+  localProvisioner,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  quantityValue,
+} from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { Controller } from '../../controller.js';
+import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
+
+const requestOf = (claim: PersistentVolumeClaim | undefined) =>
+  quantityValue(claim?.spec?.resources?.requests?.storage);
+
+/** Tells the owner of a claim that has grown what it waits for. The volume's driver does the expansion. */
+export const volumeExpander: Controller = {
+  name: 'persistentvolume-expander',
+  eventSource: 'volume_expand',
+  workers: 1,
+  start: (context, queue) => {
+    const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
+    const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
+    claims.handle({
+      changed: (claim, old, trace) => requestOf(claim) > requestOf(old) && queue.add(keyOf(claim), trace),
+    });
+    return async (key, { trace }) => {
+      const claim = claims.get(key);
+      const volume = volumes.get(claim?.spec?.volumeName ?? '');
+      if (claim?.status?.phase !== 'Bound' || volume === undefined) return undefined;
+      if (requestOf(claim) <= quantityValue(claim.status.capacity?.storage)) return undefined;
+      const [reason, message] = isLocallyProvisioned(volume)
+        ? ['VolumeResizeFailed', `${localProvisioner} cannot expand volumes; the class "disk" can`]
+        : ['ExternalExpanding', 'waiting for an external controller to expand this PVC'];
+      context.events.record(claim, { type: 'Warning', reason, message, trace });
+      return undefined;
+    };
+  },
+};

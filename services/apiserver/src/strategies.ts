@@ -7,6 +7,7 @@ import { namespaceStrategy } from './registry/strategies/namespace.js';
 import { nodeStrategy } from './registry/strategies/node.js';
 import { podStrategy } from './registry/strategies/pod.js';
 import type { ServiceAllocator } from './registry/strategies/service.js';
+import { volumeStrategy } from './registry/strategies/volume.js';
 import type { Strategy } from './registry/strategy.js';
 
 const plain: Strategy = {};
@@ -17,6 +18,7 @@ export function strategies(parts: { readonly services: ServiceAllocator }): (kin
     '/Pod': podStrategy,
     '/Namespace': namespaceStrategy,
     '/Node': nodeStrategy,
+    '/PersistentVolume': volumeStrategy,
     '/ReplicationController': { defaultPropagation: 'Orphan' },
     'apiregistration.k8s.io/APIService': apiServiceStrategy,
     'batch/Job': jobStrategy,

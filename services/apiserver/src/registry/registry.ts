@@ -332,7 +332,7 @@ export class Registry {
     const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
     await this.#admission.admit(attributes);
     if (subresource !== 'status') roundResources(kind, next, old);
-    this.#strategyOf(kind).prepareUpdate?.(next, old, subresource);
+    this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
     normalizeObject(kind, next);
     const isFree = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.

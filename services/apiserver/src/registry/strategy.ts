@@ -17,7 +17,7 @@ export interface Strategy {
   prepareCreate?(object: KubeObject, user: UserInfo): void;
   /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */
   validate?(object: KubeObject, old: KubeObject | undefined): FieldError[];
-  prepareUpdate?(object: KubeObject, old: KubeObject, subresource: string): void;
+  prepareUpdate?(object: KubeObject, old: KubeObject, subresource: string, nowMs: number): void;
   /** Decides how an object is deleted. If absent, it is deleted at once. */
   decideDelete?(object: KubeObject, requestedGraceSeconds: number | undefined): DeleteDecision;
   /** Propagation policy for deletions that name none. The default is Background. */

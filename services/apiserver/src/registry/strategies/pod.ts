@@ -1,12 +1,25 @@
 import { containerResources, isPodLevelResource, type Pod, type PodSpec, qosClass } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
+const gated = {
+  type: 'PodScheduled',
+  status: 'False',
+  reason: 'SchedulingGated',
+  message: 'Scheduling is blocked due to non-empty scheduling gates',
+};
+
 export const podStrategy: Strategy = {
   /** New pods are Pending, regardless of the status that the client sent. */
   prepareCreate: (object) => {
     const { spec } = object as Pod;
     if (spec !== undefined) defaultPodRequests(spec);
-    object.status = { phase: 'Pending', ...(spec === undefined ? {} : { qosClass: qosClass(spec) }) };
+    const lastTransitionTime = object.metadata.creationTimestamp;
+    const gates = spec?.schedulingGates?.length ? { conditions: [{ lastTransitionTime, ...gated }] } : {};
+    object.status = {
+      phase: 'Pending',
+      ...gates,
+      ...(spec === undefined ? {} : { qosClass: qosClass(spec) }),
+    };
   },
   /** Clients that stand in for a kubelet often set only `podIP`. If both fields disagree, that one wins. */
   prepareUpdate: (object, _old, subresource) => {

@@ -15,10 +15,9 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRates } from './eviction-rates.js';
 import { NodeSilence, nodeLimits } from './node-silence.js';
 import { NodeSteps } from './node-steps.js';
+import { evictsForReadiness, taintsFor, unreachable } from './node-taints.js';
 
 const checkEveryMs = 1_000;
-const notReady = 'node.kubernetes.io/not-ready';
-const unreachable = 'node.kubernetes.io/unreachable';
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 /**
@@ -39,12 +38,18 @@ export const nodeLifecycleController: Controller = {
     const byNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).handle({
       changed: (node, old, trace) => {
-        if (old === undefined) say(context, node, 'RegisteredNode', 'Registered Node % in Controller');
+        if (old === undefined)
+          report(
+            context,
+            node,
+            'RegisteredNode',
+            `event: Registered Node ${node.metadata.name} in Controller`,
+          );
         if (heartbeatOf(node) !== heartbeatOf(old)) silence.hear(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
-        say(context, node, 'RemovingNode', 'Removing Node % from Controller');
+        report(context, node, 'RemovingNode', `event: Removing Node ${node.metadata.name} from Controller`);
         steps.removed(node.metadata.name);
         queue.add(node.metadata.name);
       },
@@ -67,7 +72,7 @@ export const nodeLifecycleController: Controller = {
         loss === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
           : await markUnknown({ ...context, steps }, node, byNode.get(name), steps.lost(name, loss, call));
-      await syncTaints({ ...context, steps }, updated, rates, steps.callFor(name, call));
+      await syncNode({ ...context, steps }, updated, rates, steps.callFor(name, call));
       return { requeueAfterMs: checkEveryMs };
     };
   },
@@ -82,10 +87,9 @@ function heartbeatOf(node: Node | undefined): string | undefined {
   return node?.status?.conditions?.find(({ type }) => type === 'Ready')?.lastHeartbeatTime;
 }
 
-function say({ events }: ControllerContext, node: Node, reason: string, what: string): void {
-  const { name } = node.metadata;
-  const message = `Node ${name} event: ${what.replace('%', name)}`;
-  events.record(node, { type: 'Normal', reason, message });
+function report({ events }: ControllerContext, node: Node, reason: string, text: string): void {
+  const { resourceVersion, ...metadata } = node.metadata;
+  events.record({ ...node, metadata }, { type: 'Normal', reason, message: `Node ${metadata.name} ${text}` });
 }
 
 async function markUnknown(
@@ -96,29 +100,33 @@ async function markUnknown(
 ): Promise<Node> {
   const now = timestamp(context.world.clock.nowMs());
   const known = node.status?.conditions ?? [];
-  const conditions = conditionTypes.map((type): NodeCondition => {
-    const before = known.find((condition) => condition.type === type);
-    return {
-      ...before,
-      type,
-      status: 'Unknown',
-      ...(before === undefined
-        ? { reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.' }
-        : { reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' }),
-      lastTransitionTime: now,
-    };
-  });
-  context.events.record(node, {
-    type: 'Normal',
-    reason: 'NodeNotReady',
-    message: `Node ${node.metadata.name} status is now: NodeNotReady`,
-  });
+  const unknown = { status: 'Unknown', lastTransitionTime: now };
+  const stopped = {
+    ...unknown,
+    reason: 'NodeStatusUnknown',
+    message: 'Kubelet stopped posting node status.',
+  };
+  const never = {
+    ...unknown,
+    reason: 'NodeStatusNeverUpdated',
+    message: 'Kubelet never posted node status.',
+  };
+  const lastHeartbeatTime = node.metadata.creationTimestamp ?? now;
+  const conditions: NodeCondition[] = [
+    ...known.map((condition) =>
+      conditionTypes.includes(condition.type) ? { ...condition, ...stopped } : condition,
+    ),
+    ...conditionTypes
+      .filter((type) => statusOf(node, type) === undefined)
+      .map((type) => ({ type, lastHeartbeatTime, ...never })),
+  ];
+  if (statusOf(node, 'Ready') === 'True')
+    report(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
   await markPodsNotReady(context, pods, call);
-  const others = known.filter((condition) => !conditionTypes.includes(condition.type));
   const timeMs = context.steps.nowMs();
   const updated = await context.client
     .for<Node>(nodeKind)
-    .updateStatus({ ...node, status: { ...node.status, conditions: [...others, ...conditions] } }, call);
+    .updateStatus({ ...node, status: { ...node.status, conditions } }, call);
   context.steps.notReady(node.metadata.name, timeMs, call);
   return updated;
 }
@@ -147,76 +155,40 @@ async function markPodsNotReady(
   }
 }
 
-/** Conditions that prevent new pods, with the corresponding taints. */
-const pressureTaints: readonly (readonly [condition: string, bad: string, key: string])[] = [
-  ['MemoryPressure', 'True', 'node.kubernetes.io/memory-pressure'],
-  ['DiskPressure', 'True', 'node.kubernetes.io/disk-pressure'],
-  ['PIDPressure', 'True', 'node.kubernetes.io/pid-pressure'],
-  ['NetworkUnavailable', 'True', 'node.kubernetes.io/network-unavailable'],
-];
-const unschedulable = 'node.kubernetes.io/unschedulable';
-const managed = [notReady, unreachable, unschedulable, ...pressureTaints.map(([, , key]) => key)];
-
 function statusOf(node: Node, type: string): string | undefined {
   return node.status?.conditions?.find((condition) => condition.type === type)?.status;
 }
 
-/** Returns the taints for a node's conditions (KEP-382). */
-function wantedTaints(node: Node, mayEvict: boolean): { key: string; effect: string }[] {
-  const status = statusOf(node, 'Ready') ?? 'False';
-  const key = status === 'True' ? undefined : status === 'Unknown' ? unreachable : notReady;
-  const has = (effect: string) =>
-    node.spec?.taints?.some((taint) => taint.key === key && taint.effect === effect) === true;
-  const ready =
-    key === undefined
-      ? []
-      : ['NoSchedule', ...(mayEvict || has('NoExecute') ? ['NoExecute'] : [])].map((effect) => ({
-          key,
-          effect,
-        }));
-  const pressure = pressureTaints
-    .filter(([type, bad]) => statusOf(node, type) === bad)
-    .map(([, , taint]) => ({ key: taint, effect: 'NoSchedule' }));
-  const cordoned = node.spec?.unschedulable === true ? [{ key: unschedulable, effect: 'NoSchedule' }] : [];
-  return [...ready, ...pressure, ...cordoned];
+/** Returns the older labels for system and architecture that differ from the current ones. */
+function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][] {
+  return ['kubernetes.io/os', 'kubernetes.io/arch'].flatMap((key) => {
+    const value = labels[key];
+    return value === undefined || value === labels[`beta.${key}`] ? [] : [[`beta.${key}`, value]];
+  });
 }
 
-/** Updates the taints. NoExecute, which evicts pods, is added only when the eviction rate allows it. */
-async function syncTaints(
+/** Updates taints and labels. NoExecute, which evicts pods, is added only when the eviction rate allows it. */
+async function syncNode(
   context: NodeContext,
   node: Node,
   rates: EvictionRates,
   call: CallContext,
 ): Promise<void> {
   const before = node.spec?.taints ?? [];
-  const isBad = statusOf(node, 'Ready') !== 'True';
-  const isOut = before.some(
-    (taint) => (taint.key === notReady || taint.key === unreachable) && taint.effect === 'NoExecute',
-  );
-  const mayEvict = isBad && (isOut || rates.take(node, context.informer<Node>(nodeKind).list()));
+  const isBad = (statusOf(node, 'Ready') ?? 'True') !== 'True';
+  const nodes = isBad ? context.informer<Node>(nodeKind).list() : [];
+  // If no node is ready, the fault is probably in the control plane, so pending evictions end too.
+  const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
+  const mayEvict = hasReadyNode && (before.some(evictsForReadiness) || rates.take(node, nodes));
   if (isBad && !mayEvict) context.steps.spared(node.metadata.name);
-  const timeAdded = timestamp(context.world.clock.nowMs());
-  const mine = wantedTaints(node, mayEvict).map(
-    ({ key, effect }): Taint =>
-      before.find((taint) => taint.key === key && taint.effect === effect) ?? {
-        key,
-        effect,
-        ...(effect === 'NoExecute' ? { timeAdded } : {}),
-      },
-  );
-  const taints = [...before.filter((taint) => !managed.includes(taint.key)), ...mine];
-  if (deepEqual(taints, before)) return;
-  const patch = { metadata: { resourceVersion: node.metadata.resourceVersion }, spec: { taints } };
-  const { name } = node.metadata;
+  const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
+  const labels = outdatedLabels(node);
+  if (deepEqual(taints, before) && labels.length === 0) return;
+  const { name, resourceVersion } = node.metadata;
+  const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.steps.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call);
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !before.some(evicts)) context.steps.tainted(name, timeMs, call);
   if (!isBad && before.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
-  if (!isBad && before.some((taint) => taint.key === notReady || taint.key === unreachable))
-    context.events.record(node, {
-      type: 'Normal',
-      reason: 'NodeReady',
-      message: `Node ${node.metadata.name} status is now: NodeReady`,
-    });
 }

@@ -49,7 +49,10 @@ export const podGarbageCollector: Controller = {
     });
     queue.add(sweepKey);
     return async (key, call) => {
-      if (key === sweepKey) return sweepTerminated(context, call);
+      if (key === sweepKey) {
+        for (const pod of byNode.get('').filter(isStranded)) await end(context, pod, false, call);
+        return sweepTerminated(context, call);
+      }
       const pod = pods.get(key);
       const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
       if (pod !== undefined && (isOrphan || isAbandoned(pod))) await end(context, pod, isOrphan, call);
@@ -57,6 +60,11 @@ export const podGarbageCollector: Controller = {
     };
   },
 };
+
+/** A finalizer holds the pod. Without a node, no kubelet gives it the final phase that a Job waits for. */
+function isStranded({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined && status?.phase === 'Pending';
+}
 
 function isOut(node: Node | undefined): boolean {
   const isTainted = node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true;
@@ -66,16 +74,25 @@ function isOut(node: Node | undefined): boolean {
 /** Marks the pod as failed before deleting it, so that jobs know that it did not complete. */
 async function end(
   context: ControllerContext,
-  { metadata: { namespace, name, uid }, status }: Pod,
+  { metadata: { namespace, name, uid, generation: observedGeneration = 0 }, status }: Pod,
   isOrphan: boolean,
   call: CallContext,
 ): Promise<void> {
   const client = context.client.for<Pod>(podKind);
   if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed') {
     const message = 'PodGC: node no longer exists';
-    const condition = { type: 'DisruptionTarget', status: 'True', reason: 'DeletionByPodGC', message };
+    const condition = {
+      type: 'DisruptionTarget',
+      status: 'True',
+      reason: 'DeletionByPodGC',
+      message,
+      observedGeneration,
+    };
     const conditions = onlyCondition(status?.conditions, condition, context.world.clock.nowMs());
-    const patch = { metadata: { uid }, status: { phase: 'Failed', ...(isOrphan ? { conditions } : {}) } };
+    const patch = {
+      metadata: { uid },
+      status: { phase: 'Failed', observedGeneration, ...(isOrphan ? { conditions } : {}) },
+    };
     const target = { namespace, name, subresource: 'status' };
     if ((await unlessGone(client.patch(target, 'strategic', patch, call))) === undefined) return;
   }

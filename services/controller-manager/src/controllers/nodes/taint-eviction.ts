@@ -28,13 +28,10 @@ export function evictAtMs(
 ): number | undefined {
   let atMs: number | undefined;
   for (const taint of taints) {
-    const matching = (pod.spec?.tolerations ?? []).filter((toleration) => tolerates(toleration, taint));
-    if (matching.length === 0) return 0;
-    const seconds = matching.flatMap((toleration) =>
-      toleration.tolerationSeconds === undefined ? [] : [Math.max(0, toleration.tolerationSeconds)],
-    );
-    if (seconds.length === 0) continue;
-    const untilMs = seenMs(taint) + Math.min(...seconds) * 1000;
+    const first = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
+    if (first === undefined) return 0;
+    if (first.tolerationSeconds === undefined) continue;
+    const untilMs = seenMs(taint) + Math.max(0, first.tolerationSeconds) * 1000;
     atMs = Math.min(atMs ?? untilMs, untilMs);
   }
   return atMs;
@@ -53,6 +50,9 @@ export const taintEvictionController: Controller = {
       (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
     /** For taints without a time, the time when they were first seen, by node. */
     const firstSeen = new Map<string, Map<string, number>>();
+    /** The keys of pods whose eviction is planned. */
+    const planned = new Set<string>();
+    const cancel = (pod: Pod) => planned.delete(keyOf(pod)) && report(context, pod, 'Cancelling deletion of');
     nodes.handle({
       changed: (node, old, trace) => {
         const known = firstSeen.get(node.metadata.name);
@@ -60,7 +60,7 @@ export const taintEvictionController: Controller = {
         const times = noExecute(node).map(({ key }) => [key, known?.get(key) ?? nowMs] as const);
         if (times.length === 0) firstSeen.delete(node.metadata.name);
         else firstSeen.set(node.metadata.name, new Map(times));
-        if (noExecute(node).length === 0 || deepEqual(noExecute(node), noExecute(old))) return;
+        if (deepEqual(noExecute(node), noExecute(old))) return;
         for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
       },
       deleted: (node) => firstSeen.delete(node.metadata.name),
@@ -72,25 +72,47 @@ export const taintEvictionController: Controller = {
           old === undefined || isMoved || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
         if (isNew && noExecute(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
       },
+      deleted: cancel,
     });
     return async (key, call) => {
       const pod = pods.get(key);
       const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
-      if (pod === undefined || taints.length === 0 || pod.metadata.deletionTimestamp !== undefined)
-        return undefined;
+      if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
       const seen = firstSeen.get(pod.spec?.nodeName ?? '');
       const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
-        timeAdded === undefined ? (seen?.get(taintKey) ?? nowMs) : Date.parse(timeAdded);
+        Math.max(
+          arrivalMs(pod),
+          timeAdded === undefined ? (seen?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
+        );
       const atMs = evictAtMs(pod, taints, seenMs);
-      if (atMs === undefined) return undefined;
-      // The eviction continues the trace of the taint.
-      if (atMs > nowMs) queue.addAfter(key, atMs - nowMs, call.trace);
-      else await evict(context, pod, taints, call);
+      if (atMs === undefined) cancel(pod);
+      else if (atMs > nowMs) {
+        planned.add(key);
+        // The eviction continues the trace of the taint.
+        queue.addAfter(key, atMs - nowMs, call.trace);
+      } else {
+        planned.delete(key);
+        await evict(context, pod, taints, call);
+      }
       return undefined;
     };
   },
 };
+
+/** A toleration does not begin to run out before the pod is on the node. */
+function arrivalMs({ metadata, status }: Pod): number {
+  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
+  return Date.parse(scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? '');
+}
+
+function report({ events }: ControllerContext, pod: Pod, action: string, trace?: CallContext['trace']): void {
+  const { resourceVersion, ...metadata } = pod.metadata;
+  events.record(
+    { ...pod, metadata },
+    { type: 'Normal', reason: 'TaintManagerEviction', message: `${action} Pod ${keyOf(pod)}`, trace },
+  );
+}
 
 async function evict(
   context: ControllerContext,
@@ -101,11 +123,11 @@ async function evict(
   const timeMs = context.tracer?.nowMs();
   const { namespace, name, uid } = pod.metadata;
   const client = context.client.for<Pod>(podKind);
-  const message = `Marking for deletion Pod ${keyOf(pod)}`;
-  context.events.record(pod, { type: 'Normal', reason: 'TaintManagerEviction', message, trace: call.trace });
+  report(context, pod, 'Marking for deletion', call.trace);
   const condition = {
     type: 'DisruptionTarget',
     status: 'True',
+    observedGeneration: pod.metadata.generation ?? 0,
     reason: 'DeletionByTaintManager',
     message: 'Taint manager: deleting due to NoExecute taint',
   };

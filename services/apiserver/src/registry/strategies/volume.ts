@@ -1,0 +1,16 @@
+import { type PersistentVolume, timestamp } from '@kubelab/api';
+import type { Strategy } from '../strategy.js';
+
+/** The server notes when a volume's phase changes, unless the client gives a new time (KEP-3762). */
+export const volumeStrategy: Strategy = {
+  prepareCreate: (object) => {
+    object.status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata.creationTimestamp };
+  },
+  prepareUpdate: ({ status }: PersistentVolume, old: PersistentVolume, subresource, nowMs) => {
+    if (subresource !== 'status' || status === undefined) return;
+    const before = old.status?.lastPhaseTransitionTime;
+    if ((status.lastPhaseTransitionTime ?? before) !== before) return;
+    const time = status.phase === old.status?.phase ? before : timestamp(nowMs);
+    if (time !== undefined) status.lastPhaseTransitionTime = time;
+  },
+};

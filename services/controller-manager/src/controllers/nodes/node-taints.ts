@@ -1,0 +1,41 @@
+import type { Node, Taint } from '@kubelab/api';
+
+export const unreachable = 'node.kubernetes.io/unreachable';
+const notReady = 'node.kubernetes.io/not-ready';
+const unschedulable = 'node.kubernetes.io/unschedulable';
+
+/** The taint for each state of a condition that keeps new pods away (KEP-382). */
+const conditionTaints: ReadonlyMap<string, string> = new Map([
+  ['Ready=False', notReady],
+  ['Ready=Unknown', unreachable],
+  ['MemoryPressure=True', 'node.kubernetes.io/memory-pressure'],
+  ['DiskPressure=True', 'node.kubernetes.io/disk-pressure'],
+  ['PIDPressure=True', 'node.kubernetes.io/pid-pressure'],
+  ['NetworkUnavailable=True', 'node.kubernetes.io/network-unavailable'],
+]);
+const managedKeys = new Set([...conditionTaints.values(), unschedulable]);
+
+export function evictsForReadiness({ key, effect }: Taint): boolean {
+  return effect === 'NoExecute' && (key === notReady || key === unreachable);
+}
+
+/** Returns the taints that follow from a node's conditions, after those that it keeps. Pure. */
+export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: string): Taint[] {
+  const keys = (status?.conditions ?? []).flatMap(
+    ({ type, status: state }) => conditionTaints.get(`${type}=${state}`) ?? [],
+  );
+  if (spec?.unschedulable === true) keys.push(unschedulable);
+  const withEffect = (effect: string) => [...new Set(keys)].map((key) => ({ key, effect, timeAdded }));
+  const wanted = [
+    ...withEffect('NoSchedule'),
+    ...(mayEvict ? withEffect('NoExecute').filter(evictsForReadiness) : []),
+  ];
+  const isManaged = (taint: Taint) =>
+    evictsForReadiness(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
+  const kept = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || includes(wanted, taint));
+  return [...kept, ...wanted.filter((taint) => !includes(kept, taint))];
+}
+
+function includes(taints: readonly Taint[], { key, effect }: Taint): boolean {
+  return taints.some((taint) => taint.key === key && taint.effect === effect);
+}

@@ -99,7 +99,7 @@ t.test('requests that each signer refuses', async (t) => {
     why: string | undefined,
   ])[] = [
     ['kube-apiserver-client', { organizations: ['dev'], commonName: 'ann' }, client, undefined],
-    ['kube-apiserver-client', {}, ['server auth'], 'usage "server auth" is not allowed'],
+    ['kube-apiserver-client', {}, ['server auth'], 'invalid usage for client certificate: server auth'],
     ['kube-apiserver-client-kubelet', {}, client, undefined],
     [
       'kube-apiserver-client-kubelet',
@@ -111,14 +111,9 @@ t.test('requests that each signer refuses', async (t) => {
       'kube-apiserver-client-kubelet',
       { commonName: 'ann' },
       client,
-      "subject common name does not begin with 'system:node:'",
+      'subject common name does not begin with system:node:',
     ],
-    [
-      'kube-apiserver-client-kubelet',
-      { dnsNames: ['n'] },
-      client,
-      'DNS and IP subjectAltNames are not allowed',
-    ],
+    ['kube-apiserver-client-kubelet', { dnsNames: ['n'] }, client, 'DNS subjectAltNames are not allowed'],
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];

@@ -274,7 +274,7 @@ t.test('as few slices as possible are written', async (t) => {
     );
     return {
       create: create.map((group) => group.endpoints.length),
-      update: update.map((each) => [each.slice.metadata.name, each.endpoints.length]),
+      update: update.map((each) => [each.slice.metadata.name, each.group.endpoints.length]),
       remove: remove.map(({ metadata }) => metadata.name),
     };
   };

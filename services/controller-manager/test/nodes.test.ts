@@ -116,8 +116,8 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
   );
   await cluster.until('both', async () => (await taints(cluster, 'node-1')).length === 2);
   t.same(await taints(cluster, 'node-1'), [
-    'node.kubernetes.io/memory-pressure:NoSchedule',
     'node.kubernetes.io/unschedulable:NoSchedule',
+    'node.kubernetes.io/memory-pressure:NoSchedule',
   ]);
   await cluster.patch(nodeKind, 'node-1', { spec: { unschedulable: false } });
   await cluster.until('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
@@ -313,6 +313,7 @@ t.test('evictions by taints', async (t) => {
       { key: 'k', operator: 'Exists', tolerationSeconds: 30 },
       { operator: 'Exists', tolerationSeconds: 10 },
     ]),
-    11_000,
+    31_000,
+    'the first toleration that matches counts',
   );
 });

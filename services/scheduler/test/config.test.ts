@@ -44,7 +44,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
   ]);
   t.same(
     [names.postFilter, names.bind, names.reserve],
-    [['DefaultPreemption'], ['DefaultBinder'], ['VolumeBinding']],
+    [['DynamicResources', 'DefaultPreemption'], ['DefaultBinder'], ['VolumeBinding', 'DynamicResources']],
   );
 });
 

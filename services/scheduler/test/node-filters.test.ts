@@ -42,7 +42,7 @@ const ports = (
 };
 const noAffinity = none(1, "1 node(s) didn't match Pod's node affinity/selector");
 const noPort = none(1, "1 node(s) didn't have free ports for the requested pod ports");
-const noTaint = none(1, '1 node(s) had untolerated taint {k: v}');
+const noTaint = none(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
 const gpu = (amount: string) => ({ containers: [container({ 'example.com/gpu': amount })] });
 const fitConfig = (args: string) => `
@@ -218,7 +218,7 @@ const placement: readonly Case[] = [
     title: 'a taint without a value',
     wanted: pod('p'),
     nodes: [tainted('NoSchedule', '')],
-    want: none(1, '1 node(s) had untolerated taint {k: }'),
+    want: none(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'tolerated by Exists',
@@ -263,7 +263,7 @@ const placement: readonly Case[] = [
     want: noTaint,
   },
   {
-    title: 'the first untolerated taint has the word',
+    title: 'one untolerated taint is enough',
     wanted: tolerating({ key: 'k', operator: 'Exists' }),
     nodes: [
       node('a', {
@@ -273,7 +273,7 @@ const placement: readonly Case[] = [
         ],
       }),
     ],
-    want: none(1, '1 node(s) had untolerated taint {l: w}'),
+    want: none(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'nodeSelector',
@@ -439,7 +439,7 @@ const texts: readonly Case[] = [
       ...candidate,
       metadata: { ...candidate.metadata, name: `n${at}` },
     })),
-    want: none(3, '1 Insufficient cpu, 1 node(s) had untolerated taint {k: v}, 1 node(s) were unschedulable'),
+    want: none(3, '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable'),
   },
   {
     title: 'ten is before two',

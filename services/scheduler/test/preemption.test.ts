@@ -20,7 +20,8 @@ const budget = (
 const budgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
 const [a, b] = [node('a'), node('b')];
 const all = (count: number, why: string) => `0/${count} nodes are available: ${count} ${why}.`;
-const noHelp = (count: number) => ` preemption: ${all(count, 'Preemption is not helpful for scheduling')}`;
+const noHelp = (count: number) =>
+  ` no new claims to deallocate, preemption: ${all(count, 'Preemption is not helpful for scheduling')}`;
 
 interface Case extends Partial<ClusterShape> {
   readonly title: string;
@@ -70,7 +71,7 @@ const cases: readonly Case[] = [
     title: 'pods as important stay',
     nodes: [a],
     pods: [low('x', 'a', { priority: 100 })],
-    message: `${all(1, 'Insufficient cpu')} preemption: ${all(1, 'No preemption victims found for incoming pod')}`,
+    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'No preemption victims found for incoming pod')}`,
   },
   {
     title: 'a node that is too small for the pod in any case',
@@ -83,27 +84,27 @@ const cases: readonly Case[] = [
     title: 'a taint is not helped by preemption',
     nodes: [node('a', { taints: [{ key: 'k', effect: 'NoSchedule' }] })],
     pods: [low('x', 'a')],
-    message: `${all(1, 'node(s) had untolerated taint {k: }')}${noHelp(1)}`,
+    message: `${all(1, 'node(s) had untolerated taint(s)')}${noHelp(1)}`,
   },
   {
     title: 'reasons of several nodes',
     nodes: [a, node('b', { unschedulable: true })],
     pods: [low('x', 'a', { priority: 100 })],
     message:
-      '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
+      '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
   },
   {
     title: 'not enough even without them',
     nodes: [a],
     pods: [low('x', 'a', { ...asks('1') }), low('y', 'a', { priority: 100, ...asks('3') })],
-    message: `${all(1, 'Insufficient cpu')} preemption: ${all(1, 'Insufficient cpu')}`,
+    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'Insufficient cpu')}`,
   },
   {
     title: 'preemptionPolicy Never',
     nodes: [a],
     pods: [low('x', 'a')],
     wanted: high({ preemptionPolicy: 'Never' }),
-    message: `${all(1, 'Insufficient cpu')} preemption: not eligible due to preemptionPolicy=Never.`,
+    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
     title: 'the node without a violated budget',

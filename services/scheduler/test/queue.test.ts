@@ -59,7 +59,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     refuse();
-    t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0 });
+    t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
     await at(nowMs + backoffMs - 1);
     t.equal(queue.sizes.active, 0, `not before ${backoffMs} ms`);
     nowMs += backoffMs;
@@ -73,12 +73,26 @@ t.test('an event within the backoff waits for its end, a later one does not', as
   add(pod('p'));
   refuse('NodeResourcesFit');
   queue.event(deleted);
-  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0 });
+  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
   await at(1_000);
   refuse('NodeResourcesFit');
   await at(5_000);
   queue.event(deleted);
-  t.same(queue.sizes, { active: 1, backoff: 0, unschedulable: 0 });
+  t.same(queue.sizes, { active: 1, backoff: 0, unschedulable: 0, gated: 0 });
+});
+
+t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
+  const { queue, add, refuse } = setUp();
+  add(pod('failed'));
+  refuse();
+  add(pod('refused', { priority: 10 }));
+  refuse('NodeResourcesFit');
+  queue.event(deleted);
+  add(pod('new'));
+  t.same(
+    [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
+    ['new', 'refused', undefined],
+  );
 });
 
 t.test('pods that no event helps are tried again after five minutes', async (t) => {
@@ -98,7 +112,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
   if (queued === undefined) throw new Error('nothing to take');
   queue.event(deleted);
   queue.unschedulable(queued, queued.info, new Set(['NodeResourcesFit']));
-  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0 });
+  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
 
 t.test('a pod that is deleted while it is scheduled is not added again', async (t) => {
@@ -108,7 +122,7 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
   if (queued === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
   queue.unschedulable(queued, queued.info, new Set());
-  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 0 });
+  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
 t.test('the end of the first pod does not affect a later pod of the same name', async (t) => {
@@ -123,7 +137,7 @@ t.test('the end of the first pod does not affect a later pod of the same name', 
   queue.done(first.info);
   queue.unschedulable(first, first.info, new Set());
   queue.unschedulable(second, second.info, new Set(['NodeResourcesFit']));
-  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 1 });
+  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
 });
 
 t.test('a pod is scheduled after its last gate was removed', async (t) => {

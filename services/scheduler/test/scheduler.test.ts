@@ -76,7 +76,7 @@ t.test(
     api.put('nodes', node('small', { cpu: '1' }));
     await run(5_000);
     const message =
-      '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
+      '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
     t.match(condition('p'), { reason: 'Unschedulable', message });
     t.match(api.events.at(-1), { reason: 'FailedScheduling', message });
     api.put('nodes', node('large'));
@@ -170,10 +170,7 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
   api.put('nodes', node('a'));
   put(pod('p', { schedulingGates: [{ name: 'g' }] }));
   await run(1_000);
-  t.match(condition('p'), {
-    reason: 'SchedulingGated',
-    message: 'Scheduling is blocked due to non-empty scheduling gates',
-  });
+  t.equal(condition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
   put(pod('p'));
   await run(1_000);
@@ -194,10 +191,53 @@ t.test(
       api.events.find(({ reason }) => reason === 'Preempted'),
       { name: 'low', message: 'Preempted by pod uid-default-high on node a' },
     );
-    await run(3_000);
-    t.equal(on('high'), 'a');
+    t.equal(on('high'), 'a', 'without a backoff');
   },
 );
+
+t.test('a preemption that failed is repeated after a backoff', async (t) => {
+  const { api, run, on, put } = await setUp(t);
+  api.put('nodes', node('a'));
+  put(pod('low', { on: 'a', ...asks('4') }));
+  await run(100);
+  api.refuse = (method) => (method === 'DELETE' ? 500 : undefined);
+  put(pod('high', { priority: 10, ...asks('4') }));
+  await run(500);
+  t.equal(api.count('DELETE pods'), 1);
+  api.refuse = undefined;
+  await run(1_000);
+  t.equal(on('high'), 'a');
+});
+
+t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
+  const { api, run, on, put } = await setUp(t);
+  const add = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
+    api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
+  const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
+  const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
+  const names = ['p', 'q', 'r'];
+  api.put('nodes', node('a'));
+  add('deviceclasses', 'DeviceClass', { name: 'gpu' }, {});
+  add(
+    'resourceslices',
+    'ResourceSlice',
+    { name: 'a' },
+    { driver: 'gpu', nodeName: 'a', pool, devices: [{ name: 'x' }, { name: 'y' }] },
+  );
+  for (const name of names)
+    add('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
+  await run(100);
+  api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
+  for (const name of names) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
+  await run(5_000);
+  t.same(names.map(on), [undefined, 'a', 'a']);
+  t.same(
+    JSON.stringify(api.list('resourceclaims'))
+      .match(/(?<="device":")\w/g)
+      ?.sort(),
+    ['x', 'y'],
+  );
+});
 
 t.test('profiles: each schedules its own pods with its own plugins', async (t) => {
   const config = `${defaults}profiles:

@@ -143,7 +143,7 @@ const filters: readonly (Partial<ClusterShape> & { title: string; wanted: Pod; w
     wanted: spread(constraint()),
     nodes: [...nodes, taintedC],
     pods: [there('a1'), there('b1')],
-    want: "0/4 nodes are available: 1 node(s) had untolerated taint {k: }, 3 node(s) didn't match pod topology spread constraints.",
+    want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: it does not',

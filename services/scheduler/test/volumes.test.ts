@@ -134,13 +134,13 @@ const cases: readonly Case[] = [
     wanted: using('data'),
     claims: [boundTo('data', 'v')],
     volumes: [volume('v', onHost('x'))],
-    want: none('2 node(s) had volume node affinity conflict'),
+    want: none("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
     title: 'a bound volume that is not there',
     wanted: using('data'),
     claims: [boundTo('data', 'v')],
-    want: none('2 node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)'),
+    want: none('persistentvolume "v" not found'),
   },
   {
     title: 'WaitForFirstConsumer: the node with a volume',
@@ -249,7 +249,7 @@ const cases: readonly Case[] = [
     volumes: [volume('v')],
     pods: [user('x', 'a', 'data')],
     want: none(
-      '2 node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
+      '2 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
     ),
   },
   {

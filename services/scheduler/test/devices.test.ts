@@ -1,0 +1,54 @@
+import type { DeviceClaim, ResourceSlice } from '@kubelab/api';
+import t from 'tap';
+import { poolFinder } from '../src/devices/pools.js';
+import { requestsOf } from '../src/devices/requests.js';
+import { DeviceSearch } from '../src/devices/search.js';
+import { listerOf, node } from './support.js';
+
+const head = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
+const request = (name: string, fields: object = {}) => ({
+  name,
+  exactly: { deviceClassName: 'gpu', ...fields },
+});
+const onBus = (bus: number) => ({
+  selectors: [{ cel: { expression: `device.attributes["d"].bus == ${bus}` } }],
+});
+
+function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1): ResourceSlice {
+  const devices = buses.map((int, at) => ({ name: String(at), attributes: { bus: { int } } }));
+  return {
+    ...head('ResourceSlice'),
+    spec: { driver: 'd', nodeName: 'a', devices, pool: { name: 'a', generation, resourceSliceCount } },
+  };
+}
+
+function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
+  const requests = requestsOf(
+    [{ ...head('ResourceClaim'), spec: { devices } }],
+    listerOf([{ ...head('DeviceClass'), spec: {} }]),
+  );
+  const result =
+    typeof requests === 'string'
+      ? requests
+      : new DeviceSearch(requests, poolFinder(slices)(node('a')), new Set()).run();
+  return typeof result === 'string' ? result : result.map(({ offered }) => offered.device.name).join();
+}
+
+t.test('an earlier request gives up the device that a later one needs', async (t) => {
+  const requests = [request('any'), request('special', onBus(7))];
+  t.equal(search({ requests }, slice([7, 8])), '1,0');
+  const constraints = [{ matchAttribute: 'd/bus' }];
+  t.equal(search({ requests, constraints }, slice([8, 7, 7])), '1,2');
+  t.equal(search({ requests, constraints }, slice([7, 8])), 'impossible');
+});
+
+t.test('only the latest generation of a pool counts, and all devices need all of its slices', async (t) => {
+  const requests = [request('all', { allocationMode: 'All' })];
+  t.equal(search({ requests }, slice([1, 1, 1]), slice([1, 1], 2)), '0,1');
+  t.throws(() => search({ requests }, slice([1], 2, 2)), /resource pool d\/a is currently being updated/);
+});
+
+t.test('a search with too many combinations is abandoned', async (t) => {
+  const requests = [request('many', { count: 20 }), request('none', onBus(7))];
+  t.equal(search({ requests }, slice(new Array(60).fill(1))), 'abandoned');
+});

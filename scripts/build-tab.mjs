@@ -6,6 +6,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
+import { parseSync } from 'rolldown/utils';
 import { licensesFile, licensesOf } from './licenses.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -15,6 +16,15 @@ const standIn = '\0stand-in:';
 const unloaded = '\0unloaded';
 /** Packages that need Node.js. */
 const replacedPackages = ['pino', 'ws', '@grpc/grpc-js', 'protobufjs'];
+/** Modules of kubelab that a simulated cluster imports and never uses. */
+const unusedModules = [
+  /world\/dist\/src\/real\/(?!time\.).*\.adapter\.js$/,
+  /pki\/dist\/src\/(authority|sign-request)\.js$/,
+  /wire\/dist\/src\/grpc\/.*\.adapter\.js$/,
+  /apiserver\/dist\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.js$/,
+  /(kube-proxy\/dist\/src\/proxy|dns\/dist\/src)\/.*\.adapter\.js$/,
+  /etcd-raft\/dist\/src\/bolt\/save-state\.js$/,
+];
 
 const substitutes = {
   name: 'substitutes',
@@ -24,10 +34,16 @@ const substitutes = {
     return isBuiltin(id) || replacedPackages.includes(id) ? standIn + id.replace('node:', '') : null;
   },
   load: {
-    filter: { id: [/stand-in:|unloaded$/, /descriptions\/texts\.js$/] },
+    filter: { id: [/stand-in:|unloaded$/, /descriptions\/texts\.js$/, ...unusedModules] },
     handler(id) {
       if (id === unloaded) return "throw new Error('this is not available in a browser tab');";
       if (id.startsWith(standIn)) return standInFor(id.slice(standIn.length));
+      if (!id.endsWith('texts.js')) {
+        const { staticExports } = parseSync(id, readFileSync(id, 'utf8')).module;
+        return refusals(
+          staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName.name)),
+        );
+      }
       // Without its own require(), the bundler includes the texts of `kubectl explain`.
       return readFileSync(id, 'utf8').replace(/^const require = .*$/m, '');
     },
@@ -40,13 +56,16 @@ async function standInFor(name) {
   const missing = Object.keys(await import(name)).filter(
     (key) => /^\w+$/.test(key) && !offered.includes(key),
   );
-  return [
-    `import { unavailable } from ${JSON.stringify(substituteOf('unavailable'))};`,
-    offered.length === 0 ? '' : `export { ${offered.join(', ')} } from ${JSON.stringify(path)};`,
-    ...missing.map(
-      (key) => `const _${key} = /* @__PURE__ */ unavailable('${name}.${key}'); export { _${key} as ${key} };`,
-    ),
-  ].join('\n');
+  const passed = offered.length === 0 ? '' : `export { ${offered.join(', ')} } from ${JSON.stringify(path)};`;
+  return passed + refusals(missing, `${name}.`);
+}
+
+function refusals(names, prefix = '') {
+  const lines = names.map(
+    (name) =>
+      `const _${name} = /* @__PURE__ */ unavailable('${prefix}${name}'); export { _${name} as ${name} };`,
+  );
+  return [`import { unavailable } from ${JSON.stringify(substituteOf('unavailable'))};`, ...lines].join('\n');
 }
 
 const globals = substituteOf('globals.adapter');
@@ -64,8 +83,11 @@ const bundle = await rolldown({
       ),
     },
   },
+  // Only the entry and the additions to Buffer have an effect when they are loaded.
   treeshake: {
-    moduleSideEffects: [{ test: /\/dist\/src\/(?!.*main\.js$)|\/node_modules\//, sideEffects: false }],
+    moduleSideEffects: [
+      { test: /\/dist\/src\/(?!substitutes\/buffer|.*main\.js$)|\/node_modules\//, sideEffects: false },
+    ],
   },
 });
 const { output } = await bundle.write({

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { chromium, type Page } from 'playwright-core';
+import { type Browser, chromium, type Page } from 'playwright-core';
 import type { TestCluster } from './cluster.js';
 
 /** Long enough for a view to appear on a busy machine. */
@@ -21,11 +21,15 @@ export interface DashboardPage {
   close(): Promise<void>;
 }
 
-export async function openDashboard(cluster: TestCluster): Promise<DashboardPage> {
-  const browser = await chromium.launch({
+export function launchChromium(): Promise<Browser> {
+  return chromium.launch({
     executablePath: chromiumPath(),
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
   });
+}
+
+export async function openDashboard(cluster: TestCluster): Promise<DashboardPage> {
+  const browser = await launchChromium();
   // Turn animations off: Chromium draws them in software here, which is slow on a busy machine.
   const context = await browser.newContext({
     colorScheme: 'light',

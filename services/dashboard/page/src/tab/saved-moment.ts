@@ -34,7 +34,7 @@ export function save(beginning: Beginning): boolean {
 export function restart(beginning: Beginning): void {
   const isSaved = save(beginning);
   isLeaving = true;
-  history.replaceState(null, '', urlOf(!isSaved && 'moment' in beginning ? beginning.moment : undefined));
+  history.replaceState(null, '', 'moment' in beginning ? urlOf(isSaved ? undefined : beginning.moment) : '#');
   location.reload();
 }
 

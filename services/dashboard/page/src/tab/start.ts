@@ -35,7 +35,7 @@ export function startTab(build: string): Promise<void> {
   });
   return whenReady().then(() => {
     // From now on a reload continues the user's work, and does not open the link again.
-    setQuery({ moment: undefined, seed: undefined });
+    if (location.hash !== '') setQuery({ moment: undefined, seed: undefined });
     document.addEventListener('visibilitychange', reportVisibility);
     reportVisibility();
   });

@@ -1,0 +1,59 @@
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
+
+const commandLine = fileURLToPath(new URL('../../../cli/dist/src/main.js', import.meta.url));
+const prefix = '/courses/autumn/';
+const types = new Map([
+  ['.html', 'text/html'],
+  ['.js', 'text/javascript'],
+  ['.css', 'text/css'],
+  ['.svg', 'image/svg+xml'],
+]);
+
+export interface SiteServer {
+  /** Ends with a slash. */
+  readonly url: string;
+  /** The files by their path in the site. */
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** All requests, with the size of the answer. It is 0 if there is no such file. */
+  readonly requests: { readonly url: string; readonly bytes: number }[];
+  close(): void;
+}
+
+/** Runs `kubelab site`, and serves its files with gzip below a path, as a school's server might. */
+export async function serveSite(): Promise<SiteServer> {
+  const files = await siteFiles();
+  const compressed = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
+  const requests: SiteServer['requests'] = [];
+  const server = createServer(({ url = '' }, response) => {
+    const path = url === prefix ? `${prefix}index.html` : url;
+    const body = compressed.get(path);
+    requests.push({ url, bytes: body?.length ?? 0 });
+    const headers = { 'content-type': types.get(extname(path)) ?? 'text/plain', 'content-encoding': 'gzip' };
+    if (body === undefined) response.writeHead(404).end();
+    else response.writeHead(200, headers).end(body);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${Object(server.address()).port}${prefix}`;
+  return { url, files, requests, close: () => server.close().closeAllConnections() };
+}
+
+async function siteFiles(): Promise<Map<string, Buffer>> {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-site-'));
+  try {
+    await promisify(execFile)(process.execPath, [commandLine, 'site', folder]);
+    const files = new Map<string, Buffer>();
+    for (const name of await readdir(folder, { recursive: true }))
+      if (extname(name) !== '') files.set(name, await readFile(join(folder, name)));
+    return files;
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}

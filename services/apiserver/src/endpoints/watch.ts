@@ -19,6 +19,12 @@ const timeoutSecondsDefault = 1_800;
 const initialEventsEnd = 'k8s.io/initial-events-end';
 /** Number of objects of the initial state that are encoded before other requests get a turn. */
 const initialPerTurn = 100;
+/**
+ * Only this many watchers of one change get a span, and the others get the trace context of the write. A
+ * change with thousands of watchers would otherwise push all other traces out of the buffer.
+ */
+const spansPerChangeMax = 64;
+const lastChanges = new WeakMap<WatchCache, { readonly revision: number; watchers: number }>();
 
 export interface WatchParts {
   readonly world: World;
@@ -164,15 +170,17 @@ function run(
 function sender(
   { sent, tracer }: WatchParts,
   call: ApiCall,
-  { cache: { kind }, encode }: Running,
+  { cache, encode }: Running,
   queue: EventQueue,
 ): WatchOutlet['send'] {
+  const { kind } = cache;
   return (change) => {
     const { type, stored, revision, trace } = change;
     try {
       const chunk = type === 'DELETED' ? encode.deleted(stored, revision) : encode.event(type, stored);
       sent(kind);
-      queue.push(chunk, trace, watchSpan(tracer, call, kind, change));
+      const hasSpan = countWatcher(cache, revision) <= spansPerChangeMax;
+      queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);
     } catch (error) {
       // Another program stored an object that has no protobuf form. Only this watch ends.
       if (!(error instanceof ProtobufError)) throw error;
@@ -213,6 +221,14 @@ async function* chunks(
 
 async function* only(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
   yield chunk;
+}
+
+/** Returns the number of watchers that have got this change, including the caller. */
+function countWatcher(cache: WatchCache, revision: number): number {
+  const last = lastChanges.get(cache);
+  if (last?.revision === revision) return ++last.watchers;
+  lastChanges.set(cache, { revision, watchers: 1 });
+  return 1;
 }
 
 /** The span lasts from the moment when the cache has the event until the watcher takes it. */

@@ -31,6 +31,7 @@ export { parseLabelSelector } from './selectors/label-selector.js';
 export * from './selectors/node-selection.js';
 export * from './selectors/selectors.js';
 export { aggregatedRules } from './shared/aggregation.js';
+export { templateGenerationAnnotation } from './shared/daemon-set.js';
 export { hasForeignKubelet, joinConfig } from './shared/foreign-kubelet.js';
 export * from './shared/host-ports.js';
 export { programName } from './shared/program-name.js';

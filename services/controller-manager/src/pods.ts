@@ -1,8 +1,15 @@
 import { type IpFamily, ipFamilyOf, type Pod } from '@kubelab/api';
 
+export function hasEnded({ status }: Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
+}
+
+export function isTerminating({ metadata }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined;
+}
+
 export function isActive(pod: Pod): boolean {
-  const phase = pod.status?.phase;
-  return pod.metadata.deletionTimestamp === undefined && phase !== 'Succeeded' && phase !== 'Failed';
+  return !isTerminating(pod) && !hasEnded(pod);
 }
 
 export function readyCondition(pod: Pod) {

@@ -2,11 +2,11 @@ import { ApiError, type Deployment, type Pod, type ReplicaSet, statusErrors } fr
 import type { CallContext } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
 import t from 'tap';
+import { deletionOrder } from '../src/common/deletion-order.js';
 import { Expectations } from '../src/common/expectations.js';
 import { slowStart } from '../src/common/pod-control.js';
 import { planRollout, scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
-import { deploymentStatus } from '../src/controllers/workloads/deployment-status.js';
-import { deletionOrder } from '../src/controllers/workloads/replicas.js';
+import { rolloutStatus } from '../src/controllers/workloads/deployment-status.js';
 
 const template = { metadata: { name: '', labels: { app: 'a' } }, spec: { containers: [] } };
 
@@ -45,16 +45,16 @@ t.test(
   async (t) => {
     const d = deployment(4, { maxSurge: 1, maxUnavailable: 1 });
     t.same(plan(planRollout(d, set('new', 0), [set('o', 4)], true)), { new: 1 });
-    t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 4)], true)), { new: 1, o: 3 });
-    t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 3)], true)), { new: 2, o: 1 });
-    t.same(plan(planRollout(d, set('new', 4, 4), [set('o', 1)], true)), { new: 4, o: 0 });
+    t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 4)], true)), { o: 3 });
+    t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 3)], true)), { o: 1 });
+    t.same(plan(planRollout(d, set('new', 4, 4), [set('o', 1)], true)), { o: 0 });
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
   const d = deployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 3, 1)], true)), { new: 1 });
-  t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 2, 0)], true)), { new: 2, o: 1 });
+  t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 3, 1)], true)), {});
+  t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 2, 0)], true)), { o: 1 });
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
@@ -76,9 +76,9 @@ t.test('replicas that change during a rollout are distributed over the sets', as
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const complete = deploymentStatus(deployment(2), [set('new', 2)], set('new', 2), nowMs);
-  t.match(complete.status, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
-  t.match(complete.status.conditions, [
+  const complete = rolloutStatus(deployment(2), { current: set('new', 2), old: [] }, nowMs);
+  t.match(complete, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
+  t.match(complete.conditions, [
     { type: 'Available', status: 'True' },
     { type: 'Progressing', reason: 'NewReplicaSetAvailable' },
   ]);
@@ -97,8 +97,8 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const late = deploymentStatus(stuck, [set('new', 2, 0)], set('new', 2, 0), nowMs);
-  t.match(late.status.conditions, [
+  const late = rolloutStatus(stuck, { current: set('new', 2, 0), old: [] }, nowMs);
+  t.match(late.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },
   ]);

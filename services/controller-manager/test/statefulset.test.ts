@@ -97,8 +97,8 @@ t.test('a failed or deleted pod is created again with its name, and never twice'
     const now = (await cluster.pods())[0];
     return now?.metadata.uid !== before.metadata.uid && now?.metadata.name === 'db-0';
   });
-  t.match(await cluster.events('RecreatingFailedPod'), [
-    'RecreatingFailedPod: StatefulSet default/db is recreating failed Pod db-0',
+  t.match(await cluster.events('SuccessfulDelete'), [
+    'SuccessfulDelete: delete Pod db-0 in StatefulSet db successful',
   ]);
   await cluster.delete(podKind, 'db-1');
   await cluster.until('2 ready again', async () => (await status(cluster))?.readyReplicas === 2);

@@ -137,7 +137,6 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await session.snapshot('adopted without a rollout');
       await session.kubelet.holdTermination(true);
       await session.delete(web, { propagationPolicy: 'Foreground' });
-      await count(session, 'controllerrevisions', 1);
       await reach(session, web, { replicas: 2, updatedReplicas: 0 });
     },
   },

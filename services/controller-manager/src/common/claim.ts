@@ -9,8 +9,10 @@ export interface Claim<T extends KubeObject> {
   readonly selector: SelectorLike | undefined;
   readonly kind: KindInfo;
   readonly candidates: readonly T[];
-  /** Returns false for orphans that must not be adopted, such as finished pods. */
-  readonly adoptable?: (object: T) => boolean;
+  /** A condition besides the selector. */
+  readonly isMember?: (object: T) => boolean;
+  /** It is added to adopted objects and removed from released ones. */
+  readonly finalizer?: string;
 }
 
 /**
@@ -24,7 +26,7 @@ export async function claimObjects<T extends KubeObject>(
   claim: Claim<T>,
   call: CallContext,
 ): Promise<T[]> {
-  const { owner, selector, candidates, adoptable } = claim;
+  const { owner, selector, candidates, isMember } = claim;
   const going = owner.metadata.deletionTimestamp !== undefined;
   const owned: T[] = [];
   let mayAdopt: Promise<boolean> | undefined;
@@ -32,15 +34,13 @@ export async function claimObjects<T extends KubeObject>(
     const { metadata } = object;
     const controller = controllerOf(object);
     if (controller !== undefined && controller.uid !== owner.metadata.uid) continue;
-    const selected = matchesSelector(selector, metadata.labels);
+    const selected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
     if (controller !== undefined) {
       if (selected) owned.push(object);
-      else if (!going && metadata.deletionTimestamp === undefined)
-        await release(context, claim, object, call);
+      else if (!going) await release(context, claim, object, call);
       continue;
     }
     if (going || !selected || metadata.deletionTimestamp !== undefined) continue;
-    if (adoptable !== undefined && !adoptable(object)) continue;
     mayAdopt ??= isStillThere(context, claim, call);
     if (!(await mayAdopt)) continue;
     const adopted = await adopt(context, claim, object, call);
@@ -66,19 +66,21 @@ async function isStillThere<T extends KubeObject>(
 
 async function adopt<T extends KubeObject>(
   context: ControllerContext,
-  { kind, owner, ownerKind }: Claim<T>,
+  { kind, owner, ownerKind, finalizer }: Claim<T>,
   { metadata }: T,
   call: CallContext,
 ): Promise<T | undefined> {
   const { namespace, name, uid, resourceVersion } = metadata;
   const ownerReferences = [...(metadata.ownerReferences ?? []), controllerReference(ownerKind, owner)];
-  const patch = { metadata: { uid, resourceVersion, ownerReferences } };
+  const finalizers =
+    finalizer === undefined ? undefined : [...new Set([finalizer, ...(metadata.finalizers ?? [])])];
+  const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
   return unlessGone(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
 }
 
 async function release<T extends KubeObject>(
   context: ControllerContext,
-  { kind, owner }: Claim<T>,
+  { kind, owner, finalizer }: Claim<T>,
   { metadata }: T,
   call: CallContext,
 ): Promise<void> {
@@ -86,7 +88,8 @@ async function release<T extends KubeObject>(
   const ownerReferences = (metadata.ownerReferences ?? []).filter(
     (reference) => reference.uid !== owner.metadata.uid,
   );
-  const patch = { metadata: { uid, resourceVersion, ownerReferences } };
+  const finalizers = metadata.finalizers?.filter((entry) => entry !== finalizer);
+  const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
   await unlessGone(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
 }
 

@@ -1,15 +1,9 @@
-import {
-  type KindInfo,
-  type KubeObject,
-  matchesSelector,
-  type Pod,
-  podKind,
-  type SelectorLike,
-} from '@kubelab/api';
-import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
+import { type KubeObject, type Pod, podKind } from '@kubelab/api';
+import type { CallContext, WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import type { Expectations } from './expectations.js';
+import { type Owners, ownerKeys } from './follow-owned.js';
 import { lostPodsOf } from './lost-pods.js';
 
 /**
@@ -25,11 +19,11 @@ const podsPerMs = 50;
  */
 export function followPods<T extends KubeObject>(
   context: ControllerContext,
-  owners: { readonly kind: KindInfo; readonly selectorOf: (owner: T) => SelectorLike | undefined },
+  owners: Owners<T>,
   queue: WorkQueue,
   expectations: Expectations,
 ): void {
-  const { kind, selectorOf } = owners;
+  const { kind } = owners;
   const informer = context.informer<T>(kind);
   const pods = context.informer<Pod>(podKind);
   lostPodsOf(context);
@@ -37,18 +31,9 @@ export function followPods<T extends KubeObject>(
     if (pods.size < manyPods) queue.add(key, trace);
     else queue.addAfter(key, pods.size / podsPerMs, trace);
   };
-  const concerned = (pod: Pod): string[] => {
-    const { namespace, labels } = pod.metadata;
-    const owner = controllerOf(pod);
-    if (owner !== undefined) return owner.kind === kind.kind ? [`${namespace}/${owner.name}`] : [];
-    return informer
-      .inNamespace(namespace)
-      .filter((candidate) => matchesSelector(selectorOf(candidate), labels))
-      .map(keyOf);
-  };
   const seen = (pod: Pod, how: 'created' | 'changed' | 'deleted', trace: CallContext['trace']) => {
-    for (const key of concerned(pod)) {
-      if (how === 'created') expectations.created(key);
+    for (const key of ownerKeys(informer, owners, pod)) {
+      if (how === 'created' && controllerOf(pod) !== undefined) expectations.created(key);
       if (how === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
         expectations.deleted(key, pod.metadata.uid ?? '');
       lookAgain(key, trace);

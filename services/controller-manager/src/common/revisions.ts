@@ -1,7 +1,6 @@
 import {
   ApiError,
   type ControllerRevision,
-  deepEqual,
   isObject,
   type KindInfo,
   type KubeObject,
@@ -10,11 +9,12 @@ import {
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
-import { controllerRevisionKind } from '../kinds.js';
-import { controllerReference, isOwnedBy } from '../owners.js';
+import { controllerRevisionKind, daemonSetKind } from '../kinds.js';
+import { controllerReference } from '../owners.js';
 import { claimObjects, unlessGone } from './claim.js';
+import { isSameTemplate } from './templates.js';
 
-/** The label with which pods and revisions of StatefulSets and DaemonSets name their template. */
+/** The label with which pods name their revision. Revisions of DaemonSets have it too. */
 export const revisionHashLabel = 'controller-revision-hash';
 const otherHashLabel = 'controller.kubernetes.io/hash';
 
@@ -83,7 +83,7 @@ export async function syncRevisions(
   const data = dataOf(owner);
   const highest = known.at(-1)?.revision ?? 0;
   let collisionCount = owner.status?.collisionCount ?? 0;
-  const equal = known.filter((revision) => deepEqual(revision.data, data)).at(-1);
+  const equal = known.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
   if (equal !== undefined) {
     if (equal.revision === highest) return { all: known, update: equal, collisionCount };
     const update = await client.update({ ...equal, revision: highest + 1 }, call);
@@ -118,19 +118,15 @@ async function createRevision(
   const hash = stableHash(owner.spec?.template, collisionCount);
   const name = `${owner.metadata.name}-${hash}`;
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
-  const annotations = Object.fromEntries(
-    Object.entries(owner.metadata.annotations ?? {}).filter(
-      ([key]) => key !== 'kubectl.kubernetes.io/last-applied-configuration',
-    ),
-  );
+  const label = ownerKind === daemonSetKind ? revisionHashLabel : otherHashLabel;
   const object: ControllerRevision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata: {
       name,
       ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...owner.spec?.template.metadata?.labels, [revisionHashLabel]: hash, [otherHashLabel]: hash },
-      annotations,
+      labels: { ...owner.spec?.template.metadata?.labels, [label]: hash },
+      annotations: { ...owner.metadata.annotations },
       ownerReferences: [controllerReference(ownerKind, owner)],
     },
     data,
@@ -141,20 +137,18 @@ async function createRevision(
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
     const taken = await client.get(namespace, name, call);
-    return isOwnedBy(taken, owner) && deepEqual(taken.data, data) ? taken : undefined;
+    return isSameTemplate(templateOf(taken), owner.spec?.template) ? taken : undefined;
   }
 }
 
-/** Deletes unused revisions beyond the limit, oldest first. */
+/** Deletes unused revisions, oldest first, while the `counted` ones exceed the limit. */
 export async function truncateHistory(
   context: ControllerContext,
   owner: RevisionOwner,
-  revisions: readonly ControllerRevision[],
-  isLive: (revision: ControllerRevision) => boolean,
+  { unused, counted }: { readonly unused: readonly ControllerRevision[]; readonly counted: number },
   call: CallContext,
 ): Promise<void> {
-  const unused = revisions.filter((revision) => !isLive(revision));
-  const excess = unused.slice(0, Math.max(0, unused.length - (owner.spec?.revisionHistoryLimit ?? 10)));
+  const excess = unused.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
   for (const { metadata } of excess) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);

@@ -1,28 +1,23 @@
 import {
   type ControllerRevision,
-  deepEqual,
   type PersistentVolumeClaim,
   type Pod,
   podKind,
   type StatefulSet,
   type StatefulSetStatus,
+  sameStatus,
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../common/claim.js';
 import { Expectations } from '../common/expectations.js';
 import { followPods } from '../common/follow-pods.js';
-import {
-  type Revisions,
-  revisionHashLabel,
-  syncRevisions,
-  templateOf,
-  truncateHistory,
-} from '../common/revisions.js';
+import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../common/revisions.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../kinds.js';
-import { availability, isReady } from '../pods.js';
+import { availability, isReady, isTerminating } from '../pods.js';
+import { ensureClaims, hasStaleClaim, syncClaimOwners } from './workloads/statefulset-claims.js';
 import {
-  isTerminating,
+  isAvailable,
   type Layout,
   layOut,
   needsCurrentRevision,
@@ -33,13 +28,9 @@ import {
 import {
   createStatefulPod,
   deleteStatefulPod,
-  ensureClaims,
   podOfOrdinal,
-  syncClaimOwners,
+  repairStatefulPod,
 } from './workloads/statefulset-pods.js';
-
-/** The delay until a claim that is being deleted is checked again. */
-const claimAgainMs = 1_000;
 
 /**
  * Manages pods with their own names, order and volumes. There are never two pods with the same identity,
@@ -51,11 +42,17 @@ export const statefulSetController: Controller = {
   start: (context, queue) => {
     const sets = context.informer<StatefulSet>(statefulSetKind);
     context.informer<ControllerRevision>(controllerRevisionKind);
-    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+      // A pod may wait for the end of its former claim.
+      deleted: ({ metadata }, trace) => {
+        for (const set of sets.inNamespace(metadata.namespace))
+          if (metadata.name.includes(`-${set.metadata.name}-`)) queue.add(keyOf(set), trace);
+      },
+    });
     const expectations = new Expectations();
     sets.handle({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
-      deleted: (set) => queue.add(keyOf(set)),
+      deleted: (set) => expectations.forget(keyOf(set)),
     });
     followPods<StatefulSet>(
       context,
@@ -90,28 +87,35 @@ async function reconcile(parts: Parts, key: string, call: CallContext): Promise<
       selector: set.spec.selector,
       kind: podKind,
       candidates: context.informer<Pod>(podKind).inNamespace(set.metadata.namespace),
-      adoptable: (pod) => ordinalOf(set, pod.metadata.name) !== undefined,
+      isMember: (pod) => ordinalOf(set, pod.metadata.name) !== undefined,
     },
     call,
   );
-  if (set.metadata.deletionTimestamp !== undefined) return undefined;
-  const revisions = await syncRevisions(context, set, statefulSetKind, call);
+  if (set.metadata.deletionTimestamp !== undefined) {
+    await writeStatus(context, set, pods, set.status ?? {}, call);
+    return undefined;
+  }
+  const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, call);
+  const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
+  const names = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
   const layout = layOut(set, pods);
   const nowMs = context.world.clock.nowMs();
-  const current =
-    revisions.all.find((revision) => revision.metadata.name === set.status?.currentRevision) ??
-    revisions.update;
-  const update = revisions.update.metadata.name;
   let failure: unknown;
   try {
-    if (!(await syncClaims(context, set, layout, call))) queue.addAfter(key, claimAgainMs);
-    for (const step of planStatefulSet(set, layout, { update }, nowMs))
-      await carryOut(parts, { key, set, pods, current, update: revisions.update }, step, call);
+    await repair(context, set, layout, nowMs, call);
+    const steps = planStatefulSet(set, layout, { update: names.updateRevision }, nowMs);
+    await carryOut(parts, { key, set, pods, current, update }, steps, call);
   } catch (error) {
+    expectations.forget(key);
     failure = error;
   }
-  await writeStatus(context, set, { pods, revisions, current }, call);
-  await truncate(context, set, { pods, revisions, current }, call);
+  await writeStatus(context, set, pods, { collisionCount, ...names }, call);
+  const live = new Set([
+    ...Object.values(names),
+    ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
+  ]);
+  const unused = all.filter(({ metadata }) => !live.has(metadata.name));
+  await truncateHistory(context, set, { unused, counted: unused.length }, call);
   const minReady = set.spec.minReadySeconds ?? 0;
   const soon = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
   if (soon.length > 0) queue.addAfter(key, Math.min(...soon) + 50);
@@ -119,29 +123,25 @@ async function reconcile(parts: Parts, key: string, call: CallContext): Promise<
   return undefined;
 }
 
-/**
- * Recreates claims that were deleted before their pod was scheduled, because the pod would wait forever.
- * Returns false while a claim is still being deleted.
- */
-async function syncClaims(
+/** Repairs existing pods and their claims. With ordered pod management, it stops at an unavailable pod. */
+async function repair(
   context: ControllerContext,
   set: StatefulSet,
   layout: Layout,
+  nowMs: number,
   call: CallContext,
-): Promise<boolean> {
-  let areThere = true;
+): Promise<void> {
   for (const { ordinal, pod } of layout.slots) {
-    if (pod === undefined) continue;
-    await syncClaimOwners(context, set, { pod, ordinal }, false, call);
-    if (pod.status?.phase === 'Pending')
-      areThere = (await ensureClaims(context, set, ordinal, call)) && areThere;
+    // A pod whose claim was deleted before it was scheduled would wait forever.
+    if (pod?.status?.phase === 'Pending') await ensureClaims(context, set, ordinal, call);
+    if (set.spec?.podManagementPolicy !== 'Parallel' && !isAvailable(set, pod, nowMs)) return;
+    if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, call);
   }
   for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, call);
-  return areThere;
 }
 
 async function carryOut(
-  { context, queue, expectations }: Parts,
+  { context, expectations }: Parts,
   about: {
     readonly key: string;
     readonly set: StatefulSet;
@@ -149,37 +149,31 @@ async function carryOut(
     readonly current: ControllerRevision;
     readonly update: ControllerRevision;
   },
-  step: Step,
+  planned: readonly Step[],
   call: CallContext,
 ): Promise<void> {
   const { key, set, pods, current, update } = about;
-  const nowMs = context.world.clock.monotonicMs();
-  if (step.do !== 'create') {
-    const { pod } = step;
-    if (step.do === 'replace') {
-      const failed = pod.status?.phase === 'Failed';
-      const reason = failed ? 'RecreatingFailedPod' : 'RecreatingTerminatedPod';
-      const message = `StatefulSet ${key} is recreating ${failed ? 'failed' : 'terminated'} Pod ${pod.metadata.name}`;
-      context.events.record(set, { type: failed ? 'Warning' : 'Normal', reason, message, trace: call.trace });
-    }
-    await deleteStatefulPod(context, set, pod, call);
-    return;
-  }
-  if (!(await ensureClaims(context, set, step.ordinal, call))) {
-    queue.addAfter(key, claimAgainMs);
-    return;
-  }
+  const informer = context.informer<Pod>(podKind);
+  // The watch does not confirm a deletion that it has reported since the pods were read.
+  const steps = planned.filter((step) =>
+    step.do === 'create'
+      ? !hasStaleClaim(context, set, step.ordinal)
+      : informer.get(keyOf(step.pod)) === step.pod,
+  );
+  const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
+  expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
   // The status may still count the pod that the update has deleted.
-  const stays = needsCurrentRevision(set, step.ordinal, countOfRevision(pods, current.metadata.name));
-  const revision = stays ? current : update;
-  const template = templateOf(revision) ?? set.spec?.template;
-  const pod = podOfOrdinal(set, step.ordinal, { name: revision.metadata.name, template });
-  expectations.expect(key, 1, [], nowMs);
-  try {
-    await createStatefulPod(context, set, pod, call);
-  } catch (error) {
-    expectations.created(key);
-    throw error;
+  const currentReplicas = countOfRevision(pods, current.metadata.name);
+  for (const step of steps) {
+    if (step.do === 'delete') {
+      await deleteStatefulPod(context, set, step.pod, call);
+      continue;
+    }
+    const { ordinal } = step;
+    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? current : update;
+    const template = templateOf(revision) ?? set.spec?.template;
+    const pod = podOfOrdinal(set, ordinal, { name: revision.metadata.name, template });
+    await createStatefulPod(context, set, { pod, ordinal }, call);
   }
 }
 
@@ -191,54 +185,29 @@ function countOfRevision(pods: readonly Pod[], name: string): number {
 async function writeStatus(
   context: ControllerContext,
   set: StatefulSet,
-  seen: {
-    readonly pods: readonly Pod[];
-    readonly revisions: Revisions;
-    readonly current: ControllerRevision;
-  },
+  pods: readonly Pod[],
+  revisions: Pick<StatefulSetStatus, 'currentRevision' | 'updateRevision' | 'collisionCount'>,
   call: CallContext,
 ): Promise<void> {
-  const { revisions, current } = seen;
+  const { currentRevision = '', updateRevision = '', collisionCount = 0 } = revisions;
+  const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
   const nowMs = context.world.clock.nowMs();
-  const pods = seen.pods.filter((pod) => ordinalOf(set, pod.metadata.name) !== undefined);
-  const currentName = current.metadata.name;
-  const updateName = revisions.update.metadata.name;
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
-  const minReady = set.spec?.minReadySeconds ?? 0;
-  const available = ready.filter((pod) => availability(pod, minReady, nowMs).available).length;
-  const updated = countOfRevision(pods, updateName);
+  const updated = countOfRevision(pods, updateRevision);
   // The update becomes the current revision when all pods have it and are ready.
-  const isDone =
-    set.spec?.updateStrategy?.type !== 'OnDelete' && updated === pods.length && ready.length === pods.length;
+  const isDone = updateStrategy?.type !== 'OnDelete' && updated >= replicas && ready.length >= replicas;
   const status: StatefulSetStatus = {
+    ...set.status,
     observedGeneration: set.metadata.generation ?? 0,
     replicas: pods.length,
     readyReplicas: ready.length,
-    availableReplicas: available,
-    currentReplicas: isDone ? updated : countOfRevision(pods, currentName),
+    availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
+    currentReplicas: isDone ? updated : countOfRevision(pods, currentRevision),
     updatedReplicas: updated,
-    currentRevision: isDone ? updateName : currentName,
-    updateRevision: updateName,
-    collisionCount: revisions.collisionCount,
-    ...(set.status?.conditions === undefined ? {} : { conditions: set.status.conditions }),
+    currentRevision: isDone ? updateRevision : currentRevision,
+    updateRevision,
+    collisionCount,
   };
-  if (deepEqual(status, set.status)) return;
+  if (sameStatus(statefulSetKind, status, set.status)) return;
   await context.client.for<StatefulSet>(statefulSetKind).updateStatus({ ...set, status }, call);
-}
-
-async function truncate(
-  context: ControllerContext,
-  set: StatefulSet,
-  seen: {
-    readonly pods: readonly Pod[];
-    readonly revisions: Revisions;
-    readonly current: ControllerRevision;
-  },
-  call: CallContext,
-): Promise<void> {
-  const { pods, revisions, current } = seen;
-  const live = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
-  const isLive = ({ metadata: { name } }: ControllerRevision) =>
-    live.has(name) || name === current.metadata.name || name === revisions.update.metadata.name;
-  await truncateHistory(context, set, revisions.all, isLive, call);
 }

@@ -1,7 +1,11 @@
-import type { DaemonSet, Node, Pod, Toleration } from '@kubelab/api';
+import type { DaemonSet, DaemonSetStatus, Node, Pod, Toleration } from '@kubelab/api';
+import { byAge } from '../../common/age.js';
 import { fitsNode, untolerated } from '../../common/node-match.js';
 import { resolvePercent } from '../../common/percent.js';
-import { availability } from '../../pods.js';
+import { revisionHashLabel } from '../../common/revisions.js';
+import { availability, hasEnded, isActive, isReady, isTerminating } from '../../pods.js';
+
+export const generationLabel = 'pod-template-generation';
 
 const tolerated: readonly (readonly [key: string, effect: string])[] = [
   ['node.kubernetes.io/not-ready', 'NoExecute'],
@@ -13,18 +17,17 @@ const tolerated: readonly (readonly [key: string, effect: string])[] = [
 ];
 
 /** Adds the tolerations of DaemonSet pods: they stay on nodes with problems, and start on cordoned nodes. */
-export function withDaemonTolerations(pod: Pod): Toleration[] {
+function withDaemonTolerations(pod: Pod): Toleration[] {
   const network =
     pod.spec?.hostNetwork === true ? [['node.kubernetes.io/network-unavailable', 'NoSchedule'] as const] : [];
-  const own = pod.spec?.tolerations ?? [];
-  const missing = [...tolerated, ...network].filter(
-    ([key, effect]) =>
-      !own.some(
-        (toleration) =>
-          toleration.key === key && toleration.effect === effect && toleration.operator === 'Exists',
-      ),
-  );
-  return [...own, ...missing.map(([key, effect]) => ({ key, operator: 'Exists', effect }))];
+  const tolerations = [...(pod.spec?.tolerations ?? [])];
+  for (const [key, effect] of [...tolerated, ...network]) {
+    const at = tolerations.findIndex(
+      (own) => own.key === key && own.effect === effect && own.operator === 'Exists',
+    );
+    tolerations[at < 0 ? tolerations.length : at] = { key, operator: 'Exists', effect };
+  }
+  return tolerations;
 }
 
 /**
@@ -33,17 +36,10 @@ export function withDaemonTolerations(pod: Pod): Toleration[] {
  */
 export function pinned(pod: Pod, nodeName: string): Pod {
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: [nodeName] }];
-  const terms =
-    pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  // Like Kubernetes, replace matchFields in every term and keep the expressions.
-  const nodeSelectorTerms =
-    terms === undefined || terms.length === 0
-      ? [{ matchFields }]
-      : terms.map((term) => ({ ...term, matchFields }));
   if (pod.spec === undefined) return pod;
   const nodeAffinity = {
     ...pod.spec.affinity?.nodeAffinity,
-    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms },
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] },
   };
   const affinity = { ...pod.spec.affinity, nodeAffinity };
   return { ...pod, spec: { ...pod.spec, affinity, tolerations: withDaemonTolerations(pod) } };
@@ -53,7 +49,7 @@ export function pinned(pod: Pod, nodeName: string): Pod {
  * Returns whether a node should run a pod of the DaemonSet, and whether an existing one may stay.
  * `pod` is created from the template.
  */
-export function judgeNode(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
+function judgeNode(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
   if (!fitsNode(pod, node)) return { shouldRun: false, mayStay: false };
   const tolerations = withDaemonTolerations(pod);
   const refusals = untolerated(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
@@ -63,71 +59,72 @@ export function judgeNode(pod: Pod, node: Node): { shouldRun: boolean; mayStay: 
   };
 }
 
+/** A DaemonSet and its pods. */
+export interface Daemons {
+  readonly set: DaemonSet;
+  /** The nodes that have a pod or should have one. Pods are sorted from old to young. */
+  readonly nodes: readonly DaemonNode[];
+  /** Pods that wait for a node that does not exist. */
+  readonly stranded: readonly Pod[];
+  readonly isUpdated: (pod: Pod) => boolean;
+  readonly isAvailable: (pod: Pod) => boolean;
+}
+
+interface DaemonNode {
+  readonly name: string;
+  readonly shouldRun: boolean;
+  readonly mayStay: boolean;
+  readonly pods: readonly Pod[];
+}
+
 export interface DaemonPlan {
+  /** Names of nodes. */
   readonly create: readonly string[];
   readonly remove: readonly Pod[];
-  /** The pods in `remove` that ended by themselves. */
-  readonly ended: readonly Pod[];
 }
 
-const byAge = (a: Pod, b: Pod): number =>
-  (a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1;
-const isEnded = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded';
-const isGoing = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined;
-
-/** Plans one pod per eligible node. If a node has several, the oldest stays (or two during a surge). Pure. */
-export function planDaemons(
+/** `template` is a pod of the current revision, with its labels. */
+export function surveyDaemons(
   set: DaemonSet,
   template: Pod,
-  nodes: readonly Node[],
-  byNode: ReadonlyMap<string, readonly Pod[]>,
-  isUpdated: (pod: Pod) => boolean,
+  all: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
   nowMs: number,
-): DaemonPlan {
-  const create: string[] = [];
-  const remove: Pod[] = [];
-  const ended: Pod[] = [];
-  const known = new Set(nodes.map(({ metadata }) => metadata.name));
-  for (const node of nodes) {
-    const pods = byNode.get(node.metadata.name) ?? [];
-    const { shouldRun, mayStay } = judgeNode(template, node);
-    if (!mayStay) {
-      remove.push(...pods.filter((pod) => !isGoing(pod)));
-      continue;
-    }
-    const staying = pods.filter((pod) => !isGoing(pod));
-    const failed = staying.filter(isEnded);
-    ended.push(...failed);
-    remove.push(...failed);
-    const running = staying.filter((pod) => !isEnded(pod)).sort(byAge);
-    // A terminating pod still occupies its node. The next one is created after it has disappeared.
-    if (pods.length === 0 && shouldRun) create.push(node.metadata.name);
-    remove.push(...surplus(set, running, isUpdated, nowMs));
+): Daemons {
+  const { labels = {} } = template.metadata;
+  const isUpdated = ({ metadata }: Pod) =>
+    [revisionHashLabel, generationLabel].some(
+      (key) => labels[key] !== undefined && metadata.labels?.[key] === labels[key],
+    );
+  const isAvailable = (pod: Pod) => availability(pod, set.spec?.minReadySeconds ?? 0, nowMs).available;
+  const byNode = new Map<string, Pod[]>();
+  for (const pod of all.pods) {
+    const name = targetOf(pod);
+    if (name !== undefined && !(hasEnded(pod) && isTerminating(pod)))
+      byNode.set(name, [...(byNode.get(name) ?? []), pod]);
   }
-  for (const [nodeName, pods] of byNode)
-    if (nodeName !== '' && !known.has(nodeName)) remove.push(...pods.filter((pod) => !isGoing(pod)));
-  return { create, remove, ended };
+  // Creation times are whole seconds. Within a second, the outdated pod is the older one.
+  const order = (a: Pod, b: Pod) =>
+    a.metadata.creationTimestamp === b.metadata.creationTimestamp
+      ? Number(isUpdated(a)) - Number(isUpdated(b))
+      : byAge(a, b);
+  const nodes: DaemonNode[] = [];
+  for (const node of all.nodes) {
+    const { name } = node.metadata;
+    const pods = byNode.get(name)?.sort(order) ?? [];
+    byNode.delete(name);
+    const { shouldRun, mayStay } = judgeNode(template, node);
+    if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
+  }
+  const stranded = [...byNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
+  return { set, nodes, stranded, isUpdated, isAvailable };
 }
 
-/**
- * Returns the pods to remove from a node. During a surge, the old pod stays until the new one is available.
- * Of each revision, only the oldest pod is kept.
- */
-function surplus(
-  set: DaemonSet,
-  running: readonly Pod[],
-  isUpdated: (pod: Pod) => boolean,
-  nowMs: number,
-): Pod[] {
-  if (running.length < 2) return [];
-  if (surgeMaxOf(set, 1) === 0) return running.slice(1);
-  const [fresh, ...moreFresh] = running.filter(isUpdated);
-  const [, ...moreOld] = running.filter((pod) => !isUpdated(pod));
-  const old = running.find((pod) => !isUpdated(pod));
-  const extra = [...moreFresh, ...moreOld];
-  if (fresh === undefined || old === undefined) return extra;
-  const isAvailable = availability(fresh, set.spec?.minReadySeconds ?? 0, nowMs).available;
-  return isAvailable ? [...extra, old] : extra;
+/** Returns the node of a pod, or the one to which it is pinned if the scheduler has not bound it yet. */
+function targetOf({ spec }: Pod): string | undefined {
+  if (spec?.nodeName) return spec.nodeName;
+  const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const fields = required?.nodeSelectorTerms.flatMap((term) => term.matchFields ?? []) ?? [];
+  return fields.find((field) => field.key === 'metadata.name')?.values?.[0];
 }
 
 function surgeMaxOf(set: DaemonSet, desired: number): number {
@@ -136,43 +133,76 @@ function surgeMaxOf(set: DaemonSet, desired: number): number {
   return resolvePercent(rollingUpdate?.maxSurge ?? 0, desired, Math.ceil);
 }
 
-/** Plans the next steps of a rolling update, for the nodes that should run a pod. Pure. */
-export function planDaemonUpdate(
-  set: DaemonSet,
-  wanted: ReadonlyMap<string, readonly Pod[]>,
-  isUpdated: (pod: Pod) => boolean,
-  nowMs: number,
-): { readonly create: readonly string[]; readonly remove: readonly Pod[] } {
+/** Plans one pod per eligible node. `ended` are pods that must be deleted before they can be replaced. */
+export function planDaemons(daemons: Daemons): DaemonPlan & { readonly ended: readonly Pod[] } {
+  const surges = surgeMaxOf(daemons.set, 1) > 0;
+  const create: string[] = [];
+  const remove = [...daemons.stranded];
+  const ended: Pod[] = [];
+  for (const { name, shouldRun, mayStay, pods } of daemons.nodes) {
+    const staying = pods.filter((pod) => !isTerminating(pod));
+    if (!mayStay) {
+      remove.push(...staying);
+      continue;
+    }
+    ended.push(...staying.filter(hasEnded));
+    const running = staying.filter(isActive);
+    // Without a surge, a terminating pod still occupies its node.
+    if (shouldRun && (surges ? staying : pods).length === 0) create.push(name);
+    remove.push(...(surges ? surplusOfSurge(daemons, running) : running.slice(1)));
+  }
+  return { create, remove, ended };
+}
+
+/** A node keeps its oldest updated pod, and until that is available also its oldest outdated one. */
+function surplusOfSurge({ isUpdated, isAvailable }: Daemons, running: readonly Pod[]): Pod[] {
+  const fresh = running.find(isUpdated);
+  const old = running.find((pod) => !isUpdated(pod));
+  const isNeeded = (pod: Pod) => fresh === undefined || (isReady(pod) && !isAvailable(fresh));
+  return running.filter((pod) => pod !== fresh && !(pod === old && isNeeded(pod)));
+}
+
+/** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */
+export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: Daemons): DaemonPlan {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return { create: [], remove: [] };
-  const desired = wanted.size;
+  const desired = nodes.filter(({ shouldRun }) => shouldRun).length;
+  const states = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
+  const isServed = ({ pods }: DaemonNode) => pods.some(isAvailable);
+  const served = states.filter(isServed).length;
+  const outdated = states.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
+  // Replacing a pod that is not available costs no availability.
+  const choose = (candidates: readonly DaemonNode[], room: number) => [
+    ...candidates.filter((node) => !isServed(node)),
+    ...candidates.filter(isServed).slice(0, Math.max(0, room)),
+  ];
   const surgeMax = surgeMaxOf(set, desired);
-  const unavailableMax = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
-  const minReady = set.spec?.minReadySeconds ?? 0;
-  const isAvailable = (pod: Pod) => !isGoing(pod) && availability(pod, minReady, nowMs).available;
-  const states = [...wanted].map(([node, pods]) => ({
-    node,
-    old: pods.find((pod) => !isUpdated(pod) && !isGoing(pod)),
-    fresh: pods.find((pod) => isUpdated(pod) && !isGoing(pod)),
-    isServed: pods.some(isAvailable),
-  }));
-  if (surgeMax > 0) {
-    const surging = states.filter(({ old, fresh }) => old !== undefined && fresh !== undefined).length;
-    const waiting = states.filter(({ old, fresh }) => old !== undefined && fresh === undefined);
-    // On a node whose old pod is not available, the new one can start at once without losing availability.
-    const useless = waiting.filter(({ isServed }) => !isServed).map(({ node }) => node);
-    const room = Math.max(0, surgeMax - surging);
-    const others = waiting.filter(({ isServed }) => isServed).map(({ node }) => node);
-    return { create: [...useless, ...others.slice(0, room)], remove: [] };
+  if (surgeMax === 0) {
+    const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
+    const room = Math.max(limit, Math.min(1, desired)) - (states.length - served);
+    return { create: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
   }
-  const outdated = states.flatMap(({ old, fresh }) =>
-    old !== undefined && fresh === undefined ? [old] : [],
-  );
-  const useless = outdated.filter((pod) => !isAvailable(pod));
-  const serving = outdated.filter(isAvailable);
-  const away = states.filter(({ isServed }) => !isServed).length;
+  const surging = states.filter(({ pods }) => pods.length > 1).length;
+  const eligible = outdated.filter(({ shouldRun }) => shouldRun);
+  const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {
-    create: [],
-    remove: [...useless, ...serving.slice(0, Math.max(0, Math.max(1, unavailableMax) - away))],
+    create: choose(eligible, surgeMax - surging).map(({ name }) => name),
+    remove: choose(misplaced, served - desired).flatMap(({ pods }) => pods),
+  };
+}
+
+/** Counts each node by its oldest pod. */
+export function countDaemons({ nodes, isUpdated, isAvailable }: Daemons): DaemonSetStatus {
+  const desired = nodes.filter(({ shouldRun }) => shouldRun);
+  const oldest = desired.flatMap(({ pods }) => pods[0] ?? []);
+  const numberAvailable = oldest.filter(isAvailable).length;
+  return {
+    desiredNumberScheduled: desired.length,
+    currentNumberScheduled: oldest.length,
+    numberMisscheduled: nodes.length - desired.length,
+    numberReady: oldest.filter(isReady).length,
+    updatedNumberScheduled: oldest.filter(isUpdated).length,
+    numberAvailable,
+    numberUnavailable: desired.length - numberAvailable,
   };
 }

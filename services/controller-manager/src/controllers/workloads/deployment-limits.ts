@@ -17,3 +17,9 @@ export function maxUnavailableOf(deployment: Deployment): number {
   // If both were zero, the rollout could never proceed.
   return Math.min(replicas, unavailable === 0 && surgeOf(deployment) === 0 ? 1 : unavailable);
 }
+
+/** Each set has annotations with the numbers for which it was last resized. */
+export function sizeAnnotations(deployment: Deployment): Record<string, string> {
+  const replicas = deployment.spec?.replicas ?? 1;
+  return { [desiredAnnotation]: String(replicas), [maxAnnotation]: String(replicas + surgeOf(deployment)) };
+}

@@ -1,4 +1,5 @@
 import type { Deployment, ReplicaSet } from '@kubelab/api';
+import { byAge } from '../../common/age.js';
 import { desiredAnnotation, maxAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
 
 export interface ScaleStep {
@@ -8,7 +9,8 @@ export interface ScaleStep {
 
 const sizeOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
 const total = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
-const available = (set: ReplicaSet): number => set.status?.availableReplicas ?? 0;
+/** The status of a set that has just shrunk still counts the removed pods. */
+const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
 export function planRollout(
@@ -17,61 +19,50 @@ export function planRollout(
   old: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
-  const desired = deployment.spec?.replicas ?? 1;
-  if (deployment.spec?.strategy?.type === 'Recreate') {
-    const shrink = old.filter((set) => sizeOf(set) > 0).map((set) => ({ set, replicas: 0 }));
-    return current === undefined || oldPodsExist || shrink.length > 0
-      ? shrink
-      : [{ set: current, replicas: desired }];
-  }
+  const used = old.filter((set) => sizeOf(set) > 0).sort(byAge);
+  if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || used.length > 0))
+    return used.map((set) => ({ set, replicas: 0 }));
   if (current === undefined) return [];
-  const up = scaleUp(deployment, current, old, desired);
-  return up.replicas !== sizeOf(current) ? [up] : [up, ...scaleDown(deployment, current, old, desired)];
+  const replicas = nextSize(deployment, sizeOf(current), old);
+  return replicas === sizeOf(current) ? scaleDown(deployment, current, used) : [{ set: current, replicas }];
 }
 
-function scaleUp(
-  deployment: Deployment,
-  current: ReplicaSet,
-  old: readonly ReplicaSet[],
-  desired: number,
-): ScaleStep {
-  const size = sizeOf(current);
-  if (size >= desired) return { set: current, replicas: desired };
-  const room = desired + surgeOf(deployment) - total(old) - size;
-  return { set: current, replicas: size + Math.max(0, Math.min(room, desired - size)) };
+/** Returns the size to which the current set may grow. */
+export function nextSize(deployment: Deployment, size: number, old: readonly ReplicaSet[]): number {
+  const desired = deployment.spec?.replicas ?? 1;
+  return Math.min(desired, Math.max(size, desired + surgeOf(deployment) - total(old)));
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
-function scaleDown(
-  deployment: Deployment,
-  current: ReplicaSet,
-  old: readonly ReplicaSet[],
-  desired: number,
-): ScaleStep[] {
-  const minAvailable = desired - maxUnavailableOf(deployment);
-  const unready = sizeOf(current) - available(current);
-  let cleanable = total(old) + sizeOf(current) - minAvailable - Math.max(0, unready);
-  const sorted = [...old]
-    .filter((set) => sizeOf(set) > 0)
-    .sort((a, b) => ((a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1));
-  const sizes = new Map(sorted.map((set) => [set, sizeOf(set)] as const));
-  for (const set of sorted) {
-    const unhealthy = Math.max(0, Math.min(sizeOf(set) - available(set), cleanable));
-    sizes.set(set, sizeOf(set) - unhealthy);
-    cleanable -= unhealthy;
-  }
-  let spare =
-    old.reduce((sum, set) => sum + Math.min(available(set), sizes.get(set) ?? 0), available(current)) -
-    minAvailable;
-  for (const set of sorted) {
-    const size = sizes.get(set) ?? 0;
-    const less = Math.max(0, Math.min(size, spare));
-    sizes.set(set, size - less);
-    spare -= less;
-  }
-  return [...sizes]
-    .filter(([set, replicas]) => replicas !== sizeOf(set))
-    .map(([set, replicas]) => ({ set, replicas }));
+function scaleDown(deployment: Deployment, current: ReplicaSet, old: readonly ReplicaSet[]): ScaleStep[] {
+  const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
+  const steps: ScaleStep[] = [];
+  const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
+    let left = budget;
+    return sets.map((set) => {
+      const less = Math.min(removable(set), left);
+      if (less <= 0 || set.spec === undefined) return set;
+      left -= less;
+      const replicas = sizeOf(set) - less;
+      steps.push({ set, replicas });
+      return { ...set, spec: { ...set.spec, replicas } };
+    });
+  };
+  const cleaned = shrink(
+    old,
+    total(old) + available(current) - minAvailable,
+    (set) => sizeOf(set) - available(set),
+  );
+  shrink(cleaned, old.reduce((sum, set) => sum + available(set), available(current)) - minAvailable, sizeOf);
+  return steps;
+}
+
+/** Returns whether the number of replicas has changed since a set with pods was last resized. */
+export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): boolean {
+  const wanted = String(deployment.spec?.replicas ?? 1);
+  return sets.some(
+    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredAnnotation] ?? wanted) !== wanted,
+  );
 }
 
 /**
@@ -86,12 +77,11 @@ export function scaleProportionally(
 ): ScaleStep[] {
   const desired = deployment.spec?.replicas ?? 1;
   const used = sets.filter((set) => sizeOf(set) > 0);
-  const [only] = used;
-  if (used.length === 0 || only === undefined) {
-    const latest = current ?? [...sets].sort(byNewer)[0];
-    return latest === undefined ? [] : [{ set: latest, replicas: desired }];
+  if (used.length <= 1) {
+    const set = used[0] ?? current ?? [...sets].sort(byAge).at(-1);
+    if (set === undefined || (sizeOf(set) === desired && !isScaling(deployment, used))) return [];
+    return [{ set, replicas: desired }];
   }
-  if (used.length === 1) return [{ set: only, replicas: desired }];
   if (current !== undefined && isSaturated(deployment, current))
     return used
       .filter((set) => set.metadata.uid !== current.metadata.uid)
@@ -100,11 +90,11 @@ export function scaleProportionally(
   const allowed = desired > 0 ? desired + surgeOf(deployment) : 0;
   const toAdd = allowed - total(used);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
-  const tie = toAdd > 0 ? byNewer : (a: ReplicaSet, b: ReplicaSet) => byNewer(b, a);
+  const tie = toAdd > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
   const sorted = [...used].sort((a, b) => sizeOf(b) - sizeOf(a) || tie(a, b));
   let added = 0;
   const steps = sorted.map((set) => {
-    const share = toAdd === 0 ? 0 : proportion(deployment, set, toAdd, added);
+    const share = toAdd === added ? 0 : proportion(deployment, set, toAdd, added);
     added += share;
     return { set, replicas: sizeOf(set) + share };
   });
@@ -112,11 +102,6 @@ export function scaleProportionally(
     set,
     replicas: Math.max(0, at === 0 ? replicas + toAdd - added : replicas),
   }));
-}
-
-function byNewer(a: ReplicaSet, b: ReplicaSet): number {
-  const [left, right] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];
-  return left === right ? (a.metadata.name < b.metadata.name ? -1 : 1) : left > right ? -1 : 1;
 }
 
 /**

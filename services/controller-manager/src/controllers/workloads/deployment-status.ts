@@ -7,186 +7,158 @@ import {
 } from '@kubelab/api';
 import { maxUnavailableOf } from './deployment-limits.js';
 
-const sum = (
-  sets: readonly ReplicaSet[],
-  field: 'replicas' | 'readyReplicas' | 'availableReplicas',
-): number => sets.reduce((total, set) => total + (set.status?.[field] ?? 0), 0);
-
-interface Finding {
-  readonly type: string;
-  readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason: string;
-  readonly message: string;
+export interface Sets {
+  readonly current: ReplicaSet | undefined;
+  readonly old: readonly ReplicaSet[];
 }
 
-/**
- * Computes the status of a Deployment, which `kubectl rollout status` reads. `checkAfterMs` is the time until
- * the progress deadline may be exceeded.
- */
-export function deploymentStatus(
+type Finding = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
+
+const progressing = 'Progressing';
+const completed = 'NewReplicaSetAvailable';
+const timedOut = 'ProgressDeadlineExceeded';
+const paused = { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' };
+const resumed = { status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' };
+const available = {
+  type: 'Available',
+  status: 'True',
+  reason: 'MinimumReplicasAvailable',
+  message: 'Deployment has minimum availability.',
+};
+const unavailable = {
+  type: 'Available',
+  status: 'False',
+  reason: 'MinimumReplicasUnavailable',
+  message: 'Deployment does not have minimum availability.',
+};
+
+/** The largest int32 switches the deadline off, and with it the condition Progressing. */
+const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
+const allOf = ({ current, old }: Sets): readonly ReplicaSet[] =>
+  current === undefined ? old : [current, ...old];
+
+function find(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
+  return status?.conditions?.find((condition) => condition.type === type);
+}
+
+function without(status: DeploymentStatus, type: string): DeploymentStatus {
+  return { ...status, conditions: (status.conditions ?? []).filter((condition) => condition.type !== type) };
+}
+
+/** Updates a condition and moves it to the end, so conditions are in the order of their last updates. */
+function renew(status: DeploymentStatus, wanted: DeploymentCondition, nowMs: number): DeploymentStatus {
+  const known = find(status, wanted.type);
+  const lastUpdateTime = timestamp(nowMs);
+  const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
+  const { conditions = [] } = without(status, wanted.type);
+  return {
+    ...status,
+    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: since ?? lastUpdateTime, ...wanted }],
+  };
+}
+
+/** A condition with the same status and reason keeps its message, its times and its place. */
+function ensure(status: DeploymentStatus, wanted: DeploymentCondition, nowMs: number): DeploymentStatus {
+  const known = find(status, wanted.type);
+  return known?.status === wanted.status && known.reason === wanted.reason
+    ? status
+    : renew(status, wanted, nowMs);
+}
+
+/** Sets the condition Progressing. */
+export function withProgress(deployment: Deployment, finding: Finding, nowMs: number): Deployment {
+  if (!hasDeadline(deployment)) return deployment;
+  return { ...deployment, status: ensure(deployment.status ?? {}, { type: progressing, ...finding }, nowMs) };
+}
+
+/** Notes a pause, its end, or an adopted set. The time until the deadline counts from the last two. */
+export function withPauseAndStart(
   deployment: Deployment,
-  sets: readonly ReplicaSet[],
   current: ReplicaSet | undefined,
   nowMs: number,
-): { status: DeploymentStatus; checkAfterMs: number | undefined } {
-  const replicas = sum(sets, 'replicas');
-  const availableReplicas = sum(sets, 'availableReplicas');
-  const desired = deployment.spec?.replicas ?? 1;
-  const before = deployment.status;
+): Deployment {
+  const known = find(deployment.status, progressing);
+  if (known?.reason === timedOut) return deployment;
+  if (deployment.spec?.paused === true) return withProgress(deployment, paused, nowMs);
+  if (known?.reason === paused.reason) return withProgress(deployment, resumed, nowMs);
+  if (known !== undefined || current === undefined) return deployment;
+  const message = `Found new replica set "${current.metadata.name}"`;
+  return withProgress(deployment, { status: 'True', reason: 'FoundNewReplicaSet', message }, nowMs);
+}
+
+/** Computes the numbers of pods and the condition Available. */
+export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
+  const all = allOf(sets);
+  const sum = (count: (set: ReplicaSet) => number | undefined) =>
+    all.reduce((total, set) => total + (count(set) ?? 0), 0);
+  const availableReplicas = sum(({ status }) => status?.availableReplicas);
   const counts = {
-    replicas,
-    updatedReplicas: current?.status?.replicas ?? 0,
-    readyReplicas: sum(sets, 'readyReplicas'),
+    ...deployment.status,
+    observedGeneration: deployment.metadata.generation ?? 0,
+    replicas: sum(({ status }) => status?.replicas),
+    updatedReplicas: sets.current?.status?.replicas ?? 0,
+    readyReplicas: sum(({ status }) => status?.readyReplicas),
     availableReplicas,
-    unavailableReplicas: Math.max(
-      0,
-      sets.reduce((total, set) => total + (set.spec?.replicas ?? 0), 0) - availableReplicas,
-    ),
+    unavailableReplicas: Math.max(0, sum(({ spec }) => spec?.replicas) - availableReplicas),
   };
-  const enough = availableReplicas >= desired - maxUnavailableOf(deployment);
-  const available: Finding = enough
-    ? {
-        type: 'Available',
-        status: 'True',
-        reason: 'MinimumReplicasAvailable',
-        message: 'Deployment has minimum availability.',
-      }
-    : {
-        type: 'Available',
-        status: 'False',
-        reason: 'MinimumReplicasUnavailable',
-        message: 'Deployment does not have minimum availability.',
-      };
-  const old = before?.conditions ?? [];
-  const moved =
-    counts.updatedReplicas !== (before?.updatedReplicas ?? 0) ||
-    counts.readyReplicas > (before?.readyReplicas ?? 0) ||
-    counts.availableReplicas > (before?.availableReplicas ?? 0) ||
-    replicas - counts.updatedReplicas < (before?.replicas ?? 0) - (before?.updatedReplicas ?? 0);
-  const complete =
-    counts.updatedReplicas === desired && replicas === desired && availableReplicas === desired;
-  const { finding, checkAfterMs } = progress(deployment, current, {
-    complete,
-    moved,
-    settled: counts.updatedReplicas === replicas,
-    nowMs,
-  });
-  const failure = sets
+  const isEnough = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
+  return ensure(counts, isEnough ? available : unavailable, nowMs);
+}
+
+/** Also computes ReplicaFailure, and Progressing, which `kubectl rollout status` reads. */
+export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
+  const status = judgeProgress(deployment, sets.current, countedStatus(deployment, sets, nowMs), nowMs);
+  const failure = allOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
-    .find((condition) => condition.type === 'ReplicaFailure');
-  const failed: Finding[] =
-    failure === undefined
-      ? []
-      : [
-          {
-            type: 'ReplicaFailure',
-            status: 'True',
-            reason: failure.reason ?? '',
-            message: failure.message ?? '',
-          },
-        ];
-  const findings = [available, ...(finding === undefined ? [] : [finding]), ...failed];
-  const conditions = findings.map((found) =>
-    condition(found, old, moved && found.type === 'Progressing', nowMs),
-  );
-  // Like Kubernetes, leave out counts that are zero.
-  const shown = Object.fromEntries(Object.entries(counts).filter(([, value]) => value !== 0));
-  const collisions = before?.collisionCount === undefined ? {} : { collisionCount: before.collisionCount };
-  return {
-    status: { observedGeneration: deployment.metadata.generation ?? 0, ...shown, conditions, ...collisions },
-    checkAfterMs,
-  };
+    .find(({ type }) => type === 'ReplicaFailure');
+  return failure === undefined ? without(status, 'ReplicaFailure') : ensure(status, failure, nowMs);
 }
 
-interface Progress {
-  readonly complete: boolean;
-  readonly moved: boolean;
-  readonly settled: boolean;
-  readonly nowMs: number;
-}
-
-/**
- * Computes the Progressing condition. It changes when the rollout makes progress, completes, or exceeds its
- * deadline. After a complete rollout it stays the same until the next one, even if pods come and go.
- */
-function progress(
+/** After a complete rollout, Progressing stays the same until the next one, even if pods come and go. */
+function judgeProgress(
   deployment: Deployment,
   current: ReplicaSet | undefined,
-  state: Progress,
-): { finding: Finding | undefined; checkAfterMs: number | undefined } {
-  const known = deployment.status?.conditions?.find((existing) => existing.type === 'Progressing');
-  const type = 'Progressing';
-  const done = (finding: Finding | undefined) => ({ finding, checkAfterMs: undefined });
-  if (deployment.spec?.paused === true)
-    return done({ type, status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' });
-  if (current === undefined) return done(findingOf(known));
-  const deadlineMs = (deployment.spec?.progressDeadlineSeconds ?? 600) * 1000;
-  const sinceMs = state.nowMs - Date.parse(known?.lastUpdateTime ?? timestamp(state.nowMs));
-  const checkAfterMs = Math.max(1_000, deadlineMs - Math.max(0, sinceMs));
-  if (known?.reason === 'DeploymentPaused')
-    return {
-      finding: { type, status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' },
-      checkAfterMs: deadlineMs,
-    };
-  const { name } = current.metadata;
-  if (state.complete)
-    return done({
-      type,
-      status: 'True',
-      reason: 'NewReplicaSetAvailable',
-      message: `ReplicaSet "${name}" has successfully progressed.`,
-    });
-  const isNewRollout =
-    known === undefined ||
-    (known.reason === 'NewReplicaSetAvailable' && !(known.message ?? '').includes(`"${name}"`));
-  if (isNewRollout) {
-    const isFound = (current.status?.observedGeneration ?? 0) > 1;
-    const reason = isFound ? 'FoundNewReplicaSet' : 'NewReplicaSetCreated';
-    const message = isFound ? `Found new replica set "${name}"` : `Created new replica set "${name}"`;
-    return { finding: { type, status: 'True', reason, message }, checkAfterMs: deadlineMs };
-  }
-  if (known.reason === 'NewReplicaSetAvailable' && state.settled) return done(findingOf(known));
-  if (state.moved)
-    return {
-      finding: {
-        type,
-        status: 'True',
-        reason: 'ReplicaSetUpdated',
-        message: `ReplicaSet "${name}" is progressing.`,
-      },
-      checkAfterMs: deadlineMs,
-    };
-  const isLate = known.reason !== 'NewReplicaSetAvailable' && sinceMs >= deadlineMs;
-  if (isLate || known.reason === 'ProgressDeadlineExceeded')
-    return done({
-      type,
-      status: 'False',
-      reason: 'ProgressDeadlineExceeded',
-      message: `ReplicaSet "${name}" has timed out progressing.`,
-    });
-  return { finding: findingOf(known), checkAfterMs };
-}
-
-function findingOf(known: DeploymentCondition | undefined): Finding | undefined {
-  if (known === undefined) return undefined;
-  const { type, reason = '', message = '' } = known;
-  const status = known.status === 'True' || known.status === 'False' ? known.status : 'Unknown';
-  return { type, status, reason, message };
-}
-
-function condition(
-  finding: Finding,
-  old: readonly DeploymentCondition[],
-  moved: boolean,
+  counted: DeploymentStatus,
   nowMs: number,
-): DeploymentCondition {
-  const known = old.find((existing) => existing.type === finding.type);
-  const now = timestamp(nowMs);
-  const same =
-    known?.status === finding.status && known.reason === finding.reason && known.message === finding.message;
-  return {
-    ...finding,
-    lastUpdateTime: same && !moved ? (known.lastUpdateTime ?? now) : now,
-    lastTransitionTime: known?.status === finding.status ? (known.lastTransitionTime ?? now) : now,
-  };
+): DeploymentStatus {
+  if (!hasDeadline(deployment)) return without(counted, progressing);
+  if (counted.replicas === counted.updatedReplicas && find(counted, progressing)?.reason === completed)
+    return counted;
+  const { kind, metadata } = current ?? deployment;
+  const finding = (status: string, reason: string, text: string) => ({
+    type: progressing,
+    status,
+    reason,
+    message: `${kind} "${metadata.name}" ${text}.`,
+  });
+  if (isComplete(deployment, counted))
+    return ensure(counted, finding('True', completed, 'has successfully progressed'), nowMs);
+  if (hasProgressed(deployment.status ?? {}, counted))
+    return renew(counted, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
+  if ((deadlineInMs(deployment, nowMs) ?? 0) < 0)
+    return ensure(counted, finding('False', timedOut, 'has timed out progressing'), nowMs);
+  return counted;
+}
+
+function hasProgressed(before: DeploymentStatus, after: DeploymentStatus): boolean {
+  const outdated = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
+  const growing = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  return (
+    outdated(after) < outdated(before) || growing.some((field) => (after[field] ?? 0) > (before[field] ?? 0))
+  );
+}
+
+/** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
+export function deadlineInMs({ spec, status }: Deployment, nowMs: number): number | undefined {
+  const { reason, lastUpdateTime } = find(status, progressing) ?? {};
+  if (lastUpdateTime === undefined || reason === completed || reason === timedOut) return undefined;
+  return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
+}
+
+export function isComplete({ metadata, spec }: Deployment, status: DeploymentStatus | undefined): boolean {
+  const { updatedReplicas = 0, replicas = 0, availableReplicas = 0, observedGeneration = 0 } = status ?? {};
+  const isWhole = [updatedReplicas, replicas, availableReplicas].every(
+    (count) => count === (spec?.replicas ?? 1),
+  );
+  return isWhole && observedGeneration >= (metadata.generation ?? 0);
 }

@@ -1,6 +1,5 @@
 import {
   type ApiError,
-  deepEqual,
   type KindInfo,
   type KubeObject,
   type Pod,
@@ -8,17 +7,19 @@ import {
   podKind,
   type ReplicaSetStatus,
   type SelectorLike,
+  sameStatus,
   timestamp,
 } from '@kubelab/api';
 import { type CallContext, isNamespaceEnding, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
+import { deletionOrder } from '../../common/deletion-order.js';
 import { Expectations } from '../../common/expectations.js';
 import { followPods } from '../../common/follow-pods.js';
 import { burstMax, createPod, deletePod, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
-import { availability, isActive, isReady, readyCondition } from '../../pods.js';
+import { availability, isActive, isReady } from '../../pods.js';
 
 /** The common part of ReplicaSet and ReplicationController. */
 export interface Replicated extends KubeObject {
@@ -28,35 +29,19 @@ export interface Replicated extends KubeObject {
 
 interface ReplicaKind<T extends Replicated> {
   readonly name: string;
+  readonly eventSource: string;
   readonly kind: KindInfo;
   readonly selectorOf: (set: T) => SelectorLike;
 }
 
-/**
- * Sorts pods in the order in which surplus ones are deleted: not scheduled, not running, not ready, low
- * deletion cost, on a node with many related pods, recently ready, often restarted, young. `related` are
- * the pods of the same Deployment.
- */
-export function deletionOrder(pods: readonly Pod[], related: readonly Pod[] = pods): Pod[] {
-  const crowd = new Map<string, number>();
-  for (const pod of related)
-    crowd.set(pod.spec?.nodeName ?? '', (crowd.get(pod.spec?.nodeName ?? '') ?? 0) + 1);
-  const phases = ['Pending', 'Unknown', 'Running'];
-  const rank = (pod: Pod): number[] => [
-    (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
-    phases.indexOf(pod.status?.phase ?? 'Pending'),
-    isReady(pod) ? 1 : 0,
-    Number(pod.metadata.annotations?.['controller.kubernetes.io/pod-deletion-cost'] ?? 0),
-    -(crowd.get(pod.spec?.nodeName ?? '') ?? 0),
-    -Date.parse(readyCondition(pod)?.lastTransitionTime ?? '1970-01-01T00:00:00Z'),
-    -(pod.status?.containerStatuses ?? []).reduce((sum, status) => sum + status.restartCount, 0),
-    -Date.parse(pod.metadata.creationTimestamp ?? '1970-01-01T00:00:00Z'),
+/** A pod is cheap to delete if its annotation says so, or if its node has many related pods. */
+function deletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
+  const crowd = new Map<string | undefined, number>();
+  for (const { spec } of related) crowd.set(spec?.nodeName, (crowd.get(spec?.nodeName) ?? 0) + 1);
+  return ({ metadata, spec }) => [
+    Number(metadata.annotations?.['controller.kubernetes.io/pod-deletion-cost'] ?? 0),
+    -(crowd.get(spec?.nodeName) ?? 0),
   ];
-  return [...pods].sort((a, b) => {
-    const [left, right] = [rank(a), rank(b)];
-    const at = left.findIndex((value, index) => value !== right[index]);
-    return at < 0 ? 0 : (left[at] ?? 0) - (right[at] ?? 0);
-  });
 }
 
 /**
@@ -65,6 +50,7 @@ export function deletionOrder(pods: readonly Pod[], related: readonly Pod[] = po
 export function replicasController<T extends Replicated>(replicated: ReplicaKind<T>): Controller {
   return {
     name: replicated.name,
+    eventSource: replicated.eventSource,
     workers: 4,
     start: (context, queue) => {
       const manager = new ReplicaManager(context, queue, replicated);
@@ -91,7 +77,7 @@ class ReplicaManager<T extends Replicated> {
     const expectations = this.#expectations;
     this.#context.informer<T>(this.#replicated.kind).handle({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
-      deleted: (set) => queue.add(keyOf(set)),
+      deleted: (set) => expectations.forget(keyOf(set)),
     });
     followPods(this.#context, this.#replicated, queue, expectations);
   }
@@ -109,19 +95,17 @@ class ReplicaManager<T extends Replicated> {
     const waitMs = this.#expectations.waitMs(key, world.clock.monotonicMs());
     const settled = waitMs === 0;
     if (!settled) this.#queue.addAfter(key, waitMs);
-    const pods = await claimObjects<Pod>(
+    const active = await claimObjects<Pod>(
       this.#context,
       {
         owner: set,
         ownerKind: kind,
         selector: selectorOf(set),
         kind: podKind,
-        candidates: this.#context.informer<Pod>(podKind).inNamespace(set.metadata.namespace),
-        adoptable: isActive,
+        candidates: this.#context.informer<Pod>(podKind).inNamespace(set.metadata.namespace).filter(isActive),
       },
       call,
     );
-    const active = pods.filter(isActive);
     const adjusts = settled && set.metadata.deletionTimestamp === undefined;
     const failure = adjusts ? await this.#adjust(key, set, active, call) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
@@ -155,7 +139,10 @@ class ReplicaManager<T extends Replicated> {
         createPod(context, set, podFromTemplate(set, kind, set.spec?.template), own);
       return slowStart(count, call, create, () => expectations.created(key));
     }
-    const doomed = deletionOrder(active, this.#related(set)).slice(0, Math.min(diff, burstMax));
+    const doomed = deletionOrder(active, deletionCosts(this.#related(set))).slice(
+      0,
+      Math.min(diff, burstMax),
+    );
     const uids = doomed.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
     const failures = await Promise.all(
@@ -173,15 +160,13 @@ class ReplicaManager<T extends Replicated> {
    * pods from nodes with many of them.
    */
   #related(set: T): Pod[] {
-    const { namespace, uid } = set.metadata;
+    const { namespace } = set.metadata;
     const owner = controllerOf(set)?.uid;
+    if (owner === undefined) return [];
     const siblings = this.#context
       .informer<T>(this.#replicated.kind)
       .inNamespace(namespace)
-      .filter(
-        (candidate) =>
-          candidate.metadata.uid === uid || (owner !== undefined && controllerOf(candidate)?.uid === owner),
-      );
+      .filter((candidate) => controllerOf(candidate)?.uid === owner);
     const uids = new Set(siblings.map((sibling) => sibling.metadata.uid));
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
     return pods.filter((pod) => isActive(pod) && uids.has(controllerOf(pod)?.uid));
@@ -204,7 +189,7 @@ class ReplicaManager<T extends Replicated> {
       observedGeneration: set.metadata.generation ?? 0,
       ...(conditions.length === 0 ? {} : { conditions }),
     };
-    if (deepEqual(status, set.status)) return;
+    if (sameStatus(this.#replicated.kind, status, set.status)) return;
     await this.#context.client.for<T>(this.#replicated.kind).updateStatus({ ...set, status }, call);
   }
 

@@ -4,6 +4,7 @@ import { replicasController } from './replicas.js';
 
 export const replicaSetController = replicasController<ReplicaSet>({
   name: 'replicaset',
+  eventSource: 'replicaset-controller',
   kind: replicaSetKind,
   selectorOf: (set) => set.spec?.selector ?? {},
 });
@@ -11,6 +12,7 @@ export const replicaSetController = replicasController<ReplicaSet>({
 /** ReplicationControllers have a selector that is a plain map and defaults to the template's labels. */
 export const replicationController = replicasController<ReplicationController>({
   name: 'replicationcontroller',
+  eventSource: 'replication-controller',
   kind: replicationControllerKind,
   selectorOf: ({ spec }) => ({ matchLabels: spec?.selector ?? spec?.template?.metadata?.labels ?? {} }),
 });

@@ -1,7 +1,7 @@
 import type { Pod, StatefulSet } from '@kubelab/api';
 import { resolvePercent } from '../../common/percent.js';
 import { revisionHashLabel } from '../../common/revisions.js';
-import { availability, isReady } from '../../pods.js';
+import { availability, hasEnded, isActive, isTerminating } from '../../pods.js';
 
 /**
  * Returns the ordinal of a pod, which is the number at the end of its name, or undefined if the
@@ -18,11 +18,13 @@ export interface Slot {
   readonly pod: Pod | undefined;
 }
 
+export type FilledSlot = Slot & { readonly pod: Pod };
+
 export interface Layout {
   /** One slot per wanted replica, beginning with the start ordinal. */
   readonly slots: readonly Slot[];
   /** Surplus pods, highest ordinal first. They are deleted in this order. */
-  readonly condemned: readonly (Slot & { readonly pod: Pod })[];
+  readonly condemned: readonly FilledSlot[];
 }
 
 export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
@@ -46,16 +48,12 @@ export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
 
 export type Step =
   | { readonly do: 'create'; readonly ordinal: number }
-  /** The pod has ended and is deleted so that it can be recreated. */
-  | { readonly do: 'replace'; readonly pod: Pod }
   | { readonly do: 'delete'; readonly pod: Pod };
 
-export const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
-const isEnded = (pod: Pod): boolean =>
-  !isTerminating(pod) && (pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded');
-/** Running, ready and not terminating. */
-const isHealthy = (pod: Pod): boolean =>
-  pod.status?.phase === 'Running' && isReady(pod) && !isTerminating(pod);
+export function isAvailable(set: StatefulSet, pod: Pod | undefined, nowMs: number): boolean {
+  if (pod?.status?.phase !== 'Running' || isTerminating(pod)) return false;
+  return availability(pod, set.spec?.minReadySeconds ?? 0, nowMs).available;
+}
 
 /**
  * Plans the next steps (Kubernetes' stateful_set_control). With ordered pod management, one pod at a time is
@@ -69,16 +67,15 @@ export function planStatefulSet(
   nowMs: number,
 ): Step[] {
   const ordered = set.spec?.podManagementPolicy !== 'Parallel';
-  const minReady = set.spec?.minReadySeconds ?? 0;
   const steps: Step[] = [];
   for (const { ordinal, pod } of layout.slots) {
     if (pod === undefined) steps.push({ do: 'create', ordinal });
-    else if (isEnded(pod)) steps.push({ do: 'replace', pod });
-    else if (isHealthy(pod) && availability(pod, minReady, nowMs).available) continue;
+    else if (hasEnded(pod) && !isTerminating(pod)) steps.push({ do: 'delete', pod });
+    else if (isAvailable(set, pod, nowMs)) continue;
     if (ordered) return steps;
   }
   const firstUnhealthy = [...layout.slots, ...[...layout.condemned].reverse()].find(
-    ({ pod }) => pod !== undefined && !isHealthy(pod),
+    ({ pod }) => pod !== undefined && !isAvailable(set, pod, nowMs),
   )?.pod;
   for (const { pod } of layout.condemned) {
     if (isTerminating(pod)) {
@@ -86,7 +83,7 @@ export function planStatefulSet(
       continue;
     }
     // Deleting another pod while one is unhealthy would make two unavailable at the same time.
-    if (ordered && !isHealthy(pod) && pod !== firstUnhealthy) return steps;
+    if (ordered && !isAvailable(set, pod, nowMs) && pod !== firstUnhealthy) return steps;
     steps.push({ do: 'delete', pod });
     if (ordered) return steps;
   }
@@ -101,16 +98,15 @@ function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: num
   const partition = start + (rollingUpdate?.partition ?? 0);
   const total = set.spec?.replicas ?? 1;
   const most = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
-  const minReady = set.spec?.minReadySeconds ?? 0;
   let away = 0;
   const steps: Step[] = [];
   for (const { ordinal, pod } of [...layout.slots].reverse()) {
     if (ordinal < partition || pod === undefined || away >= most) break;
     const current = pod.metadata.labels?.[revisionHashLabel] === update;
-    if (!current && !isTerminating(pod)) {
+    if (!current && isActive(pod)) {
       steps.push({ do: 'delete', pod });
       away += 1;
-    } else if (!isHealthy(pod) || !availability(pod, minReady, nowMs).available) away += 1;
+    } else if (!isAvailable(set, pod, nowMs)) away += 1;
   }
   return steps;
 }

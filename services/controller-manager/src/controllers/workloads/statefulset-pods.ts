@@ -1,21 +1,12 @@
-import {
-  ApiError,
-  deepEqual,
-  type OwnerReference,
-  type PersistentVolumeClaim,
-  type Pod,
-  type PodTemplateSpec,
-  podKind,
-  type StatefulSet,
-} from '@kubelab/api';
-import { type CallContext, isNotFound } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ApiError, type Pod, type PodTemplateSpec, podKind, type StatefulSet } from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
 import { lostPodsOf } from '../../common/lost-pods.js';
 import { podFromTemplate } from '../../common/pod-control.js';
 import { revisionHashLabel } from '../../common/revisions.js';
 import type { ControllerContext } from '../../controller.js';
-import { persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
-import { controllerReference } from '../../owners.js';
+import { statefulSetKind } from '../../kinds.js';
+import { claimName, ensureClaims, syncClaimOwners } from './statefulset-claims.js';
+import type { FilledSlot } from './statefulset-plan.js';
 
 const podNameLabel = 'statefulset.kubernetes.io/pod-name';
 const podIndexLabel = 'apps.kubernetes.io/pod-index';
@@ -49,176 +40,81 @@ export function podOfOrdinal(
     spec: {
       ...pod.spec,
       hostname: name,
-      ...(subdomain === '' ? {} : { subdomain }),
+      subdomain,
       ...(claims.length + others.length === 0 ? {} : { volumes: [...claims, ...others] }),
     },
   };
 }
 
-function claimName(set: StatefulSet, template: PersistentVolumeClaim, ordinal: number): string {
-  return `${template.metadata.name}-${set.metadata.name}-${ordinal}`;
-}
-
-/**
- * Creates missing claims of a pod. Returns false while a claim is being deleted, because a pod that
- * used it would lose its volume.
- */
-export async function ensureClaims(
+/** Runs an action on a pod and records its Event. Throws on failure, because the next pod must wait. */
+async function withEvent(
   context: ControllerContext,
-  set: StatefulSet,
-  ordinal: number,
-  call: CallContext,
-): Promise<boolean> {
-  const { namespace } = set.metadata;
-  const podName = `${set.metadata.name}-${ordinal}`;
-  const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
-  for (const template of set.spec?.volumeClaimTemplates ?? []) {
-    const name = claimName(set, template, ordinal);
-    const known = claims.get(`${namespace}/${name}`);
-    if (known?.metadata.deletionTimestamp !== undefined) return false;
-    if (known !== undefined) continue;
-    const { status: _status, ...rest } = template;
-    const owners = retentionOwners(set, undefined, false);
-    const claim: PersistentVolumeClaim = {
-      ...rest,
-      apiVersion: 'v1',
-      kind: 'PersistentVolumeClaim',
-      metadata: {
-        ...template.metadata,
-        name,
-        ...(namespace === undefined ? {} : { namespace }),
-        labels: { ...template.metadata.labels, ...set.spec?.selector.matchLabels },
-        ...(owners.length === 0 ? {} : { ownerReferences: owners }),
-      },
-    };
-    await createClaim(context, set, claim, podName, call);
-  }
-  return true;
-}
-
-async function createClaim(
-  context: ControllerContext,
-  set: StatefulSet,
-  claim: PersistentVolumeClaim,
-  podName: string,
-  call: CallContext,
+  {
+    set,
+    pod,
+    verb,
+  }: { readonly set: StatefulSet; readonly pod: Pod; readonly verb: 'Create' | 'Update' | 'Delete' },
+  { trace }: CallContext,
+  action: () => Promise<unknown>,
 ): Promise<void> {
-  const { trace } = call;
-  const inSet = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
+  const subject = `${verb.toLowerCase()} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
   try {
-    await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, call);
+    await action();
   } catch (error) {
-    // The claim exists, but the watch has not reported it yet. The next reconciliation finds it.
-    if (!(error instanceof ApiError) || error.reason === 'AlreadyExists') throw error;
-    const message = `create Claim ${claim.metadata.name} for ${inSet} failed error: ${error.message}`;
-    context.events.record(set, { type: 'Warning', reason: 'FailedCreate', message, trace });
-    throw error;
-  }
-  const message = `create Claim ${claim.metadata.name} ${inSet} success`;
-  context.events.record(set, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
-}
-
-/**
- * Returns the owners of a claim (KEP-1847): the set, if claims are deleted with it, or the pod, if it is
- * removed by scaling down and its claims are deleted with it. Without a policy Delete there is no owner.
- */
-export function retentionOwners(
-  set: StatefulSet,
-  pod: Pod | undefined,
-  condemned: boolean,
-): OwnerReference[] {
-  const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
-  if (condemned && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
-  return whenDeleted === 'Delete' ? [controllerReference(statefulSetKind, set)] : [];
-}
-
-/** Updates the owners of a pod's claims according to the current policy. */
-export async function syncClaimOwners(
-  context: ControllerContext,
-  set: StatefulSet,
-  { pod, ordinal }: { readonly pod: Pod; readonly ordinal: number },
-  condemned: boolean,
-  call: CallContext,
-): Promise<void> {
-  const { namespace, uid: setUid } = set.metadata;
-  for (const template of set.spec?.volumeClaimTemplates ?? []) {
-    const name = claimName(set, template, ordinal);
-    const claim = context
-      .informer<PersistentVolumeClaim>(persistentVolumeClaimKind)
-      .get(`${namespace}/${name}`);
-    if (claim === undefined) continue;
-    const known = claim.metadata.ownerReferences ?? [];
-    const mine = known.filter(
-      (reference) =>
-        reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
-    );
-    const others = known.filter((reference) => !mine.includes(reference));
-    // An object has at most one controller, so the policy does not apply to another controller's claim.
-    const wanted = others.some(({ controller }) => controller === true)
-      ? []
-      : retentionOwners(set, pod, condemned);
-    if (deepEqual(mine, wanted)) continue;
-    const { uid, resourceVersion } = claim.metadata;
-    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...wanted] } };
-    const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
-    await unlessGone(client.patch({ namespace, name }, 'merge', patch, call));
-  }
-}
-
-/**
- * Creates a pod and records the Events of StatefulSets. Throws on failure, because the next pod must
- * not be created before this one.
- */
-export async function createStatefulPod(
-  context: ControllerContext,
-  set: StatefulSet,
-  pod: Pod,
-  call: CallContext,
-): Promise<void> {
-  const what = `create Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
-  const { trace } = call;
-  try {
-    const timeMs = context.tracer?.nowMs();
-    lostPodsOf(context).created(set, await context.client.for<Pod>(podKind).create(pod, call), {
-      timeMs,
-      trace,
-    });
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    const message = `${what} failed error: ${why}`;
-    context.events.record(set, { type: 'Warning', reason: 'FailedCreate', message, trace });
+    // These two reasons usually mean that the watch is behind.
+    if (!(error instanceof ApiError) || error.reason === 'AlreadyExists' || error.reason === 'NotFound')
+      throw error;
+    const message = `${subject} failed error: ${error.message}`;
+    context.events.record(set, { type: 'Warning', reason: `Failed${verb}`, message, trace });
     throw error;
   }
   context.events.record(set, {
     type: 'Normal',
-    reason: 'SuccessfulCreate',
-    message: `${what} successful`,
+    reason: `Successful${verb}`,
+    message: `${subject} successful`,
     trace,
   });
 }
 
-export async function deleteStatefulPod(
+export function createStatefulPod(
+  context: ControllerContext,
+  set: StatefulSet,
+  { pod, ordinal }: FilledSlot,
+  call: CallContext,
+): Promise<void> {
+  return withEvent(context, { set, pod, verb: 'Create' }, call, async () => {
+    await ensureClaims(context, set, ordinal, call);
+    const timeMs = context.tracer?.nowMs();
+    const created = await context.client.for<Pod>(podKind).create(pod, call);
+    lostPodsOf(context).created(set, created, { timeMs, trace: call.trace });
+  });
+}
+
+/** Restores the labels of a pod's identity, and applies the retention policy to its claims. */
+export async function repairStatefulPod(
+  context: ControllerContext,
+  set: StatefulSet,
+  slot: FilledSlot,
+  call: CallContext,
+): Promise<void> {
+  const { pod, ordinal } = slot;
+  const { namespace, name, uid, labels } = pod.metadata;
+  const hasNewOwners = await syncClaimOwners(context, set, slot, false, call);
+  if (!hasNewOwners && labels?.[podNameLabel] === name) return;
+  const patch = { metadata: { uid, labels: { [podNameLabel]: name, [podIndexLabel]: String(ordinal) } } };
+  await withEvent(context, { set, pod, verb: 'Update' }, call, () =>
+    context.client.for(podKind).patch({ namespace, name }, 'merge', patch, call),
+  );
+}
+
+export function deleteStatefulPod(
   context: ControllerContext,
   set: StatefulSet,
   pod: Pod,
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
-  const what = `delete Pod ${name} in StatefulSet ${set.metadata.name}`;
-  const { trace } = call;
-  try {
-    await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, call);
-  } catch (error) {
-    if (isNotFound(error)) return;
-    const why = error instanceof Error ? error.message : String(error);
-    const message = `${what} failed error: ${why}`;
-    context.events.record(set, { type: 'Warning', reason: 'FailedDelete', message, trace });
-    throw error;
-  }
-  context.events.record(set, {
-    type: 'Normal',
-    reason: 'SuccessfulDelete',
-    message: `${what} successful`,
-    trace,
-  });
+  return withEvent(context, { set, pod, verb: 'Delete' }, call, () =>
+    context.client.for(podKind).delete({ namespace, name }, { preconditions: { uid } }, call),
+  );
 }

@@ -1,0 +1,38 @@
+import type { ContainerStatus, Pod } from '@kubelab/api';
+import { isReady, readyCondition } from '../pods.js';
+
+const phases = ['Pending', 'Unknown', 'Running'];
+
+const mostRestarts = (statuses: readonly ContainerStatus[] = []): number =>
+  Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
+
+function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
+  return status?.initContainerStatuses?.filter(({ name }) =>
+    spec?.initContainers?.some(
+      (container) => container.name === name && container.restartPolicy === 'Always',
+    ),
+  );
+}
+
+/**
+ * Sorts pods in the order in which surplus ones are deleted: not scheduled, not running, not ready, with low
+ * `costs`, recently ready, often restarted, young.
+ */
+export function deletionOrder(pods: readonly Pod[], costs: (pod: Pod) => number[] = () => []): Pod[] {
+  const rankOf = (pod: Pod): number[] => [
+    (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
+    phases.indexOf(pod.status?.phase ?? 'Pending'),
+    isReady(pod) ? 1 : 0,
+    ...costs(pod),
+    isReady(pod) ? -Date.parse(readyCondition(pod)?.lastTransitionTime ?? '9999') : 0,
+    -mostRestarts(pod.status?.containerStatuses),
+    -mostRestarts(sidecarStatuses(pod)),
+    -Date.parse(pod.metadata.creationTimestamp ?? '9999'),
+  ];
+  const ranked = pods.map((pod) => ({ pod, rank: rankOf(pod) }));
+  ranked.sort((a, b) => {
+    const at = a.rank.findIndex((value, index) => value !== b.rank[index]);
+    return at < 0 ? 0 : (a.rank[at] ?? 0) - (b.rank[at] ?? 0);
+  });
+  return ranked.map(({ pod }) => pod);
+}

@@ -1,0 +1,44 @@
+import { type KindInfo, type KubeObject, matchesSelector, type SelectorLike } from '@kubelab/api';
+import { type CallContext, type Informer, keyOf, type WorkQueue } from '@kubelab/client';
+import type { ControllerContext } from '../controller.js';
+import { controllerOf } from '../owners.js';
+
+export interface Owners<T extends KubeObject> {
+  readonly kind: KindInfo;
+  readonly selectorOf: (owner: T) => SelectorLike | undefined;
+}
+
+/** Returns the key of an object's controller, or for an orphan the keys of all that may adopt it. */
+export function ownerKeys<T extends KubeObject>(
+  informer: Informer<T>,
+  { kind, selectorOf }: Owners<T>,
+  object: KubeObject,
+): string[] {
+  const { namespace, labels } = object.metadata;
+  const owner = controllerOf(object);
+  if (owner !== undefined) return owner.kind === kind.kind ? [`${namespace}/${owner.name}`] : [];
+  return informer
+    .inNamespace(namespace)
+    .filter((candidate) => matchesSelector(selectorOf(candidate), labels))
+    .map(keyOf);
+}
+
+/** Reconciles an owner when an object of `kind` changes that it controls, has controlled or may adopt. */
+export function followOwned<T extends KubeObject>(
+  context: ControllerContext,
+  owners: Owners<T>,
+  kind: KindInfo,
+  queue: WorkQueue,
+): void {
+  const informer = context.informer<T>(owners.kind);
+  const enqueue = (object: KubeObject, trace: CallContext['trace']) => {
+    for (const key of ownerKeys(informer, owners, object)) queue.add(key, trace);
+  };
+  context.informer(kind).handle({
+    changed: (object, old, trace) => {
+      enqueue(object, trace);
+      if (old !== undefined && controllerOf(old)?.uid !== controllerOf(object)?.uid) enqueue(old, trace);
+    },
+    deleted: enqueue,
+  });
+}

@@ -1,0 +1,116 @@
+import {
+  type Deployment,
+  deploymentKind,
+  getField,
+  type PodTemplateSpec,
+  type ReplicaSet,
+  stableHash,
+} from '@kubelab/api';
+import { byAge } from '../../common/age.js';
+import { isSameTemplate } from '../../common/templates.js';
+import { controllerReference } from '../../owners.js';
+import { desiredAnnotation, maxAnnotation, sizeAnnotations } from './deployment-limits.js';
+import { nextSize } from './deployment-rollout.js';
+
+const revisionAnnotation = 'deployment.kubernetes.io/revision';
+const historyAnnotation = 'deployment.kubernetes.io/revision-history';
+const hashLabel = 'pod-template-hash';
+/** A longer list of a set's previous revisions loses its oldest entries. */
+const historyLengthMax = 2_000;
+const nameLengthMax = 253;
+const notCopied = new Set([
+  revisionAnnotation,
+  historyAnnotation,
+  desiredAnnotation,
+  maxAnnotation,
+  'kubectl.kubernetes.io/last-applied-configuration',
+]);
+
+/** Returns the set with the current template, or the oldest if there are several. */
+export function currentSetOf(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
+  const template = withoutHash(deployment.spec?.template);
+  return sets.filter((set) => isSameTemplate(withoutHash(set.spec?.template), template)).sort(byAge)[0];
+}
+
+function withoutHash(template: PodTemplateSpec | undefined): PodTemplateSpec {
+  const { [hashLabel]: _hash, ...labels } = template?.metadata?.labels ?? {};
+  return withLabels(template, labels);
+}
+
+function withLabels(template: PodTemplateSpec | undefined, labels: Record<string, string>): PodTemplateSpec {
+  return { ...template, metadata: Object.assign({}, template?.metadata, { labels }) };
+}
+
+/** Returns the revision, an int64. A set without a valid one has revision 0. */
+function revisionOf(set: ReplicaSet): bigint {
+  const text = set.metadata.annotations?.[revisionAnnotation] ?? '';
+  const revision = /^[+-]?\d{1,19}$/.test(text) ? BigInt(text.replace('+', '')) : 0n;
+  return BigInt.asIntN(64, revision) === revision ? revision : 0n;
+}
+
+function highestRevision(sets: readonly ReplicaSet[]): bigint {
+  let highest = 0n;
+  for (const set of sets) if (revisionOf(set) > highest) highest = revisionOf(set);
+  return highest;
+}
+
+export function byRevision(a: ReplicaSet, b: ReplicaSet): number {
+  return Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
+}
+
+/** Returns the annotations that the current set lacks: the Deployment's own, and the highest revision. */
+export function missingAnnotations(
+  deployment: Deployment,
+  current: ReplicaSet | undefined,
+  old: readonly ReplicaSet[],
+): Record<string, string> {
+  const known = current?.metadata.annotations ?? {};
+  const missing = Object.fromEntries(
+    Object.entries(deployment.metadata.annotations ?? {}).filter(
+      ([key, value]) => !notCopied.has(key) && (getField(known, key) ?? '') !== value,
+    ),
+  );
+  const before = current === undefined ? 0n : revisionOf(current);
+  const next = highestRevision(old) + 1n;
+  if (before >= next || known[revisionAnnotation] === String(next)) return missing;
+  missing[revisionAnnotation] = String(next);
+  if (before === 0n) return missing;
+  const history = known[historyAnnotation] ? `${known[historyAnnotation]},${before}` : String(before);
+  const excess = history.length - historyLengthMax;
+  missing[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
+  return missing;
+}
+
+/** Returns the Deployment's metadata with the revision of the set: the same object if it has it already. */
+export function revisedMetadata(
+  { metadata }: Deployment,
+  current: ReplicaSet | undefined,
+): Deployment['metadata'] {
+  const revision = current?.metadata.annotations?.[revisionAnnotation];
+  if (revision === undefined || metadata.annotations?.[revisionAnnotation] === revision) return metadata;
+  return { ...metadata, annotations: { ...metadata.annotations, [revisionAnnotation]: revision } };
+}
+
+/** Returns the set for the current template, with the size of the rollout's first step. */
+export function newSet(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet {
+  const { spec, metadata } = deployment;
+  const hash = stableHash(spec?.template, deployment.status?.collisionCount ?? 0);
+  const labels = { ...spec?.template.metadata?.labels, [hashLabel]: hash };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: {
+      name: `${metadata.name.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
+      ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
+      labels,
+      annotations: { ...missingAnnotations(deployment, undefined, old), ...sizeAnnotations(deployment) },
+      ownerReferences: [controllerReference(deploymentKind, deployment)],
+    },
+    spec: {
+      replicas: nextSize(deployment, 0, old),
+      minReadySeconds: spec?.minReadySeconds ?? 0,
+      selector: { ...spec?.selector, matchLabels: { ...spec?.selector.matchLabels, [hashLabel]: hash } },
+      template: withLabels(spec?.template, labels),
+    },
+  };
+}

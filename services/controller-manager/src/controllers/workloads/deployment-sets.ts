@@ -1,0 +1,143 @@
+import {
+  ApiError,
+  type Deployment,
+  deploymentKind,
+  type ReplicaSet,
+  replicaSetKind,
+  statusErrors,
+} from '@kubelab/api';
+import { type CallContext, isNamespaceEnding } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { ControllerContext } from '../../controller.js';
+import { isOwnedBy } from '../../owners.js';
+import { sizeAnnotations } from './deployment-limits.js';
+import { byRevision, currentSetOf, missingAnnotations, newSet } from './deployment-revisions.js';
+import type { ScaleStep } from './deployment-rollout.js';
+import { withProgress } from './deployment-status.js';
+
+const annotationsPath = '/metadata/annotations';
+
+/** Creates the set for the current template. If that fails, it writes the Deployment's status and throws. */
+export async function createSet(
+  context: ControllerContext,
+  deployment: Deployment,
+  old: readonly ReplicaSet[],
+  call: CallContext,
+): Promise<ReplicaSet> {
+  const set = newSet(deployment, old);
+  const { namespace, name } = set.metadata;
+  const replicas = set.spec?.replicas ?? 0;
+  const client = context.client.for<ReplicaSet>(replicaSetKind);
+  const deployments = context.client.for<Deployment>(deploymentKind);
+  try {
+    const created = await client.create(set, call);
+    if (replicas > 0) recordScaling(context, deployment, { name, before: 0, replicas }, call);
+    return created;
+  } catch (error) {
+    if (!(error instanceof ApiError) || isNamespaceEnding(error)) throw error;
+    if (error.reason === 'AlreadyExists') {
+      const taken = await client.get(namespace, name, call);
+      // Either the watch has not reported this set yet, or the name is taken and needs another hash.
+      if (isOwnedBy(taken, deployment) && currentSetOf(deployment, [taken]) === taken) return taken;
+      const status = { ...deployment.status, collisionCount: (deployment.status?.collisionCount ?? 0) + 1 };
+      await deployments.updateStatus({ ...deployment, status }, call);
+    } else {
+      const reason = 'ReplicaSetCreateError';
+      const message = `Failed to create new replica set "${name}": ${error.message}`;
+      context.events.record(deployment, { type: 'Warning', reason, message, trace: call.trace });
+      const failed = withProgress(
+        deployment,
+        { status: 'False', reason, message },
+        context.world.clock.nowMs(),
+      );
+      await deployments.updateStatus(failed, call);
+    }
+    throw error;
+  }
+}
+
+/** Gives the current set the highest revision, and the Deployment's annotations and minReadySeconds. */
+export async function syncCurrentSet(
+  context: ControllerContext,
+  deployment: Deployment,
+  { current, old }: { readonly current: ReplicaSet; readonly old: readonly ReplicaSet[] },
+  call: CallContext,
+): Promise<ReplicaSet> {
+  const annotations = missingAnnotations(deployment, current, old);
+  const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
+  if (Object.keys(annotations).length === 0 && (current.spec?.minReadySeconds ?? 0) === minReadySeconds)
+    return current;
+  const { namespace, name, resourceVersion } = current.metadata;
+  const patch = { metadata: { resourceVersion, annotations }, spec: { minReadySeconds } };
+  return await context.client
+    .for<ReplicaSet>(replicaSetKind)
+    .patch({ namespace, name }, 'merge', patch, call);
+}
+
+/**
+ * Changes the size only if it is still the one on which the plan was based. A request of a former leader that
+ * was disconnected may arrive after its successor has already continued. (Kubernetes uses the resourceVersion
+ * for this; here status writes would cause conflicts.)
+ */
+export async function scale(
+  context: ControllerContext,
+  deployment: Deployment,
+  { set, replicas }: ScaleStep,
+  call: CallContext,
+): Promise<void> {
+  const before = set.spec?.replicas ?? 0;
+  const annotations = sizeAnnotations(deployment);
+  const same = Object.entries(annotations).every(
+    ([name, value]) => set.metadata.annotations?.[name] === value,
+  );
+  if (before === replicas && same) return;
+  const { namespace, name } = set.metadata;
+  const patch = [
+    { op: 'test', path: '/spec/replicas', value: before },
+    { op: 'add', path: '/spec/replicas', value: replicas },
+    ...(set.metadata.annotations === undefined ? [{ op: 'add', path: annotationsPath, value: {} }] : []),
+    ...Object.entries(annotations).map(([key, value]) => {
+      return { op: 'add', path: `${annotationsPath}/${key.replace('/', '~1')}`, value };
+    }),
+  ];
+  try {
+    await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, call);
+  } catch (error) {
+    // A validation error has causes, a failed test of the patch has none.
+    if (error instanceof ApiError && error.reason === 'Invalid' && error.status.details?.causes === undefined)
+      throw statusErrors.modified(replicaSetKind, name);
+    throw error;
+  }
+  if (before !== replicas) recordScaling(context, deployment, { name, before, replicas }, call);
+}
+
+function recordScaling(
+  context: ControllerContext,
+  deployment: Deployment,
+  { name, before, replicas }: { readonly name: string; readonly before: number; readonly replicas: number },
+  { trace }: CallContext,
+): void {
+  const message = `Scaled ${replicas > before ? 'up' : 'down'} replica set ${name} from ${before} to ${replicas}`;
+  context.events.record(deployment, { type: 'Normal', reason: 'ScalingReplicaSet', message, trace });
+}
+
+/** Deletes empty old sets beyond revisionHistoryLimit, oldest first. */
+export async function cleanUp(
+  context: ControllerContext,
+  deployment: Deployment,
+  old: readonly ReplicaSet[],
+  call: CallContext,
+): Promise<void> {
+  const limit = deployment.spec?.revisionHistoryLimit ?? 10;
+  const kept = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const excess = kept
+    .sort(byRevision)
+    .slice(0, Math.max(0, kept.length - limit))
+    .filter((set) => (set.spec?.replicas ?? 0) === 0 && (set.status?.replicas ?? 0) === 0)
+    .filter(({ metadata, status }) => (metadata.generation ?? 0) <= (status?.observedGeneration ?? 0));
+  for (const { metadata } of excess) {
+    const target = { namespace: metadata.namespace, name: metadata.name };
+    const options = { preconditions: { uid: metadata.uid } };
+    await unlessGone(context.client.for(replicaSetKind).delete(target, options, call));
+  }
+}

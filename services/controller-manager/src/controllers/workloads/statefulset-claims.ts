@@ -1,0 +1,138 @@
+import {
+  ApiError,
+  apiError,
+  deepEqual,
+  type OwnerReference,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  type StatefulSet,
+} from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import type { ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
+import { controllerReference } from '../../owners.js';
+
+export function claimName(set: StatefulSet, template: PersistentVolumeClaim, ordinal: number): string {
+  return `${template.metadata.name}-${set.metadata.name}-${ordinal}`;
+}
+
+function existingClaims(
+  context: ControllerContext,
+  set: StatefulSet,
+  ordinal: number,
+): PersistentVolumeClaim[] {
+  const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
+  return (set.spec?.volumeClaimTemplates ?? []).flatMap(
+    (template) => claims.get(`${set.metadata.namespace}/${claimName(set, template, ordinal)}`) ?? [],
+  );
+}
+
+/** Returns whether a claim still belongs to a pod that was scaled away. The garbage collector deletes it. */
+export function hasStaleClaim(context: ControllerContext, set: StatefulSet, ordinal: number): boolean {
+  if (set.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
+  return existingClaims(context, set, ordinal)
+    .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
+    .some(({ kind, name }) => kind === 'Pod' && name === `${set.metadata.name}-${ordinal}`);
+}
+
+/** Creates missing claims of a pod. Throws while one is being deleted: the pod would lose its volume. */
+export async function ensureClaims(
+  context: ControllerContext,
+  set: StatefulSet,
+  ordinal: number,
+  call: CallContext,
+): Promise<void> {
+  const { namespace } = set.metadata;
+  const podName = `${set.metadata.name}-${ordinal}`;
+  const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
+  for (const template of set.spec?.volumeClaimTemplates ?? []) {
+    const name = claimName(set, template, ordinal);
+    const known = claims.get(`${namespace}/${name}`);
+    if (known?.metadata.deletionTimestamp !== undefined)
+      throw apiError('Conflict', `pvc ${name} is being deleted`);
+    if (known !== undefined) continue;
+    const { status: _status, ...rest } = template;
+    const owners = retentionOwners(set, undefined, false);
+    const claim: PersistentVolumeClaim = {
+      ...rest,
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: {
+        ...template.metadata,
+        name,
+        ...(namespace === undefined ? {} : { namespace }),
+        labels: { ...template.metadata.labels, ...set.spec?.selector.matchLabels },
+        ...(owners.length === 0 ? {} : { ownerReferences: owners }),
+      },
+    };
+    await createClaim(context, set, claim, podName, call);
+  }
+}
+
+async function createClaim(
+  context: ControllerContext,
+  set: StatefulSet,
+  claim: PersistentVolumeClaim,
+  podName: string,
+  call: CallContext,
+): Promise<void> {
+  const { trace } = call;
+  const inSet = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
+  try {
+    await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, call);
+  } catch (error) {
+    // The claim exists, but the watch has not reported it yet. The next reconciliation finds it.
+    if (!(error instanceof ApiError) || error.reason === 'AlreadyExists') throw error;
+    const message = `create Claim ${claim.metadata.name} for ${inSet} failed error: ${error.message}`;
+    context.events.record(set, { type: 'Warning', reason: 'FailedCreate', message, trace });
+    throw new ApiError({
+      ...error.status,
+      message: `failed to create PVC ${claim.metadata.name}: ${error.message}`,
+    });
+  }
+  const message = `create Claim ${claim.metadata.name} ${inSet} success`;
+  context.events.record(set, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
+}
+
+/**
+ * Returns the owners of a claim (KEP-1847): the set, if claims are deleted with it, or the pod, if it is
+ * removed by scaling down and its claims are deleted with it. Without a policy Delete there is no owner.
+ */
+function retentionOwners(set: StatefulSet, pod: Pod | undefined, condemned: boolean): OwnerReference[] {
+  const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
+  if (condemned && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
+  return whenDeleted === 'Delete' ? [controllerReference(statefulSetKind, set)] : [];
+}
+
+/** Updates the owners of a pod's claims according to the current policy. Returns whether any changed. */
+export async function syncClaimOwners(
+  context: ControllerContext,
+  set: StatefulSet,
+  { pod, ordinal }: { readonly pod: Pod; readonly ordinal: number },
+  condemned: boolean,
+  call: CallContext,
+): Promise<boolean> {
+  const { namespace, uid: setUid } = set.metadata;
+  let isChanged = false;
+  for (const claim of existingClaims(context, set, ordinal)) {
+    const known = claim.metadata.ownerReferences ?? [];
+    const mine = known.filter(
+      (reference) =>
+        reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
+    );
+    const others = known.filter((reference) => !mine.includes(reference));
+    // An object has at most one controller, so the policy does not apply to another controller's claim.
+    const wanted = others.some(({ controller }) => controller === true)
+      ? []
+      : retentionOwners(set, pod, condemned);
+    if (deepEqual(mine, wanted)) continue;
+    const { name, uid, resourceVersion } = claim.metadata;
+    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...wanted] } };
+    const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
+    await unlessGone(client.patch({ namespace, name }, 'merge', patch, call));
+    isChanged = true;
+  }
+  return isChanged;
+}

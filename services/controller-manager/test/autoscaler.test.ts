@@ -113,7 +113,9 @@ t.test('each container needs a request for the measured resource, including side
 });
 
 t.test('behaviour: stabilization, policies and bounds', async (t) => {
-  const spec = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
+  const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
+  t.equal(decideReplicas(plain, newHistory(), { current: 1, desired: 18, nowMs: 0 }).replicas, 4);
+  const spec = { ...plain, behavior: {} };
   const at = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
   t.match(

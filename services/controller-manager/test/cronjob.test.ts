@@ -1,4 +1,4 @@
-import { type CronJob, type Event, eventKind, type Job, type Pod } from '@kubelab/api';
+import type { CronJob, Job, Pod } from '@kubelab/api';
 import t from 'tap';
 import { parseSchedule } from '../src/controllers/jobs/cron-schedule.js';
 import { lastDue } from '../src/controllers/jobs/cronjob.js';
@@ -140,13 +140,6 @@ t.test(
       t.same(await jobs(cluster), left(cluster), what);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
       t.same(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
-      const events = (await cluster.list<Event>(eventKind)).filter(
-        ({ reason }) => reason === 'UnexpectedJob',
-      );
-      t.notOk(
-        events.some(({ count = 1 }) => count > 1),
-        'once',
-      );
       t.same(cluster.errors, []);
     }
   },

@@ -148,7 +148,7 @@ t.test('a creation without a response counts as expected, because the object may
   const outcomes = [undefined, lost, refused];
   let notMade = 0;
   const failure = await slowStart(
-    9,
+    [...Array(9).keys()],
     {},
     async (index) => outcomes[index],
     () => {
@@ -166,6 +166,6 @@ t.test('in a burst, only the first pods continue the trace of its cause', async 
     if (call.trace === trace) traced.push(index);
     return undefined;
   };
-  t.equal(await slowStart(500, { trace }, create, t.fail), undefined);
+  t.equal(await slowStart([...Array(500).keys()], { trace }, create, t.fail), undefined);
   t.same(traced, [...Array(16).keys()]);
 });

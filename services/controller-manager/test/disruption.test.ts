@@ -79,6 +79,6 @@ t.test('an unready pod uses up the budget; pods without a controller have no sca
   t.match(await status(cluster), { expectedPods: 3, desiredHealthy: 2 });
   const events = await cluster.events('UnmanagedPods');
   t.equal(events.length, 1);
-  t.match(events[0], /\(selector: \{"matchLabels":\{"app":"web"\}\}\) were found to be unmanaged/);
+  t.match(events[0], /\(selector: &LabelSelector.*\{app: web,\}.*\) were found to be unmanaged/);
   t.same(cluster.errors, []);
 });

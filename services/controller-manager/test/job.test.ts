@@ -258,7 +258,7 @@ t.test('a crash during the update of the usage counts nothing twice', async (t) 
   t.same(again.status, noted.status, 'noted once');
   const counted = countPods({ ...job(), status: again.status }, [pod('a', 'Succeeded', false)]);
   t.match(counted.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
-  t.equal(counted.status.uncountedTerminatedPods?.succeeded, undefined);
+  t.same(counted.status.uncountedTerminatedPods?.succeeded, []);
 });
 
 t.test('pure parts', async (t) => {

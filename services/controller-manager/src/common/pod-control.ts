@@ -78,7 +78,7 @@ export async function createPod(
  * Deletes exactly this pod (by uid) and records an Event for its owner. A pod that
  * no longer exists is no failure.
  */
-export async function deletePod(
+async function deletePod(
   context: ControllerContext,
   owner: KubeObject,
   pod: Pod,
@@ -101,22 +101,42 @@ export async function deletePod(
   }
 }
 
+/** Deletes pods side by side. Calls `notDeleted` for each failure, and returns the first. */
+export async function deletePods(
+  context: ControllerContext,
+  owner: KubeObject,
+  pods: readonly Pod[],
+  call: CallContext,
+  notDeleted: (uid: string) => void,
+): Promise<ApiError | undefined> {
+  const failures = await Promise.all(
+    pods.map(async (pod) => {
+      const failure = await deletePod(context, owner, pod, call);
+      if (failure !== undefined) notDeleted(pod.metadata.uid ?? '');
+      return failure;
+    }),
+  );
+  return failures.find((failure) => failure !== undefined);
+}
+
 /**
  * Creates 1, 2, 4, ... 64 pods at a time, so that a creation that cannot succeed fails once instead of five
  * hundred times. Calls `notMade` for each expected pod that was certainly not created. If a response was
  * lost, the pod may still appear.
  */
-export async function slowStart(
-  count: number,
+export async function slowStart<T>(
+  items: readonly T[],
   call: CallContext,
-  create: (index: number, call: CallContext) => Promise<ApiError | undefined>,
+  create: (item: T, call: CallContext) => Promise<ApiError | undefined>,
   notMade: () => void,
 ): Promise<ApiError | undefined> {
   const { trace: _, ...untraced } = call;
-  const createOne = (index: number) => create(index, index < tracedMax ? call : untraced);
+  const count = items.length;
   for (let done = 0, batch = 1; done < count; ) {
     const size = Math.min(batch, count - done);
-    const calls = Array.from({ length: size }, (_, at) => createOne(done + at));
+    const calls = items
+      .slice(done, done + size)
+      .map((item, at) => create(item, done + at < tracedMax ? call : untraced));
     const failures = (await Promise.all(calls)).filter((failure) => failure !== undefined);
     const [first] = failures;
     done += size;

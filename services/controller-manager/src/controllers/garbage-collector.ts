@@ -178,7 +178,13 @@ async function collect(
   if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
     const free = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, free, call);
-  } else await remove(context, node, isChain ? 'Foreground' : 'Background', call);
+  } else await remove(context, node, isChain ? 'Foreground' : ownPolicy(node.object), call);
+}
+
+/** A finalizer selects in advance what happens to an object's dependents. */
+function ownPolicy(object: KubeObject): string {
+  if (finalizersOf(object).includes(orphan)) return 'Orphan';
+  return finalizersOf(object).includes(foreground) ? 'Foreground' : 'Background';
 }
 
 async function stateOf(
@@ -189,23 +195,28 @@ async function stateOf(
   call: CallContext,
 ): Promise<OwnerState> {
   const known = graph.node(owner.uid);
-  const ownerKind = known?.kind ?? kindOf(context, owner);
+  const ownerKind = known?.kind.kind === owner.kind ? known.kind : kindOf(context, owner);
   // The existence of the owner cannot be checked if its kind is unknown, or if it has a
   // namespace but the object does not.
-  if (ownerKind === undefined || (ownerKind.namespaced && !kind.namespaced)) return 'solid';
-  const { namespace } = object.metadata;
-  const isElsewhere =
-    ownerKind.namespaced && known !== undefined && known.object.metadata.namespace !== namespace;
-  if (isElsewhere) {
+  if (ownerKind === undefined) return 'solid';
+  const { namespace = '' } = object.metadata;
+  if (ownerKind.namespaced && known !== undefined && known.object.metadata.namespace !== namespace) {
     const reference = `[${owner.apiVersion}/${owner.kind}, namespace: ${namespace}, name: ${owner.name}, uid: ${owner.uid}]`;
     const message = `ownerRef ${reference} does not exist in namespace ${JSON.stringify(namespace)}`;
-    context.events.record(object, { type: 'Warning', reason: 'OwnerRefInvalidNamespace', message });
-    return 'absent';
+    const { resourceVersion: _version, ...metadata } = object.metadata;
+    context.events.record(
+      { ...object, metadata },
+      { type: 'Warning', reason: 'OwnerRefInvalidNamespace', message },
+    );
+    if (kind.namespaced) return 'absent';
   }
+  if (ownerKind.namespaced && !kind.namespaced) return 'solid';
   // Ask the apiserver before anything is deleted, because the watch may be behind.
   const target = ownerKind.namespaced ? namespace : undefined;
   const found =
-    known?.object ?? (await unlessGone(context.client.for(ownerKind).get(target, owner.name, call)));
+    known?.kind === ownerKind && known.object.metadata.name === owner.name
+      ? known.object
+      : await unlessGone(context.client.for(ownerKind).get(target, owner.name, call));
   if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }

@@ -8,11 +8,12 @@ import {
   timestamp,
 } from '@kubelab/api';
 import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
-import { isTrue } from '../../common/conditions.js';
+import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { cronJobKind, jobKind } from '../../kinds.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../../owners.js';
 import { parseSchedule, type Schedule, ScheduleError } from './cron-schedule.js';
+import { finishedType } from './job-conditions.js';
 
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 /**
@@ -39,44 +40,27 @@ export const cronJobController: Controller = {
       const reference = controllerOf(job);
       if (reference?.kind === 'CronJob') queue.add(`${job.metadata.namespace}/${reference.name}`, trace);
     };
-    const strangers = new Set<string>();
     context.informer<Job>(jobKind).handle({
       changed: (job, _old, trace) => owner(job, trace),
-      deleted: (job, trace) => {
-        strangers.delete(job.metadata.uid ?? '');
-        owner(job, trace);
-      },
+      deleted: owner,
     });
-    return (key, call) => reconcile(context, { queue, strangers }, key, call);
+    return (key, call) => reconcile(context, queue, key, call);
   },
 };
 
-const finishedType = (job: Job): 'Complete' | 'Failed' | undefined =>
-  isTrue(job.status?.conditions, 'Complete')
-    ? 'Complete'
-    : isTrue(job.status?.conditions, 'Failed')
-      ? 'Failed'
-      : undefined;
-
 async function reconcile(
   context: ControllerContext,
-  { queue, strangers }: { readonly queue: WorkQueue; readonly strangers: Set<string> },
+  queue: WorkQueue,
   key: string,
   call: CallContext,
 ): Promise<undefined> {
   const cronJob = context.informer<CronJob>(cronJobKind).get(key);
   if (cronJob?.spec === undefined) return undefined;
-  const { namespace, deletionTimestamp } = cronJob.metadata;
-  const jobs = context
-    .informer<Job>(jobKind)
-    .inNamespace(namespace)
-    .filter((job) => isOwnedBy(job, cronJob));
-  await cleanUp(context, cronJob, jobs, call);
-  const { status, ended, unexpected } = observe(cronJob, jobs);
+  const { deletionTimestamp } = cronJob.metadata;
+  const jobs = await jobsOf(context, cronJob, call);
+  const removed = await cleanUp(context, cronJob, jobs, call);
+  const { status, ended, unexpected } = observe(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
-    // Report each job only once, although it appears in every reconciliation.
-    if (strangers.has(metadata.uid ?? '')) continue;
-    strangers.add(metadata.uid ?? '');
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     say(context, cronJob, 'Warning', 'UnexpectedJob', message);
   }
@@ -93,6 +77,24 @@ async function reconcile(
   const at = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
   if (at !== undefined) queue.addAfter(key, at - nowMs + graceMs);
   return undefined;
+}
+
+/** Returns the CronJob's jobs. If the cache disagrees with `status.active`, the apiserver decides. */
+async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallContext): Promise<Job[]> {
+  const { namespace } = cronJob.metadata;
+  const doubtful = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
+  const jobs: Job[] = [];
+  for (const job of context.informer<Job>(jobKind).inNamespace(namespace)) {
+    if (!isOwnedBy(job, cronJob)) continue;
+    if (doubtful.delete(job.metadata.name) || finishedType(job) !== undefined) jobs.push(job);
+    else doubtful.add(job.metadata.name);
+  }
+  doubtful.delete('');
+  for (const name of doubtful) {
+    const job = await unlessGone(context.client.for<Job>(jobKind).get(namespace, name, call));
+    if (job !== undefined && isOwnedBy(job, cronJob)) jobs.push(job);
+  }
+  return jobs;
 }
 
 function say(
@@ -140,6 +142,7 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
 function observe(
   cronJob: CronJob,
   jobs: readonly Job[],
+  removed: readonly Job[],
 ): {
   readonly status: CronJobStatus;
   readonly ended: readonly (readonly [reason: string, message: string])[];
@@ -153,12 +156,13 @@ function observe(
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
-    const wasActive = before.active?.some((reference) => reference.uid === uid) === true;
+    const listed = before.active?.find((reference) => reference.uid === uid);
     // If a controller ended before it wrote the status, its run can be recognized by this annotation.
-    const isRun = wasActive || annotations?.[scheduledAnnotation] !== undefined;
-    if (type === undefined && isRun) active.push(referenceTo(job));
+    const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
+    if (type === undefined && isRun) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
-    else if (wasActive) ended.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
+    else if (listed !== undefined && !removed.includes(job))
+      ended.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
   }
@@ -175,11 +179,12 @@ function observe(
 }
 
 function referenceTo(job: Job): ObjectReference {
-  const { name, namespace, uid, resourceVersion: _version } = job.metadata;
+  const { name, namespace, uid, resourceVersion = '' } = job.metadata;
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     name,
+    resourceVersion,
     ...(namespace === undefined ? {} : { namespace }),
     ...(uid === undefined ? {} : { uid }),
   };
@@ -328,7 +333,7 @@ async function createRun(
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') {
       const taken = await client.get(namespace, name, call);
-      if (isOwnedBy(taken, cronJob)) return taken;
+      return isOwnedBy(taken, cronJob) ? taken : undefined;
     }
     say(context, cronJob, 'Warning', 'FailedCreate', `Error creating job: ${error.message}`);
     throw error;
@@ -367,31 +372,26 @@ async function removeJob(
   say(context, cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
 }
 
-/** Deletes finished jobs beyond the limits, oldest first. */
+/** Deletes finished jobs beyond the limits, oldest first, and returns them. */
 async function cleanUp(
   context: ControllerContext,
   cronJob: CronJob,
   jobs: readonly Job[],
   call: CallContext,
-): Promise<void> {
+): Promise<Job[]> {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
-  const byStart = (a: Job, b: Job) =>
-    (a.status?.startTime ?? '') < (b.status?.startTime ?? '')
-      ? -1
-      : (a.status?.startTime ?? '') > (b.status?.startTime ?? '')
-        ? 1
-        : a.metadata.name < b.metadata.name
-          ? -1
-          : 1;
+  const startMs = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
+  const byStart = (a: Job, b: Job) => startMs(a) - startMs(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
   const excess = (type: 'Complete' | 'Failed', limit: number) => {
     const ended = jobs.filter(
       (job) => finishedType(job) === type && job.metadata.deletionTimestamp === undefined,
     );
     return ended.sort(byStart).slice(0, Math.max(0, ended.length - limit));
   };
-  for (const job of [
+  const removed = [
     ...excess('Complete', successfulJobsHistoryLimit),
     ...excess('Failed', failedJobsHistoryLimit),
-  ])
-    await removeJob(context, cronJob, job, call);
+  ];
+  for (const job of removed) await removeJob(context, cronJob, job, call);
+  return removed;
 }

@@ -2,7 +2,9 @@ import { type Job, type JobStatus, type Pod, podKind } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
-import { formatIndexes, indexFailureKey, parseIndexes } from './job-indexes.js';
+import { isActive, isTerminating } from '../../pods.js';
+import { earlierFailures } from './job-backoff.js';
+import { formatIndexes, parseIndexes } from './job-indexes.js';
 import { indexOf, isFailed, isIndexed, isSucceeded, judgeFailure } from './job-policy.js';
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
@@ -15,11 +17,14 @@ export interface Counted {
   readonly status: JobStatus;
   /** The pods whose finalizer may be removed after this status was written. */
   readonly release: readonly Pod[];
-  /** The message of a FailJob rule of the podFailurePolicy that matched. */
-  readonly failJob: string | undefined;
-  readonly failures: number;
-  readonly successes: number;
+  /** The pods whose end is new. */
+  readonly ended: readonly Pod[];
+  /** Failed pods by index. They are counted when their successor has taken over their number of failures. */
+  readonly retried: ReadonlyMap<number, Pod>;
 }
+
+/** The condition of a job that is about to end. */
+export type Ending = 'FailureTarget' | 'SuccessCriteriaMet';
 
 export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
 
@@ -29,87 +34,75 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  * uids of pods without a finalizer are replaced by an increased number. After a crash at any point, either
  * the finalizer or the uid still exists. Pure.
  */
-export function countPods(job: Job, pods: readonly Pod[]): Counted {
+export function countPods(job: Job, pods: readonly Pod[], ending?: Ending): Counted {
   const before = job.status ?? {};
-  const uncounted = {
-    succeeded: [...(before.uncountedTerminatedPods?.succeeded ?? [])],
-    failed: [...(before.uncountedTerminatedPods?.failed ?? [])],
+  const tracked = pods.filter(isTracked);
+  const trackedUids = new Set(tracked.map(uidOf));
+  const { succeeded: wasSucceeded = [], failed: wasFailed = [] } = before.uncountedTerminatedPods ?? {};
+  const succeeded = wasSucceeded.filter((uid) => trackedUids.has(uid));
+  const failed = wasFailed.filter((uid) => trackedUids.has(uid));
+  const counts = {
+    succeeded: (before.succeeded ?? 0) + wasSucceeded.length - succeeded.length,
+    failed: (before.failed ?? 0) + wasFailed.length - failed.length,
   };
-  const tracked = new Map(pods.filter(isTracked).map((pod) => [pod.metadata.uid ?? '', pod]));
-  const settled = (uids: string[]) => uids.filter((uid) => !tracked.has(uid));
-  let succeeded = (before.succeeded ?? 0) + settled(uncounted.succeeded).length;
-  const failed = (before.failed ?? 0) + settled(uncounted.failed).length;
-  uncounted.succeeded = uncounted.succeeded.filter((uid) => tracked.has(uid));
-  uncounted.failed = uncounted.failed.filter((uid) => tracked.has(uid));
-  const end = job.spec?.completions ?? 0;
-  const completedIndexes = parseIndexes(before.completedIndexes, end);
-  const failedIndexes = parseIndexes(before.failedIndexes, end);
-  const release: Pod[] = [];
-  const known = new Set([...uncounted.succeeded, ...uncounted.failed]);
-  const fresh = { failures: 0, successes: 0 };
-  let failJob: string | undefined;
-  for (const [uid, pod] of tracked) {
-    if (!isSucceeded(pod) && !isFailed(job, pod)) continue;
-    if (release.length >= uncountedMax) break;
-    release.push(pod);
-    if (known.has(uid)) continue;
-    const index = indexOf(pod);
+  const known = new Set([...succeeded, ...failed]);
+  const isNew = (pod: Pod) => !known.has(uidOf(pod)) && hasValidIndex(job, pod);
+  // The pods that a successful job deletes have not failed.
+  const isOver = (pod: Pod) =>
+    isSucceeded(pod) || (isFailed(job, pod) && !(ending === 'SuccessCriteriaMet' && isTerminating(pod)));
+  const ended = tracked.filter((pod) => isNew(pod) && isOver(pod));
+  const indexes = isIndexed(job.spec) ? countIndexes(job, ended, pods.filter(isActive)) : undefined;
+  const retried = indexes?.retried ?? new Map<number, Pod>();
+  const releasesAll = ending !== undefined || job.metadata.deletionTimestamp !== undefined;
+  const release = tracked
+    .filter((pod) => releasesAll || (isOver(pod) && retried.get(indexOf(pod) ?? -1) !== pod))
+    .slice(0, uncountedMax);
+  for (const pod of release.filter(isNew)) {
     if (isSucceeded(pod)) {
-      fresh.successes += 1;
-      if (!isIndexed(job.spec)) uncounted.succeeded.push(uid);
-      else if (index !== undefined && index < end) completedIndexes.add(index);
-      continue;
-    }
-    const { action, message } = judgeFailure(job, pod);
-    if (action === 'FailJob') failJob ??= message;
-    if (action === 'Ignore') continue;
-    fresh.failures += 1;
-    uncounted.failed.push(uid);
-    if (job.spec?.backoffLimitPerIndex === undefined || index === undefined || index >= end) continue;
-    const limit = job.spec.backoffLimitPerIndex;
-    if (action === 'FailIndex' || failureCount(pod) >= limit) failedIndexes.add(index);
+      if (indexes === undefined) succeeded.push(uidOf(pod));
+    } else if ((isOver(pod) || ending === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
+      failed.push(uidOf(pod));
   }
-  if (isIndexed(job.spec)) {
-    succeeded = completedIndexes.size;
-    for (const index of completedIndexes) failedIndexes.delete(index);
-  }
-  return {
-    status: statusOf(job, { succeeded, failed, uncounted, completedIndexes, failedIndexes }),
-    release,
-    failJob,
-    ...fresh,
-  };
+  const status = { ...before, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
+  return { status, release, ended, retried };
 }
 
-export function failureCount(pod: Pod): number {
-  return Number(pod.metadata.annotations?.[indexFailureKey] ?? 0);
+const uidOf = ({ metadata }: Pod): string => metadata.uid ?? '';
+
+export function hasValidIndex({ spec }: Job, pod: Pod): boolean {
+  return !isIndexed(spec) || (indexOf(pod) ?? Number.POSITIVE_INFINITY) < (spec?.completions ?? 0);
 }
 
-function statusOf(
+/** Returns a number of the status, including the pods that are still listed by uid. */
+export function totalOf(status: JobStatus, field: 'succeeded' | 'failed'): number {
+  return (status[field] ?? 0) + (status.uncountedTerminatedPods?.[field]?.length ?? 0);
+}
+
+/** Sets of indexes need no uids: adding an index twice does no harm. */
+function countIndexes(
   job: Job,
-  seen: {
-    succeeded: number;
-    failed: number;
-    uncounted: { succeeded: string[]; failed: string[] };
-    completedIndexes: ReadonlySet<number>;
-    failedIndexes: ReadonlySet<number>;
-  },
-): JobStatus {
-  const { succeeded: _s, failed: _f, completedIndexes: _c, failedIndexes: _i, ...rest } = job.status ?? {};
-  const { succeeded, failed } = seen.uncounted;
-  return {
-    ...rest,
-    ...(seen.succeeded === 0 ? {} : { succeeded: seen.succeeded }),
-    ...(seen.failed === 0 ? {} : { failed: seen.failed }),
-    ...(seen.completedIndexes.size === 0 ? {} : { completedIndexes: formatIndexes(seen.completedIndexes) }),
-    ...(job.spec?.backoffLimitPerIndex === undefined
-      ? {}
-      : { failedIndexes: formatIndexes(seen.failedIndexes) }),
-    uncountedTerminatedPods: {
-      ...(succeeded.length === 0 ? {} : { succeeded }),
-      ...(failed.length === 0 ? {} : { failed }),
-    },
-  };
+  ended: readonly Pod[],
+  active: readonly Pod[],
+): Pick<Counted, 'status' | 'retried'> {
+  const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
+  const completed = parseIndexes(job.status?.completedIndexes, completions);
+  for (const pod of ended.filter(isSucceeded)) completed.add(indexOf(pod) ?? 0);
+  const status = { succeeded: completed.size, completedIndexes: formatIndexes(completed) };
+  const retried = new Map<number, Pod>();
+  if (limit === undefined) return { status, retried };
+  const failed = parseIndexes(job.status?.failedIndexes, completions);
+  const failures = ended.filter((pod) => !isSucceeded(pod));
+  for (const pod of failures.sort((a, b) => earlierFailures(a).all - earlierFailures(b).all)) {
+    const { action } = judgeFailure(job, pod);
+    const index = indexOf(pod) ?? 0;
+    if (action === 'FailIndex' || (action !== 'Ignore' && earlierFailures(pod).counted >= limit))
+      failed.add(index);
+    else retried.set(index, pod);
+  }
+  for (const index of completed) failed.delete(index);
+  for (const index of [...completed, ...failed, ...active.flatMap((pod) => indexOf(pod) ?? [])])
+    retried.delete(index);
+  return { status: { ...status, failedIndexes: formatIndexes(failed) }, retried };
 }
 
 /** The second part: removes the finalizers of pods that the written status contains. */
@@ -123,8 +116,7 @@ export async function releasePods(
 }
 
 async function releasePod(context: ControllerContext, { metadata }: Pod, call: CallContext): Promise<void> {
-  const { namespace, name, uid, resourceVersion } = metadata;
-  const finalizers = (metadata.finalizers ?? []).filter((entry) => entry !== trackingFinalizer);
-  const patch = { metadata: { uid, resourceVersion, finalizers } };
-  await unlessGone(context.client.for<Pod>(podKind).patch({ namespace, name }, 'merge', patch, call));
+  const { namespace, name } = metadata;
+  const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
+  await unlessGone(context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, call));
 }

@@ -21,7 +21,7 @@ export function isFailed(job: Job, pod: Pod): boolean {
 }
 
 export function indexOf(pod: Pod): number | undefined {
-  const text = pod.metadata.annotations?.[completionIndexKey] ?? pod.metadata.labels?.[completionIndexKey];
+  const text = pod.metadata.annotations?.[completionIndexKey];
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined;
 }
 
@@ -34,7 +34,7 @@ export interface FailureVerdict {
  * Returns the result of the podFailurePolicy for a failed pod (KEP-3329). The first matching rule applies.
  */
 export function judgeFailure(job: Job, pod: Pod): FailureVerdict {
-  const rules = pod.status?.phase === 'Failed' ? (job.spec?.podFailurePolicy?.rules ?? []) : [];
+  const rules = job.spec?.podFailurePolicy?.rules ?? [];
   for (const [at, rule] of rules.entries()) {
     const message = matchRule(rule, pod, at);
     if (message === undefined) continue;
@@ -50,7 +50,7 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, at: number): string | u
   const { onExitCodes, onPodConditions } = rule;
   const suffix = `matching ${rule.action} rule at index ${at}`;
   if (onExitCodes !== undefined) {
-    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+    const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
     for (const status of statuses) {
       const code = status.state?.terminated?.exitCode;
       if (code === undefined || code === 0) continue;
@@ -86,19 +86,6 @@ export function meetsSuccessPolicy(
     if (done >= needed) return `Matched rules at index ${at}`;
   }
   return undefined;
-}
-
-/** Returns when the pod ended, according to its containers. */
-export function finishedAtMs(pod: Pod): number | undefined {
-  const times = (pod.status?.containerStatuses ?? []).flatMap((status) => {
-    const at = status.state?.terminated?.finishedAt;
-    return at === undefined ? [] : [Date.parse(at)];
-  });
-  if (times.length > 0) return Math.max(...times);
-  const at =
-    pod.metadata.deletionTimestamp ??
-    pod.status?.conditions?.find((condition) => condition.type === 'Ready')?.lastTransitionTime;
-  return at === undefined ? undefined : Date.parse(at);
 }
 
 /**

@@ -1,297 +1,216 @@
-import { deepEqual, type Job, type JobStatus, type Pod, podKind, timestamp } from '@kubelab/api';
-import { type CallContext, type EventInput, keyOf, type WorkQueue } from '@kubelab/client';
+import { type ApiError, type Job, type JobStatus, type Pod, podKind, sameStatus } from '@kubelab/api';
+import {
+  type CallContext,
+  type EventInput,
+  type Informer,
+  keyOf,
+  splitKey,
+  type WorkQueue,
+} from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
-import { type ConditionLike, isTrue, withCondition } from '../../common/conditions.js';
+import type { ConditionLike } from '../../common/conditions.js';
 import { Expectations } from '../../common/expectations.js';
 import { followPods } from '../../common/follow-pods.js';
+import { createPod, deletePods, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
-import { controllerOf } from '../../owners.js';
-import { isReady } from '../../pods.js';
-import { type Counted, countPods, isTracked, releasePods } from './job-accounting.js';
-import { parseIndexes } from './job-indexes.js';
-import { type PodPlan, planPods, runPodPlan } from './job-pods.js';
+import { controllerOf, isOwnedBy } from '../../owners.js';
+import { hasEnded, isActive, isReady, isTerminating } from '../../pods.js';
+import { type Counted, countPods, isTracked, releasePods, trackingFinalizer } from './job-accounting.js';
+import { Backoff } from './job-backoff.js';
 import {
-  finishedAtMs,
-  isFailed,
-  isIndexed,
-  isSucceeded,
-  meetsSuccessPolicy,
-  restartsOf,
-} from './job-policy.js';
+  deadlineInMs,
+  finishedType,
+  type Verdict,
+  verdictOf,
+  withSuspension,
+  withVerdict,
+} from './job-conditions.js';
+import { type LivePods, type PodPlan, planPods } from './job-pods.js';
 
 const thisController = 'kubernetes.io/job-controller';
-/** Pods that fail repeatedly are replaced with increasing delays. */
-const backoffMinMs = 10_000;
-const backoffMaxMs = 600_000;
-
-interface Backoff {
-  failures: number;
-  lastMs: number;
-}
+const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? thisController) === thisController;
 
 /** Runs pods to completion. Their number stays correct after crashes; see job-accounting.ts. */
 export const jobController: Controller = {
   name: 'job',
   workers: 4,
   start: (context, queue) => {
-    const jobs = context.informer<Job>(jobKind);
-    const expectations = new Expectations();
-    jobs.handle({
-      changed: (job, _old, trace) => queue.add(keyOf(job), trace),
-      deleted: (job) => queue.add(keyOf(job)),
-    });
-    followPods<Job>(
-      context,
-      { kind: jobKind, selectorOf: ({ spec }) => spec?.selector },
-      queue,
-      expectations,
-    );
-    const controller = new Jobs(context, queue, expectations);
-    return (key, call) => controller.reconcile(key, call);
+    const manager = new JobManager(context, queue);
+    manager.watch();
+    return (key, call) => manager.reconcile(key, call);
   },
 };
 
-class Jobs {
+/** The input of one reconciliation. */
+interface Seen extends LivePods {
+  readonly job: Job;
+  readonly pods: readonly Pod[];
+  /** The watch has confirmed all earlier creations and deletions. */
+  readonly settled: boolean;
+  readonly nowMs: number;
+}
+
+class JobManager {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
-  readonly #expectations: Expectations;
+  readonly #jobs: Informer<Job>;
+  readonly #pods: Informer<Pod>;
+  readonly #expectations = new Expectations();
   readonly #backoffs = new Map<string, Backoff>();
+  /** Cached Jobs whose status was written since. With their counts, finished pods would run again. */
+  readonly #outdated = new WeakSet<Job>();
 
-  constructor(context: ControllerContext, queue: WorkQueue, expectations: Expectations) {
+  constructor(context: ControllerContext, queue: WorkQueue) {
     this.#context = context;
     this.#queue = queue;
-    this.#expectations = expectations;
+    this.#jobs = context.informer<Job>(jobKind);
+    this.#pods = context.informer<Pod>(podKind);
+  }
+
+  /** A key without a name stands for the abandoned pods of a namespace. */
+  watch(): void {
+    const queue = this.#queue;
+    this.#jobs.handle({
+      changed: (job, _old, trace) => queue.add(keyOf(job), trace),
+      deleted: (job, trace) => {
+        this.#expectations.forget(keyOf(job));
+        this.#backoffs.delete(keyOf(job));
+        queue.add(`${job.metadata.namespace}/`, trace);
+      },
+    });
+    this.#pods.handle({
+      changed: (pod, _old, trace) => this.#isAbandoned(pod) && queue.add(`${pod.metadata.namespace}/`, trace),
+    });
+    followPods<Job>(
+      this.#context,
+      { kind: jobKind, selectorOf: ({ spec }) => spec?.selector },
+      queue,
+      this.#expectations,
+    );
+  }
+
+  /** Returns whether a pod has the finalizer although it has no job that could count it. */
+  #isAbandoned(pod: Pod): boolean {
+    if (!isTracked(pod)) return false;
+    const owner = controllerOf(pod);
+    if (owner === undefined) return true;
+    return (
+      owner.kind === 'Job' &&
+      this.#jobs.get(`${pod.metadata.namespace}/${owner.name}`)?.metadata.uid !== owner.uid
+    );
   }
 
   async reconcile(key: string, call: CallContext): Promise<undefined> {
-    const job = this.#context.informer<Job>(jobKind).get(key);
-    if (job?.spec === undefined) {
-      await this.#releaseOrphans(key, call);
+    const context = this.#context;
+    const { namespace, name } = splitKey(key);
+    const candidates = this.#pods.inNamespace(namespace);
+    if (name === '')
+      await releasePods(
+        context,
+        candidates.filter((pod) => this.#isAbandoned(pod)),
+        call,
+      );
+    const job = this.#jobs.get(key);
+    if (job === undefined || !isManagedHere(job) || this.#outdated.has(job)) return undefined;
+    if (finishedType(job) !== undefined) {
+      await releasePods(
+        context,
+        candidates.filter((pod) => isTracked(pod) && isOwnedBy(pod, job)),
+        call,
+      );
       return undefined;
     }
-    if ((job.spec.managedBy ?? thisController) !== thisController) return undefined;
-    const waitMs = this.#expectations.waitMs(key, this.#context.world.clock.monotonicMs());
-    const settled = waitMs === 0;
-    if (!settled) this.#queue.addAfter(key, waitMs);
-    const pods = await this.#claim(job, call);
-    const finished = isTrue(job.status?.conditions, 'Complete') || isTrue(job.status?.conditions, 'Failed');
-    if (finished || job.metadata.deletionTimestamp !== undefined) {
-      await releasePods(this.#context, pods.filter(isTracked), call);
-      return undefined;
-    }
+    const waitMs = this.#expectations.waitMs(key, context.world.clock.monotonicMs());
+    if (waitMs > 0) this.#queue.addAfter(key, waitMs);
+    const claim = { owner: job, ownerKind: jobKind, selector: job.spec?.selector, kind: podKind, candidates };
+    const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, call);
+    const terminating = pods.filter((pod) => isTerminating(pod) && !hasEnded(pod));
+    const nowMs = context.world.clock.nowMs();
+    const seen = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
     const counted = countPods(job, pods);
-    this.#noteBackoff(key, counted);
-    const next = this.#advance(job, pods, counted, settled);
-    // Write the uids to the status before the finalizers are removed.
-    await this.#write(job, next.status, call);
-    await releasePods(this.#context, counted.release, call);
-    if (counted.release.length > 0) this.#queue.add(key, call.trace);
-    if (next.checkInMs !== undefined) this.#queue.addAfter(key, next.checkInMs);
-    if (!settled) return undefined;
-    await runPodPlan(this.#context, this.#expectations, { key, job, plan: next.plan }, call);
-    if (next.plan.againInMs !== undefined) this.#queue.addAfter(key, next.plan.againInMs);
+    const verdict = verdictOf(job, pods, counted, nowMs);
+    const failure = await (verdict === undefined
+      ? this.#run(seen, counted, call)
+      : this.#end(seen, verdict, call));
+    if (failure !== undefined) throw failure;
     return undefined;
   }
 
-  #claim(job: Job, call: CallContext): Promise<Pod[]> {
-    const candidates = this.#context.informer<Pod>(podKind).inNamespace(job.metadata.namespace);
-    const selector = job.spec?.selector;
-    const claim = { owner: job, ownerKind: jobKind, selector, kind: podKind, candidates };
-    return claimObjects<Pod>(this.#context, claim, call);
+  /** Creates or deletes pods, and writes a status that includes these changes. */
+  async #run(seen: Seen, counted: Counted, call: CallContext): Promise<ApiError | undefined> {
+    const { job, active, terminating, settled, nowMs } = seen;
+    const key = keyOf(job);
+    const backoff = this.#backoffs.get(key) ?? new Backoff();
+    this.#backoffs.set(key, backoff);
+    backoff.note(counted.ended);
+    const mayChange = settled && job.metadata.deletionTimestamp === undefined;
+    const plan = mayChange ? planPods(job, seen, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
+    const removed = new Set(plan.remove);
+    // These pods do not count as failures: the job was suspended or scaled down.
+    await releasePods(this.#context, [...removed].filter(isTracked), call);
+    const { created, failure } = await this.#carryOut(job, plan, call);
+    const staying = active.filter((pod) => !removed.has(pod));
+    // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
+    const counts = settled
+      ? {
+          active: staying.length + created,
+          ready: staying.filter(isReady).length,
+          terminating: terminating.length + removed.size,
+        }
+      : {};
+    const status = { ...withSuspension(job, counted.status, nowMs), ...counts };
+    await this.#write(job, status, call);
+    await releasePods(this.#context, counted.release, call);
+    for (const delayMs of [plan.againInMs, deadlineInMs(job, status, nowMs)])
+      if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
+    return failure;
   }
 
-  /** Removes the finalizers of pods whose job was deleted, because nothing else would do it. */
-  async #releaseOrphans(key: string, call: CallContext): Promise<void> {
-    this.#expectations.forget(key);
-    this.#backoffs.delete(key);
-    const [namespace = '', name] = key.split('/');
-    const left = this.#context
-      .informer<Pod>(podKind)
-      .inNamespace(namespace)
-      .filter(
-        (pod) => isTracked(pod) && controllerOf(pod)?.kind === 'Job' && controllerOf(pod)?.name === name,
-      );
-    await releasePods(this.#context, left, call);
+  /** Writes the verdict before it deletes the remaining pods, whose end could lead to another one. */
+  async #end(seen: Seen, verdict: Verdict, call: CallContext): Promise<ApiError | undefined> {
+    const { job, pods, active, settled, nowMs } = seen;
+    const { status, release } = countPods(job, pods, verdict.type);
+    const terminating = active.length + seen.terminating.length;
+    const isFinal = settled && terminating + release.length === 0;
+    await this.#write(
+      job,
+      withVerdict({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
+      call,
+    );
+    const { failure } = await this.#carryOut(job, settled ? { remove: active } : {}, call);
+    await releasePods(this.#context, release, call);
+    return failure;
   }
 
-  #noteBackoff(key: string, { failures, successes, release }: Counted): void {
-    if (failures === 0 && successes === 0) return;
-    const known = this.#backoffs.get(key) ?? { failures: 0, lastMs: 0 };
-    const times = release.flatMap((pod) => finishedAtMs(pod) ?? []);
-    const lastMs = Math.max(known.lastMs, ...times);
-    this.#backoffs.set(key, { failures: (successes > 0 ? 0 : known.failures) + failures, lastMs });
-  }
-
-  /** Computes the next status and the changes of the job's pods. */
-  #advance(
+  async #carryOut(
     job: Job,
-    pods: readonly Pod[],
-    counted: Counted,
-    settled: boolean,
-  ): { status: JobStatus; plan: PodPlan; checkInMs: number | undefined } {
-    const nowMs = this.#context.world.clock.nowMs();
-    const active = pods.filter(
-      (pod) =>
-        !isSucceeded(pod) &&
-        !isFailed(job, pod) &&
-        pod.metadata.deletionTimestamp === undefined &&
-        pod.status?.phase !== 'Failed',
+    { create = [], remove = [] }: PodPlan,
+    call: CallContext,
+  ): Promise<{ created: number; failure?: ApiError | undefined }> {
+    const context = this.#context;
+    const key = keyOf(job);
+    let created = create.length;
+    if (created + remove.length === 0) return { created };
+    // The watch does not confirm a deletion that it has reported since the pods were read.
+    const doomed = remove
+      .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
+      .filter((pod) => !isTerminating(pod));
+    const uids = doomed.map(({ metadata }) => metadata.uid ?? '');
+    this.#expectations.expect(key, created, uids, context.world.clock.monotonicMs());
+    const notDeleted = await deletePods(context, job, doomed, call, (uid) =>
+      this.#expectations.deleted(key, uid),
     );
-    const terminating = pods.filter(
-      (pod) =>
-        pod.metadata.deletionTimestamp !== undefined && pod.status?.phase !== 'Failed' && !isSucceeded(pod),
+    const notCreated = await slowStart(
+      create,
+      call,
+      (pod, own) => createPod(context, job, pod, own),
+      () => {
+        created -= 1;
+        this.#expectations.created(key);
+      },
     );
-    let status = this.#suspension(job, counted.status, nowMs);
-    const { deadlineInMs, ...verdict } = this.#verdict(job, { status, pods: active, counted, nowMs });
-    status = this.#conclude(
-      status,
-      verdict,
-      { active: active.length, terminating: terminating.length },
-      nowMs,
-    );
-    const ending =
-      isTrue(status.conditions, 'FailureTarget') || isTrue(status.conditions, 'SuccessCriteriaMet');
-    const backoff = this.#backoffs.get(keyOf(job));
-    const delayMs =
-      backoff === undefined || backoff.failures === 0
-        ? 0
-        : Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(backoff.failures - 1, 20));
-    const plan = planPods(job, {
-      pods,
-      active,
-      terminating,
-      status,
-      ending,
-      nowMs,
-      notBeforeMs: delayMs === 0 ? 0 : (backoff?.lastMs ?? 0) + delayMs,
-    });
-    // Include the planned creations and deletions in the counts, so that `active` is not one step behind.
-    const activeNow = active.length + plan.create.length - plan.remove.length;
-    const ready = active.filter((pod) => isReady(pod) && !plan.remove.includes(pod)).length;
-    const terminatingNow = terminating.length + plan.remove.length;
-    const { active: known, ...rest } = status;
-    // While earlier changes are not confirmed, keep the old count. Otherwise it would go down and up again.
-    // The apiserver refuses fewer active than ready pods, and active pods of a finished job.
-    const shown = settled || ending ? activeNow : Math.max(known ?? 0, ready);
-    return {
-      status: { ...rest, ...(shown === 0 ? {} : { active: shown }), ready, terminating: terminatingNow },
-      plan,
-      checkInMs: deadlineInMs,
-    };
-  }
-
-  /** startTime is when the job started or was last resumed. */
-  #suspension(job: Job, status: JobStatus, nowMs: number): JobStatus {
-    const known = status.conditions?.find(({ type }) => type === 'Suspended');
-    if (job.spec?.suspend === true) {
-      if (known?.status === 'True') return status;
-      const condition = {
-        type: 'Suspended',
-        status: 'True',
-        reason: 'JobSuspended',
-        message: 'Job suspended',
-      };
-      return { ...status, conditions: withCondition(status.conditions, condition, nowMs) };
-    }
-    const startTime = status.startTime ?? timestamp(nowMs);
-    if (known?.status !== 'True') return { ...status, startTime };
-    const condition = { type: 'Suspended', status: 'False', reason: 'JobResumed', message: 'Job resumed' };
-    return {
-      ...status,
-      startTime: timestamp(nowMs),
-      conditions: withCondition(status.conditions, condition, nowMs),
-    };
-  }
-
-  /** Returns whether and how the job ends. */
-  #verdict(
-    job: Job,
-    seen: { status: JobStatus; pods: readonly Pod[]; counted: Counted; nowMs: number },
-  ): {
-    failed?: readonly [reason: string, message: string];
-    succeeded?: readonly [reason: string, message: string];
-    deadlineInMs?: number | undefined;
-  } {
-    const { status, pods, counted, nowMs } = seen;
-    const spec = job.spec;
-    if (isTrue(status.conditions, 'FailureTarget') || isTrue(status.conditions, 'SuccessCriteriaMet'))
-      return {};
-    if (counted.failJob !== undefined) return { failed: ['PodFailurePolicy', counted.failJob] };
-    const failures = (status.failed ?? 0) + (status.uncountedTerminatedPods?.failed?.length ?? 0);
-    const limit = spec?.backoffLimit ?? 6;
-    const restarts = spec?.template.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
-    const isPast = failures > limit || (restarts > 0 && (limit === 0 ? restarts > 0 : restarts >= limit));
-    if (isPast) return { failed: ['BackoffLimitExceeded', 'Job has reached the specified backoff limit'] };
-    const deadlineMs = (spec?.activeDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
-    const startedMs = status.startTime === undefined ? nowMs : Date.parse(status.startTime);
-    if (spec?.suspend !== true && nowMs - startedMs >= deadlineMs)
-      return { failed: ['DeadlineExceeded', 'Job was active longer than specified deadline'] };
-    const deadlineInMs =
-      Number.isFinite(deadlineMs) && spec?.suspend !== true
-        ? Math.max(1, startedMs + deadlineMs - nowMs)
-        : undefined;
-    const completions = spec?.completions;
-    if (isIndexed(spec)) {
-      const completed = parseIndexes(status.completedIndexes, completions ?? 0);
-      const failedIndexes = parseIndexes(status.failedIndexes, completions ?? 0);
-      if (spec?.maxFailedIndexes !== undefined && failedIndexes.size > spec.maxFailedIndexes)
-        return {
-          failed: [
-            'MaxFailedIndexesExceeded',
-            'Job has exceeded the specified maximal number of failed indexes',
-          ],
-        };
-      const why = meetsSuccessPolicy(spec, completed);
-      if (why !== undefined) return { succeeded: ['SuccessPolicy', why] };
-      if (failedIndexes.size > 0 && completed.size + failedIndexes.size >= (completions ?? 0))
-        return { failed: ['FailedIndexes', 'Job has failed indexes'] };
-    }
-    const succeeded = (status.succeeded ?? 0) + (status.uncountedTerminatedPods?.succeeded?.length ?? 0);
-    const isDone = completions === undefined ? succeeded > 0 && pods.length === 0 : succeeded >= completions;
-    if (isDone) return { succeeded: ['CompletionsReached', 'Reached expected number of succeeded pods'] };
-    return { deadlineInMs };
-  }
-
-  /**
-   * Sets the conditions of a job that ends: first FailureTarget or SuccessCriteriaMet; then, after all pods
-   * have ended and been counted, Failed or Complete. The counts of a finished job never change.
-   */
-  #conclude(
-    before: JobStatus,
-    verdict: { failed?: readonly [string, string]; succeeded?: readonly [string, string] },
-    left: { active: number; terminating: number },
-    nowMs: number,
-  ): JobStatus {
-    let status = before;
-    const target = verdict.failed === undefined ? verdict.succeeded : verdict.failed;
-    if (target !== undefined) {
-      const [reason, message] = target;
-      const type = verdict.failed === undefined ? 'SuccessCriteriaMet' : 'FailureTarget';
-      status = {
-        ...status,
-        conditions: withCondition(status.conditions, { type, status: 'True', reason, message }, nowMs),
-      };
-    }
-    const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
-    if (left.active + left.terminating + succeeded.length + failed.length > 0) return status;
-    const ending = status.conditions?.find(
-      (condition) =>
-        condition.status === 'True' &&
-        (condition.type === 'FailureTarget' || condition.type === 'SuccessCriteriaMet'),
-    );
-    if (ending === undefined) return status;
-    const { reason = '', message = '' } = ending;
-    const isFailure = ending.type === 'FailureTarget';
-    const final = { type: isFailure ? 'Failed' : 'Complete', status: 'True', reason, message };
-    // A finished job needs a start that is not after its end, even if the former leader's clock was ahead.
-    const { startTime = timestamp(nowMs) } = status;
-    return {
-      ...status,
-      startTime,
-      ...(isFailure ? {} : { completionTime: timestamp(Math.max(nowMs, Date.parse(startTime))) }),
-      conditions: withCondition(status.conditions, final, nowMs),
-    };
+    return { created, failure: notDeleted ?? notCreated };
   }
 
   /**
@@ -299,8 +218,9 @@ class Jobs {
    * conflict does not repeat them.
    */
   async #write(job: Job, status: JobStatus, call: CallContext): Promise<void> {
-    if (deepEqual(status, job.status)) return;
-    await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, call);
+    if (sameStatus(jobKind, status, job.status)) return;
+    const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, call);
+    if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#outdated.add(job);
     const known = job.status?.conditions;
     for (const condition of status.conditions ?? []) {
       const event = eventOf(condition);

@@ -36,7 +36,8 @@ export interface Decision {
 /**
  * Turns the recommended size into the next size (KEP-853), in three steps: stabilization windows (the most
  * conservative of the recent recommendations), policies (the maximum change per period), then minimum and
- * maximum. Adds the recommendation to the history.
+ * maximum. Without `behavior`, each step may double the size, or raise it to four.
+ * Adds the recommendation to the history.
  */
 export function decideReplicas(
   spec: HorizontalPodAutoscalerSpec,
@@ -58,7 +59,8 @@ export function decideReplicas(
   const lowest = Math.min(desired, ...within(upWindowMs));
   const highest = Math.max(desired, ...within(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desired });
-  const stable = Math.min(Math.max(current, lowest), highest);
+  const isPlain = spec.behavior === undefined;
+  const stable = isPlain ? highest : Math.min(Math.max(current, lowest), highest);
   const stabilized =
     stable === desired
       ? undefined
@@ -73,7 +75,7 @@ export function decideReplicas(
           ] as const);
   const min = spec.minReplicas ?? 1;
   if (stable > current) {
-    const most = upLimit(up, history, current, nowMs);
+    const most = isPlain ? Math.max(2 * current, 4) : upLimit(up, history, current, nowMs);
     const limit = Math.min(most, spec.maxReplicas);
     if (stable <= limit) return { replicas: Math.max(stable, min), stabilized, limited: undefined };
     const limited =

@@ -92,20 +92,17 @@ export function proposeReplicas(question: Question): Proposal | string {
   if (source === undefined) return `unknown metric source type ${JSON.stringify(spec.type)}`;
   const container = spec.containerResource?.container;
   const usageOf = (name: string): number | undefined => {
-    const found = usage.get(name)?.byContainer;
-    if (found === undefined) return undefined;
-    return container === undefined
-      ? Object.values(found).reduce((sum, value) => sum + value, 0)
-      : found[container];
+    const values = Object.entries(usage.get(name)?.byContainer ?? {}).filter(
+      ([own]) => own === (container ?? own),
+    );
+    return values.length === 0 ? undefined : sum(values.map(([, value]) => milli(value)));
   };
+  if (question.pods.length === 0) return 'no pods returned by selector while calculating replica count';
   const groups = groupPods(question, source.name, usageOf);
   if (groups.measured.length === 0)
     return 'did not receive metrics for targeted pods (pods might be unready)';
   const { averageUtilization, averageValue } = source.target;
-  const request = (pod: Pod): number => requestOf(pod, source.name, container);
-  const used = groups.measured.reduce((sum, pod) => sum + (usageOf(pod.metadata.name) ?? 0), 0);
-  const average = used / groups.measured.length;
-  const named = { name: source.name, ...(container === undefined ? {} : { container }) };
+  const used = sum(groups.measured.map(({ metadata }) => usageOf(metadata.name) ?? 0));
   const wrap = (current: object): MetricStatus => {
     if (spec.pods !== undefined) return { type: 'Pods', pods: { metric: spec.pods.metric, current } };
     return spec.type === 'Resource'
@@ -115,31 +112,29 @@ export function proposeReplicas(question: Question): Proposal | string {
           containerResource: { name: source.name, container: container ?? '', current },
         };
   };
-  const text = quantityText(average, source.name);
+  const text = milliText(Math.floor(used / groups.measured.length) / 1000);
   if (averageUtilization === undefined) {
-    const target = quantityValue(averageValue);
-    const replicas = replicasFor(
-      question,
-      groups,
-      (pod) => usageOf(pod.metadata.name) ?? 0,
-      () => target,
-    );
-    const what = spec.pods === undefined ? `${named.name} resource` : `pods metric ${spec.pods.metric.name}`;
+    const target = milli(quantityValue(averageValue));
+    const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
+    const replicas = replicasFor(question, groups, { used, ratioOf, busy: () => target });
+    const what = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: wrap({ averageValue: text }), what };
   }
   const missing = missingRequest(question.pods, source.name, container);
   if (missing !== undefined) return missing;
-  const requested = groups.measured.reduce((sum, pod) => sum + request(pod), 0);
-  if (requested === 0) return 'no metrics returned matched known pods';
-  const utilization = Math.floor((used * 100) / requested);
-  const replicas = replicasFor(
-    question,
-    groups,
-    (pod) => usageOf(pod.metadata.name) ?? 0,
-    (pod) => (request(pod) * averageUtilization) / 100,
-  );
+  const request = (pod: Pod): number => milli(requestOf(pod, source.name, container));
+  const percentOf = (total: number, pods: readonly Pod[]) =>
+    Math.floor((total * 100) / sum(pods.map(request)));
+  const utilization = percentOf(used, groups.measured);
+  if (!Number.isFinite(utilization)) return 'no metrics returned matched known pods';
+  const replicas = replicasFor(question, groups, {
+    used,
+    ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
+    busy: (pod) => (request(pod) * Math.max(100, averageUtilization)) / 100,
+  });
   const status = wrap({ averageUtilization: utilization, averageValue: text });
-  return { replicas, status, what: `${named.name} resource utilization (percentage of request)` };
+  const scope = container === undefined ? 'resource' : 'container resource';
+  return { replicas, status, what: `${source.name} ${scope} utilization (percentage of request)` };
 }
 
 /** A metric of pods has no resource, such as cpu, to which special rules apply. */
@@ -198,8 +193,15 @@ function lastingContainers({ spec }: Pod, name: string | undefined): Container[]
 }
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
-  const containers = lastingContainers(pod, container);
-  return containers.reduce((sum, { resources }) => sum + quantityValue(resources?.requests?.[resource]), 0);
+  const whole = podRequestOf(pod, resource, container);
+  if (whole !== undefined) return quantityValue(whole);
+  return sum(
+    lastingContainers(pod, container).map(({ resources }) => quantityValue(resources?.requests?.[resource])),
+  );
+}
+
+function podRequestOf({ spec }: Pod, resource: string, container: string | undefined): string | undefined {
+  return container === undefined ? spec?.resources?.requests?.[resource] : undefined;
 }
 
 /** Utilization is a percentage of the requests, so every container must have a request. */
@@ -209,6 +211,7 @@ function missingRequest(
   container: string | undefined,
 ): string | undefined {
   for (const pod of pods) {
+    if (podRequestOf(pod, resource, container) !== undefined) continue;
     const containers = lastingContainers(pod, container);
     const silent = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
     if (silent !== undefined)
@@ -217,52 +220,44 @@ function missingRequest(
   return undefined;
 }
 
+/** Amounts are in thousandths. */
+interface Load {
+  /** The usage of all measured pods. */
+  readonly used: number;
+  /** Returns the ratio to the target if these pods have this usage together. */
+  readonly ratioOf: (total: number, pods: readonly Pod[]) => number;
+  readonly busy: (pod: Pod) => number;
+}
+
 /**
  * Returns the recommended size, which is conservative if some pods have no metrics: they count as idle when
  * scaling up and as fully used when scaling down. If that reverses the direction, the size stays.
  */
 function replicasFor(
-  question: Question,
-  groups: Groups,
-  used: (pod: Pod) => number,
-  target: (pod: Pod) => number,
+  { currentReplicas, tolerance }: Question,
+  { measured, missing, unready }: Groups,
+  { used, ratioOf, busy }: Load,
 ): number {
-  const { currentReplicas, tolerance } = question;
-  const ratioOf = (pods: readonly (readonly [value: number, target: number])[]): number => {
-    const wanted = pods.reduce((sum, [, podTarget]) => sum + podTarget, 0);
-    return wanted === 0 ? 1 : pods.reduce((sum, [value]) => sum + value, 0) / wanted;
-  };
-  const measured = groups.measured.map((pod) => [used(pod), target(pod)] as const);
-  const ratio = ratioOf(measured);
-  const withUnready = ratio > 1 && groups.unready.length > 0;
-  if (!withUnready && groups.missing.length === 0)
-    return isWithin(ratio, tolerance) ? currentReplicas : Math.ceil(roundOff(ratio * groups.measured.length));
-  const idle = (pods: readonly Pod[]) => pods.map((pod) => [0, target(pod)] as const);
-  const busy = (pods: readonly Pod[]) => pods.map((pod) => [target(pod), target(pod)] as const);
-  const all = [
-    ...measured,
-    ...(ratio < 1 ? busy(groups.missing) : idle(groups.missing)),
-    ...(withUnready ? idle(groups.unready) : []),
-  ];
-  const careful = ratioOf(all);
+  const ratio = ratioOf(used, measured);
+  const all = [...measured, ...(ratio === 1 ? [] : missing), ...(ratio > 1 ? unready : [])];
+  if (all.length === measured.length)
+    return isWithin(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
+  const careful = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, all);
   if (isWithin(careful, tolerance) || (ratio < 1 && careful > 1) || (ratio > 1 && careful < 1))
     return currentReplicas;
-  const replicas = Math.ceil(roundOff(careful * all.length));
+  const replicas = Math.ceil(careful * all.length);
   const turnsRound =
     (careful < 1 && replicas > currentReplicas) || (careful > 1 && replicas < currentReplicas);
   return turnsRound ? currentReplicas : replicas;
 }
 
-/** Corrects rounding errors: 3.0000000000000004 pods are 3. */
-const roundOff = (value: number): number => Math.round(value * 1e9) / 1e9;
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** Kubernetes calculates with whole thousandths. A rounding error, as in 3.0000000000000004, adds none. */
+const milli = (value: number): number => Math.ceil(Number((value * 1000).toPrecision(15)));
 
 /** Rounds up to thousandths: `1500m`, `2`. */
 export function milliText(value: number): string {
-  const text = `${Math.ceil(roundOff(value * 1000))}m`;
+  const text = `${milli(value)}m`;
   return parseQuantity(text)?.text ?? text;
-}
-
-function quantityText(value: number, resource: string): string {
-  if (resource === '') return milliText(value);
-  return resource === 'cpu' ? `${Math.ceil(value * 1000)}m` : String(Math.ceil(value));
 }

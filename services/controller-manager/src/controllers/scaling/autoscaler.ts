@@ -4,27 +4,36 @@ import {
   definitionKind,
   type HorizontalPodAutoscaler,
   type HorizontalPodAutoscalerStatus,
-  type MetricStatus,
+  type MetricSpec,
   matchesAll,
   type Pod,
   podKind,
   quantityValue,
+  type Requirement,
+  sameStatus,
   timestamp,
 } from '@kubelab/api';
-import { type CallContext, keyOf } from '@kubelab/client';
+import { type CallContext, isConflict, keyOf } from '@kubelab/client';
 import { withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { autoscalerKind } from '../../kinds.js';
 import { decideReplicas, type History, newHistory, noteScaling } from './autoscaler-behavior.js';
-import { proposeByCustomMetric } from './autoscaler-custom-metrics.js';
-import { type Proposal, proposeReplicas, readPodMetrics, toleranceDefault } from './autoscaler-metrics.js';
+import { type Proposal, toleranceDefault } from './autoscaler-metrics.js';
+import { failurePrefix, proposeByMetric } from './autoscaler-sources.js';
 import { getScale, type ScaleTarget } from './scale-target.js';
 
 const syncEveryMs = 15_000;
 type Autoscaler = HorizontalPodAutoscaler;
-type Conditions = NonNullable<HorizontalPodAutoscalerStatus['conditions']>;
+type Spec = NonNullable<Autoscaler['spec']>;
+type Selectors = Map<string, Requirement[]>;
 
-const unable = 'the HPA was unable to compute the replica count: ';
+interface Size {
+  readonly replicas: number;
+  readonly reason: string;
+}
+
+const readyForScale = ['ReadyForNewScale', 'recommended size matches current size'] as const;
+const withinRange = ['DesiredWithinRange', 'the desired count is within the acceptable range'] as const;
 
 /** Scales workloads by their resource usage (metrics.k8s.io) or other metrics, every 15 s. */
 export const autoscalerController: Controller = {
@@ -33,6 +42,7 @@ export const autoscalerController: Controller = {
   workers: 2,
   start: (context, queue) => {
     const histories = new Map<string, History>();
+    const selectors: Selectors = new Map();
     context.informer<Pod>(podKind);
     context.informer(definitionKind);
     context.informer<Autoscaler>(autoscalerKind).handle({
@@ -40,27 +50,30 @@ export const autoscalerController: Controller = {
       // reconciliation.
       changed: (autoscaler, old, trace) =>
         (old === undefined || !deepEqual(old.spec, autoscaler.spec)) && queue.add(keyOf(autoscaler), trace),
-      deleted: (autoscaler) => histories.delete(keyOf(autoscaler)),
+      deleted: (autoscaler) => {
+        histories.delete(keyOf(autoscaler));
+        selectors.delete(keyOf(autoscaler));
+      },
     });
     return async (key, call) => {
       const autoscaler = context.informer<Autoscaler>(autoscalerKind).get(key);
       if (autoscaler?.spec === undefined) return undefined;
       const history = histories.get(key) ?? newHistory();
       histories.set(key, history);
-      await new Look(context, autoscaler, history, call).run();
+      await new Reconciliation(context, autoscaler, history, call).run(autoscaler.spec, selectors);
       return { requeueAfterMs: syncEveryMs };
     };
   },
 };
 
 /** One reconciliation of one autoscaler. */
-class Look {
+class Reconciliation {
   readonly #context: ControllerContext;
   readonly #autoscaler: Autoscaler;
   readonly #history: History;
   readonly #call: CallContext;
   readonly #nowMs: number;
-  #conditions: Conditions;
+  readonly #status: HorizontalPodAutoscalerStatus;
 
   constructor(context: ControllerContext, autoscaler: Autoscaler, history: History, call: CallContext) {
     this.#context = context;
@@ -68,235 +81,204 @@ class Look {
     this.#history = history;
     this.#call = call;
     this.#nowMs = context.world.clock.nowMs();
-    this.#conditions = autoscaler.status?.conditions ?? [];
+    this.#status = { desiredReplicas: 0, ...autoscaler.status };
   }
 
-  async run(): Promise<void> {
-    const { spec, metadata } = this.#autoscaler;
-    if (spec === undefined) return;
-    const reference = spec.scaleTargetRef;
-    let target: ScaleTarget | undefined;
+  /** `selectors` are those of all autoscalers' targets, by key. It adds its own. */
+  async run(spec: Spec, selectors: Selectors): Promise<void> {
+    const target = await this.#readTarget(spec);
+    if (target !== undefined) {
+      this.#status.currentReplicas = target.replicas;
+      this.#status.currentMetrics = [];
+      // A new autoscaler, or a new leader, waits for a whole stabilization window before it scales down.
+      const { recommendations } = this.#history;
+      if (recommendations.length === 0)
+        recommendations.push({ atMs: this.#nowMs, replicas: target.replicas });
+      const size = this.#sizeByBounds(spec, target) ?? (await this.#sizeByMetrics(spec, target, selectors));
+      if (size !== undefined) await this.#scale(target, size);
+    }
+    if (sameStatus(autoscalerKind, this.#status, this.#autoscaler.status)) return;
+    await this.#context.client
+      .for<Autoscaler>(autoscalerKind)
+      .updateStatus({ ...this.#autoscaler, status: this.#status }, this.#call);
+  }
+
+  async #readTarget({ scaleTargetRef }: Spec): Promise<ScaleTarget | undefined> {
+    const { namespace } = this.#autoscaler.metadata;
+    const task = "to get the target's current scale";
     try {
-      target = await getScale(this.#context, { ...reference, namespace: metadata.namespace }, this.#call);
+      const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#call);
+      this.#set('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${task}`);
+      return target;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      await this.#cannot(
+      this.#record('Warning', 'FailedGetScale', error.message);
+      this.#set(
         'AbleToScale',
+        'False',
         'FailedGetScale',
-        `the HPA controller was unable to get the target's current scale: ${error.message}`,
+        `the HPA controller was unable ${task}: ${error.message}`,
       );
-      return;
+      return undefined;
     }
-    if (target === undefined) {
-      await this.#cannot(
-        'AbleToScale',
-        'FailedGetScale',
-        `the HPA controller was unable to get the target's current scale: ${reference.kind} has none`,
-      );
-      return;
-    }
-    this.#set(
-      'AbleToScale',
-      'True',
-      'SucceededGetScale',
-      "the HPA controller was able to get the target's current scale",
-    );
-    if (target.selector === undefined) {
-      await this.#cannot('ScalingActive', 'InvalidSelector', "the HPA target's scale is missing a selector");
-      return;
-    }
-    await this.#scaleBy(target);
   }
 
-  async #scaleBy(target: ScaleTarget): Promise<void> {
-    const { spec } = this.#autoscaler;
-    if (spec === undefined) return;
-    const current = target.replicas;
-    const min = spec.minReplicas ?? 1;
-    if (current === 0 && min !== 0) {
-      await this.#cannot(
-        'ScalingActive',
-        'ScalingDisabled',
-        'scaling is disabled since the replica count of the target is zero',
-        0,
-      );
-      return;
+  #sizeByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): Size | undefined {
+    if (replicas === 0 && minReplicas !== 0) {
+      const reason = 'scaling is disabled since the replica count of the target is zero';
+      this.#set('ScalingActive', 'False', 'ScalingDisabled', reason);
+      return { replicas, reason };
     }
-    if (current > spec.maxReplicas)
-      return this.#scale(target, spec.maxReplicas, 'Current number of replicas above Spec.MaxReplicas', []);
-    if (current < min)
-      return this.#scale(target, min, 'Current number of replicas below Spec.MinReplicas', []);
-    const { proposals, failure } = await this.#proposals(target);
-    const best = [...proposals].sort((a, b) => b.replicas - a.replicas)[0];
-    if (failure !== undefined && (best === undefined || best.replicas < current)) {
-      // If a metric is missing, the known metrics may scale up, but never down.
-      await this.#cannot('ScalingActive', failure.reason, `${unable}${failure.message}`, current);
-      return;
+    if (replicas > maxReplicas)
+      return { replicas: maxReplicas, reason: 'Current number of replicas above Spec.MaxReplicas' };
+    if (replicas < minReplicas)
+      return { replicas: minReplicas, reason: 'Current number of replicas below Spec.MinReplicas' };
+    return undefined;
+  }
+
+  async #sizeByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<Size | undefined> {
+    const pods = this.#podsOf(target, selectors);
+    const best = typeof pods === 'string' ? pods : await this.#highestProposal(spec, target, pods);
+    if (typeof best === 'string') {
+      this.#record('Warning', 'FailedComputeMetricsReplicas', best);
+      return undefined;
     }
-    if (best === undefined) return;
     this.#set(
       'ScalingActive',
       'True',
       'ValidMetricFound',
       `the HPA was able to successfully calculate a replica count from ${best.what}`,
     );
-    const decision = decideReplicas(spec, this.#history, {
+    const current = target.replicas;
+    const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
       current,
       desired: best.replicas,
       nowMs: this.#nowMs,
     });
-    const [able, why] = decision.stabilized ?? ['ReadyForNewScale', 'recommended size matches current size'];
-    this.#set('AbleToScale', 'True', able, why);
-    const [limit, text] = decision.limited ?? [
-      'DesiredWithinRange',
-      'the desired count is within the acceptable range',
-    ];
-    this.#set('ScalingLimited', decision.limited === undefined ? 'False' : 'True', limit, text);
-    const statuses = proposals.map((proposal) => proposal.status);
-    const reason = decision.replicas > current ? `${best.what} above target` : 'All metrics below target';
-    await this.#scale(target, decision.replicas, reason, statuses);
+    this.#set('AbleToScale', 'True', ...(stabilized ?? readyForScale));
+    this.#set('ScalingLimited', limited === undefined ? 'False' : 'True', ...(limited ?? withinRange));
+    return {
+      replicas,
+      reason: best.replicas > current ? `${best.what} above target` : 'All metrics below target',
+    };
   }
 
-  async #proposals(
-    target: ScaleTarget,
-  ): Promise<{ proposals: Proposal[]; failure: { reason: string; message: string } | undefined }> {
-    const { spec, metadata } = this.#autoscaler;
+  /** Returns a text if the target selects no pods, or pods of another autoscaler. */
+  #podsOf({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
+    if (selector === undefined) {
+      this.#record('Warning', 'SelectorRequired', 'selector is required');
+      this.#set('ScalingActive', 'False', 'InvalidSelector', "the HPA target's scale is missing a selector");
+      return 'selector is required';
+    }
+    selectors.set(keyOf(this.#autoscaler), selector);
+    const { namespace } = this.#autoscaler.metadata;
     const pods = this.#context
       .informer<Pod>(podKind)
-      .inNamespace(metadata.namespace)
-      .filter((pod) => matchesAll(target.selector ?? [], pod.metadata.labels));
-    const proposals: Proposal[] = [];
-    let failure: { reason: string; message: string } | undefined;
-    const tolerance = {
-      up: toleranceOf(spec?.behavior?.scaleUp?.tolerance),
-      down: toleranceOf(spec?.behavior?.scaleDown?.tolerance),
-    };
-    for (const metric of spec?.metrics ?? []) {
-      const source = metric.type === 'Resource' ? metric.resource : metric.containerResource;
-      const reason = `FailedGet${metric.type}Metric`;
-      const question = {
-        spec: metric,
-        pods,
-        podSelector: target.scale.status?.selector ?? '',
-        currentReplicas: target.replicas,
-        nowMs: this.#nowMs,
-        tolerance,
-      };
-      if (source === undefined) {
-        const { namespace = '' } = metadata;
-        const reader = { context: this.#context, call: this.#call, namespace };
-        const proposal = await proposeByCustomMetric(reader, question);
-        if (typeof proposal === 'string') failure ??= { reason, message: proposal };
-        else proposals.push(proposal);
-        continue;
-      }
-      try {
-        const list = await this.#context.client.podMetrics(
-          metadata.namespace ?? '',
-          question.podSelector,
-          this.#call,
-        );
-        const usage = readPodMetrics(list, source.name);
-        const proposal = proposeReplicas({ ...question, usage });
-        if (typeof proposal === 'string')
-          failure ??= { reason, message: `failed to get ${source.name} utilization: ${proposal}` };
-        else proposals.push(proposal);
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        failure ??= {
-          reason,
-          message:
-            `failed to get ${source.name} utilization: unable to get metrics for resource ${source.name}: ` +
-            `unable to fetch metrics from resource metrics API: ${error.message}`,
-        };
-      }
-    }
-    return { proposals, failure };
+      .inNamespace(namespace)
+      .filter(({ metadata }) => matchesAll(selector, metadata.labels));
+    const rivals = this.#context
+      .informer(autoscalerKind)
+      .inNamespace(namespace)
+      .filter((autoscaler) => {
+        const other = selectors.get(keyOf(autoscaler));
+        return other !== undefined && pods.some(({ metadata }) => matchesAll(other, metadata.labels));
+      });
+    if (rivals.length < 2) return pods;
+    const names = rivals.map(keyOf).join(' ');
+    const message = `pods by selector ${scale.status?.selector} are controlled by multiple HPAs: [${names}]`;
+    this.#record('Warning', 'AmbiguousSelector', message);
+    this.#set('ScalingActive', 'False', 'AmbiguousSelector', message);
+    return message;
   }
 
-  async #scale(
+  /** Returns a text if too many metrics are missing: the known ones may scale up, but never down. */
+  async #highestProposal(
+    { metrics = [], behavior }: Spec,
     target: ScaleTarget,
-    replicas: number,
-    reason: string,
-    metrics: MetricStatus[],
-  ): Promise<void> {
-    const current = target.replicas;
-    const context = this.#context;
-    if (replicas !== current) {
+    pods: readonly Pod[],
+  ): Promise<Proposal | string> {
+    const reader = {
+      context: this.#context,
+      call: this.#call,
+      namespace: this.#autoscaler.metadata.namespace ?? '',
+    };
+    const question = {
+      pods,
+      podSelector: target.scale.status?.selector ?? '',
+      currentReplicas: target.replicas,
+      nowMs: this.#nowMs,
+      tolerance: {
+        up: toleranceOf(behavior?.scaleUp?.tolerance),
+        down: toleranceOf(behavior?.scaleDown?.tolerance),
+      },
+    };
+    const failures: { spec: MetricSpec; reason: string; message: string }[] = [];
+    let best: Proposal | undefined;
+    for (const spec of metrics) {
+      const proposal = await proposeByMetric(reader, { spec, ...question });
+      this.#status.currentMetrics?.push(typeof proposal === 'string' ? { type: '' } : proposal.status);
+      if (typeof proposal === 'string')
+        failures.push({ spec, reason: `FailedGet${spec.type}Metric`, message: proposal });
+      else if (best === undefined || proposal.replicas > best.replicas) best = proposal;
+    }
+    for (const { reason, message } of failures) this.#record('Warning', reason, message);
+    const [first] = failures;
+    if (first === undefined) return best ?? 'the autoscaler has no metrics';
+    if (best !== undefined && best.replicas >= target.replicas) return best;
+    this.#set(
+      'ScalingActive',
+      'False',
+      first.reason,
+      `the HPA was unable to compute the replica count: ${first.message}`,
+    );
+    const share = `${failures.length} invalid out of ${metrics.length}`;
+    return `invalid metrics (${share}), first error is: ${failurePrefix(first.spec)}${first.message}`;
+  }
+
+  async #scale(target: ScaleTarget, { replicas, reason }: Size): Promise<void> {
+    if (replicas !== target.replicas) {
+      const change = `New size: ${replicas}; reason: ${reason}`;
+      const task = 'to update the target scale';
       try {
-        await context.client.writeScale(target.kind, { ...target.scale, spec: { replicas } }, this.#call);
+        await this.#context.client.writeScale(
+          target.kind,
+          { ...target.scale, spec: { replicas } },
+          this.#call,
+        );
       } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        const message = `New size: ${replicas}; reason: ${reason}; error: ${error.message}`;
-        this.#say('Warning', 'FailedRescale', message);
-        await this.#cannot(
+        if (!(error instanceof ApiError) || isConflict(error)) throw error;
+        this.#record('Warning', 'FailedRescale', `${change}; error: ${error.message}`);
+        this.#set(
           'AbleToScale',
+          'False',
           'FailedUpdateScale',
-          `the HPA controller was unable to update the target scale: ${error.message}`,
-          current,
+          `the HPA controller was unable ${task}: ${error.message}`,
         );
         return;
       }
-      noteScaling(this.#history, current, replicas, this.#nowMs);
+      noteScaling(this.#history, target.replicas, replicas, this.#nowMs);
       this.#set(
         'AbleToScale',
         'True',
         'SucceededRescale',
-        `the HPA controller was able to update the target scale to ${replicas}`,
+        `the HPA controller was able ${task} to ${replicas}`,
       );
-      this.#say('Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`);
+      this.#record('Normal', 'SuccessfulRescale', change);
+      this.#status.lastScaleTime = timestamp(this.#nowMs);
     }
-    await this.#write({
-      currentReplicas: current,
-      desiredReplicas: replicas,
-      metrics,
-      scaled: replicas !== current,
-    });
+    this.#status.desiredReplicas = replicas;
   }
 
   #set(type: string, status: string, reason: string, message: string): void {
-    this.#conditions = withCondition(this.#conditions, { type, status, reason, message }, this.#nowMs);
+    this.#status.conditions = withCondition(
+      this.#status.conditions,
+      { type, status, reason, message },
+      this.#nowMs,
+    );
   }
 
-  #say(type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #record(type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#context.events.record(this.#autoscaler, { type, reason, message, trace: this.#call.trace });
-  }
-
-  async #cannot(type: string, reason: string, message: string, currentReplicas?: number): Promise<void> {
-    this.#set(type, 'False', reason, message);
-    // The condition contains the whole message, the Event only the reason.
-    if (reason !== 'ScalingDisabled') this.#say('Warning', reason, message.replace(unable, ''));
-    const { status } = this.#autoscaler;
-    const current = currentReplicas ?? status?.currentReplicas ?? 0;
-    await this.#write({
-      currentReplicas: current,
-      desiredReplicas: reason === 'ScalingDisabled' ? 0 : (status?.desiredReplicas ?? 0),
-      metrics: status?.currentMetrics ?? [],
-      scaled: false,
-    });
-  }
-
-  async #write(seen: {
-    currentReplicas: number;
-    desiredReplicas: number;
-    metrics: MetricStatus[];
-    scaled: boolean;
-  }): Promise<void> {
-    const before = this.#autoscaler.status;
-    const lastScaleTime = seen.scaled ? timestamp(this.#nowMs) : before?.lastScaleTime;
-    const { generation } = this.#autoscaler.metadata;
-    const status: HorizontalPodAutoscalerStatus = {
-      ...(generation === undefined ? {} : { observedGeneration: generation }),
-      ...(lastScaleTime === undefined ? {} : { lastScaleTime }),
-      currentReplicas: seen.currentReplicas,
-      desiredReplicas: seen.desiredReplicas,
-      ...(seen.metrics.length === 0 ? {} : { currentMetrics: seen.metrics }),
-      conditions: this.#conditions,
-    };
-    if (deepEqual(status, before)) return;
-    await this.#context.client
-      .for<Autoscaler>(autoscalerKind)
-      .updateStatus({ ...this.#autoscaler, status }, this.#call);
   }
 }
 

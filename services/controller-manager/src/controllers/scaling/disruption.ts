@@ -8,18 +8,24 @@ import {
   type PodDisruptionBudgetStatus,
   podKind,
   replicaSetKind,
+  sameStatus,
 } from '@kubelab/api';
-import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
+import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
 import { resolvePercent } from '../../common/percent.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { disruptionBudgetKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
 import { isReady } from '../../pods.js';
-import { getScale } from './scale-target.js';
+import { goSelectorText } from './go-selector.js';
+import { getScale, hasScale, kindOfReference, resourceOf } from './scale-target.js';
+import { resetStaleDisruption, staleAtMs } from './stale-disruption.js';
 
 /** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
+/** Marks the keys of pods in the queue. */
+const podPrefix = 'pod:';
 type Budget = PodDisruptionBudget;
 
 /**
@@ -33,6 +39,7 @@ export const disruptionController: Controller = {
   start: (context, queue) => {
     const budgets = context.informer<Budget>(disruptionBudgetKind);
     context.informer(definitionKind);
+    context.informer(replicaSetKind);
     budgets.handle({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
     const concerned = (pod: Pod, trace: CallContext['trace']) => {
       for (const budget of budgets.inNamespace(pod.metadata.namespace))
@@ -41,11 +48,15 @@ export const disruptionController: Controller = {
     context.informer<Pod>(podKind).handle({
       changed: (pod, old, trace) => {
         concerned(pod, trace);
+        if (staleAtMs(pod) !== undefined) queue.add(podPrefix + keyOf(pod));
         if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) concerned(old, trace);
       },
       deleted: concerned,
     });
-    return (key, call) => reconcile(context, queue, key, call);
+    return (key, call) =>
+      key.startsWith(podPrefix)
+        ? resetStaleDisruption(context, key.slice(podPrefix.length), call)
+        : reconcile(context, queue, key, call);
   },
 };
 
@@ -62,7 +73,7 @@ async function reconcile(
   call: CallContext,
 ): Promise<undefined> {
   const budget = context.informer<Budget>(disruptionBudgetKind).get(key);
-  if (budget?.spec === undefined || budget.metadata.deletionTimestamp !== undefined) return undefined;
+  if (budget?.spec === undefined) return undefined;
   const pods = context
     .informer<Pod>(podKind)
     .inNamespace(budget.metadata.namespace)
@@ -74,14 +85,21 @@ async function reconcile(
     typeof expected === 'string'
       ? failedStatus(budget, expected, nowMs)
       : budgetStatus(budget, { pods, disrupted, expected, nowMs });
-  tell(context, budget, { pods, expected }, call.trace);
-  if (!deepEqual(status, budget.status))
+  for (const pod of pods) {
+    const { name, deletionTimestamp } = pod.metadata;
+    const wasGranted = Object.hasOwn(budget.status?.disruptedPods ?? {}, name);
+    if (!wasGranted || deletionTimestamp !== undefined || Object.hasOwn(disrupted, name)) continue;
+    const message = `Pod was expected by PDB ${key} to be deleted but it wasn't`;
+    context.events.record(pod, { type: 'Warning', reason: 'NotDeleted', message });
+  }
+  recordProblems(context, budget, { pods, expected }, call.trace);
+  if (!sameStatus(disruptionBudgetKind, status, budget.status))
     await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, call);
-  if (Object.keys(disrupted).length > 0) queue.addAfter(key, deletionTimeoutMs);
+  for (const at of Object.values(disrupted)) queue.addAfter(key, Date.parse(at) + deletionTimeoutMs - nowMs);
   return undefined;
 }
 
-function tell(
+function recordProblems(
   context: ControllerContext,
   budget: Budget,
   { pods, expected }: { readonly pods: readonly Pod[]; readonly expected: Expected | string },
@@ -94,7 +112,7 @@ function tell(
     const message = `Failed to calculate the number of expected pods: ${expected}`;
     say('Warning', 'CalculateExpectedPodCountFailed', message);
   } else if (!countsPods(budget) && pods.some((pod) => controllerOf(pod) === undefined)) {
-    const selector = JSON.stringify(budget.spec?.selector);
+    const selector = goSelectorText(budget.spec?.selector);
     const message =
       `Pods selected by this PodDisruptionBudget (selector: ${selector}) were found to be unmanaged. ` +
       'As a result, the status of the PDB cannot be calculated correctly, which may result in undefined ' +
@@ -124,7 +142,7 @@ interface Expected {
  * A minimum number of pods (not a percentage) needs no scale: all matching pods count, whoever created them.
  */
 function countsPods({ spec }: Budget): boolean {
-  return spec?.maxUnavailable === undefined && typeof spec?.minAvailable === 'number';
+  return spec?.maxUnavailable === undefined && typeof spec?.minAvailable !== 'string';
 }
 
 /**
@@ -138,6 +156,8 @@ async function expectedPods(
   call: CallContext,
 ): Promise<Expected | string> {
   const { maxUnavailable, minAvailable } = budget.spec ?? {};
+  if (maxUnavailable === undefined && minAvailable === undefined)
+    return { expectedPods: 0, desiredHealthy: 0 };
   if (countsPods(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
   const expected = await scaleOfOwners(context, pods, call);
   if (typeof expected === 'string') return expected;
@@ -145,9 +165,7 @@ async function expectedPods(
     const most = resolvePercent(maxUnavailable, expected, Math.ceil);
     return { expectedPods: expected, desiredHealthy: Math.max(0, expected - most) };
   }
-  if (minAvailable !== undefined)
-    return { expectedPods: expected, desiredHealthy: resolvePercent(minAvailable, expected, Math.ceil) };
-  return { expectedPods: expected, desiredHealthy: 0 };
+  return { expectedPods: expected, desiredHealthy: resolvePercent(minAvailable ?? 0, expected, Math.ceil) };
 }
 
 /**
@@ -164,39 +182,20 @@ async function scaleOfOwners(
     const owner = controllerOf(pod);
     const { namespace } = pod.metadata;
     if (owner === undefined || counts.has(owner.uid)) continue;
-    try {
-      const found = await topOwner(context, { ...owner, namespace }, call);
-      if (found === undefined) return `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`;
-      counts.set(owner.uid, 0);
-      counts.set(found.uid, found.replicas);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    const kind = kindOfReference(context, owner);
+    if (kind === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
+    if (!hasScale(kind)) return `${resourceOf(kind)} does not implement the scale subresource`;
+    const set =
+      kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
+    const above = set && controllerOf(set);
+    // Use the Deployment instead of its ReplicaSet, because there are two of those during a rollout.
+    const top = above?.kind === 'Deployment' ? above : owner;
+    const found = await unlessGone(getScale(context, { namespace, ...top }, call));
+    if (found?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
+    counts.set(owner.uid, 0);
+    counts.set(top.uid, found.replicas);
   }
   return [...counts.values()].reduce((sum, count) => sum + count, 0);
-}
-
-/** Uses the Deployment instead of its ReplicaSet, because there are two of those during a rollout. */
-async function topOwner(
-  context: ControllerContext,
-  owner: {
-    readonly apiVersion: string;
-    readonly kind: string;
-    readonly name: string;
-    readonly namespace: string | undefined;
-  },
-  call: CallContext,
-): Promise<{ uid: string; replicas: number } | undefined> {
-  const target = await getScale(context, owner, call);
-  if (target === undefined) return undefined;
-  if (target.kind === replicaSetKind) {
-    const above = controllerOf(
-      await context.client.for(replicaSetKind).get(owner.namespace, owner.name, call),
-    );
-    if (above?.kind === 'Deployment')
-      return topOwner(context, { ...above, namespace: owner.namespace }, call);
-  }
-  return { uid: target.scale.metadata.uid ?? '', replicas: target.replicas };
 }
 
 function budgetStatus(
@@ -233,7 +232,7 @@ function budgetStatus(
 
 /** Allows no evictions while the expected number of pods is unknown. */
 function failedStatus(budget: Budget, message: string, nowMs: number): PodDisruptionBudgetStatus {
-  const observedGeneration = budget.metadata.generation ?? 0;
+  const observedGeneration = budget.status?.observedGeneration ?? 0;
   const condition = {
     type: 'DisruptionAllowed',
     status: 'False',

@@ -1,6 +1,6 @@
 import {
   ApiError,
-  findResourceByName,
+  apiError,
   type KindInfo,
   kinds,
   parseLabelSelector,
@@ -20,30 +20,35 @@ export interface ScaleTarget {
   readonly selector: Requirement[] | undefined;
 }
 
-/** Returns undefined if the kind is unknown or has no scale. Throws ApiError, including NotFound. */
+interface Reference {
+  readonly apiVersion?: string;
+  readonly kind: string;
+}
+
+export const groupOf = ({ apiVersion = '' }: Reference): string =>
+  apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
+export const hasScale = ({ subresources }: KindInfo): boolean =>
+  subresources.some(({ name }) => name === 'scale');
+export const resourceOf = ({ resource, group }: KindInfo): string =>
+  group === '' ? resource : `${resource}.${group}`;
+
+/** Throws ApiError if the kind, its scale or the object does not exist. */
 export async function getScale(
   context: ControllerContext,
-  target: {
-    readonly apiVersion?: string;
-    readonly kind: string;
-    readonly name: string;
-    readonly namespace: string | undefined;
-  },
+  target: Reference & { readonly name: string; readonly namespace: string | undefined },
   call: CallContext,
-): Promise<ScaleTarget | undefined> {
+): Promise<ScaleTarget> {
   const kind = kindOfReference(context, target);
-  if (kind === undefined || !kind.subresources.some(({ name }) => name === 'scale')) return undefined;
+  if (kind === undefined)
+    throw apiError('NotFound', `no matches for kind "${target.kind}" in group "${groupOf(target)}"`);
   const scale = await context.client.readScale(kind, target.namespace, target.name, call);
   return { kind, scale, replicas: scale.spec?.replicas ?? 0, selector: selectorOf(scale) };
 }
 
 /** Returns undefined if the kind is unknown. */
-export function kindOfReference(
-  context: ControllerContext,
-  { apiVersion = '', kind }: { readonly apiVersion?: string; readonly kind: string },
-): KindInfo | undefined {
-  if (apiVersion === '') return findResourceByName(kind);
-  const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
+export function kindOfReference(context: ControllerContext, reference: Reference): KindInfo | undefined {
+  const { kind } = reference;
+  const group = groupOf(reference);
   return (
     kinds.find((info) => info.kind === kind && info.group === group) ?? findCustomKind(context, group, kind)
   );

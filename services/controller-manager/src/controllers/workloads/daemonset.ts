@@ -13,7 +13,7 @@ import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
 import { followOwned, type Owners } from '../../common/follow-owned.js';
 import { followPods } from '../../common/follow-pods.js';
-import { burstMax, createPod, deletePod, podFromTemplate, slowStart } from '../../common/pod-control.js';
+import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import { hashOf, revisionHashLabel, syncRevisions, truncateHistory } from '../../common/revisions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, daemonSetKind } from '../../kinds.js';
@@ -145,19 +145,15 @@ class DaemonManager {
     const uids = doomed.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, create.length, uids, context.world.clock.monotonicMs());
     const failure = await slowStart(
-      create.length,
+      create,
       call,
-      (at, own) => createPod(context, set, pinned(template, create[at] ?? ''), own),
+      (node, own) => createPod(context, set, pinned(template, node), own),
       () => this.#expectations.created(key),
     );
-    const failures = await Promise.all(
-      doomed.map(async (pod) => {
-        const failed = await deletePod(context, set, pod, call);
-        if (failed !== undefined) this.#expectations.deleted(key, pod.metadata.uid ?? '');
-        return failed;
-      }),
+    const notDeleted = await deletePods(context, set, doomed, call, (uid) =>
+      this.#expectations.deleted(key, uid),
     );
-    return failure ?? failures.find((result) => result !== undefined);
+    return failure ?? notDeleted;
   }
 
   /** Returns whether the replacement of a failed pod must wait. A changed spec ends the wait. */

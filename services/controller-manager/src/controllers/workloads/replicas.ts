@@ -16,7 +16,7 @@ import { isTrue, withCondition } from '../../common/conditions.js';
 import { deletionOrder } from '../../common/deletion-order.js';
 import { Expectations } from '../../common/expectations.js';
 import { followPods } from '../../common/follow-pods.js';
-import { burstMax, createPod, deletePod, podFromTemplate, slowStart } from '../../common/pod-control.js';
+import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 import { availability, isActive, isReady } from '../../pods.js';
@@ -135,9 +135,9 @@ class ReplicaManager<T extends Replicated> {
     if (diff < 0) {
       const count = Math.min(-diff, burstMax);
       expectations.expect(key, count, [], nowMs);
-      const create = (_: number, own: CallContext) =>
-        createPod(context, set, podFromTemplate(set, kind, set.spec?.template), own);
-      return slowStart(count, call, create, () => expectations.created(key));
+      const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
+      const create = (pod: Pod, own: CallContext) => createPod(context, set, pod, own);
+      return slowStart(pods, call, create, () => expectations.created(key));
     }
     const doomed = deletionOrder(active, deletionCosts(this.#related(set))).slice(
       0,
@@ -145,14 +145,7 @@ class ReplicaManager<T extends Replicated> {
     );
     const uids = doomed.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
-    const failures = await Promise.all(
-      doomed.map(async (pod) => {
-        const failure = await deletePod(context, set, pod, call);
-        if (failure !== undefined) expectations.deleted(key, pod.metadata.uid ?? '');
-        return failure;
-      }),
-    );
-    return failures.find((failure) => failure !== undefined);
+    return await deletePods(context, set, doomed, call, (uid) => expectations.deleted(key, uid));
   }
 
   /**

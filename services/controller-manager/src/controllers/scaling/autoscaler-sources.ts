@@ -1,5 +1,6 @@
 import {
   ApiError,
+  apiError,
   isObject,
   labelSelectorText,
   type MetricIdentifier,
@@ -19,8 +20,10 @@ import {
   type Proposal,
   proposeReplicas,
   type Question,
+  readPodMetrics,
 } from './autoscaler-metrics.js';
-import { kindOfReference } from './scale-target.js';
+import { goSelectorText } from './go-selector.js';
+import { kindOfReference, resourceOf } from './scale-target.js';
 
 /** An adapter, such as prometheus-adapter, serves these APIs. */
 const groups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
@@ -38,12 +41,60 @@ interface MetricValue {
   readonly value: number;
 }
 
+/** Reads a metric and returns the size that it recommends, or a text if that is not possible. */
+export async function proposeByMetric(
+  reader: MetricsReader,
+  question: Omit<Question, 'usage'>,
+): Promise<Proposal | string> {
+  const source = question.spec.resource ?? question.spec.containerResource;
+  if (source === undefined) return byCustomMetric(reader, question);
+  const proposal = await byResource(reader, question, source.name);
+  const measure = source.target.averageValue === undefined ? 'utilization' : 'usage';
+  return typeof proposal === 'string' ? `failed to get ${source.name} ${measure}: ${proposal}` : proposal;
+}
+
+/** Returns the words that precede such a text in the Event about all metrics. */
+export function failurePrefix({ resource, containerResource, object, external }: MetricSpec): string {
+  if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
+  if (containerResource !== undefined)
+    return `failed to get ${containerResource.container} container metric value: `;
+  if (external !== undefined) {
+    const { name } = external.metric;
+    const metric =
+      external.target.averageValue === undefined ? `external metric ${name}` : `${name} external metric`;
+    return `failed to get ${name} external metric value: failed to get ${metric}: `;
+  }
+  if (object === undefined) return 'failed to get pods metric value: ';
+  const average =
+    object.target.averageValue === undefined ? '' : `failed to get ${object.metric.name} object metric: `;
+  return `failed to get object metric value: ${average}`;
+}
+
+async function byResource(
+  { context, namespace, call }: MetricsReader,
+  question: Omit<Question, 'usage'>,
+  resource: string,
+): Promise<Proposal | string> {
+  const unable = `unable to get metrics for resource ${resource}`;
+  try {
+    const usage = readPodMetrics(
+      await context.client.podMetrics(namespace, question.podSelector, call),
+      resource,
+    );
+    return usage.size === 0
+      ? `${unable}: no metrics returned from resource metrics API`
+      : proposeReplicas({ usage, ...question });
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return `${unable}: unable to fetch metrics from resource metrics API: ${error.message}`;
+  }
+}
+
 /**
- * Returns the size that a metric of pods, of another object, or from outside the cluster recommends, or a
- * text if that is not possible
+ * For a metric of pods, of another object, or from outside the cluster
  * (https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#scaling-on-custom-metrics).
  */
-export async function proposeByCustomMetric(
+async function byCustomMetric(
   reader: MetricsReader,
   question: Omit<Question, 'usage'>,
 ): Promise<Proposal | string> {
@@ -57,7 +108,11 @@ export async function proposeByCustomMetric(
       const [found] = await read(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
       const { replicas, current } = byTotal(question, target, found?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
-      return { replicas, status, what: `${metric.name} metric` };
+      const what =
+        target.averageValue === undefined
+          ? `${describedObject.kind} metric ${metric.name}`
+          : externalName(metric);
+      return { replicas, status, what };
     }
     if (external !== undefined) {
       const { metric, target } = external;
@@ -66,7 +121,7 @@ export async function proposeByCustomMetric(
       const total = found.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = byTotal(question, target, total);
       const status = { type: 'External', external: { metric, current } };
-      return { replicas, status, what: `external metric ${metric.name}` };
+      return { replicas, status, what: externalName(metric) };
     }
     return `unknown metric source type ${JSON.stringify(question.spec.type)}`;
   } catch (error) {
@@ -75,9 +130,13 @@ export async function proposeByCustomMetric(
   }
 }
 
+const externalName = ({ name, selector }: MetricIdentifier): string =>
+  `external metric ${name}(${goSelectorText(selector)})`;
+
 /** The beginning of Kubernetes' error messages. */
 function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
-  if (external !== undefined) return `external metric ${namespace}/${external.metric.name}: `;
+  if (external !== undefined)
+    return `external metric ${namespace}/${external.metric.name}/${goSelectorText(external.metric.selector)}: `;
   const about = `metric ${(pods ?? object)?.metric.name}: `;
   if (object === undefined) return about;
   const { kind, name } = object.describedObject;
@@ -134,8 +193,7 @@ function objectPath(
     throw notFound(`no matches for kind "${reference.kind}" in version "${reference.apiVersion ?? ''}"`);
   const name = encodeURIComponent(reference.name);
   if (kind.group === '' && kind.kind === 'Namespace') return `namespaces/${name}/metrics`;
-  const resource = kind.group === '' ? kind.resource : `${kind.resource}.${kind.group}`;
-  return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${resource}/${name}`;
+  return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${resourceOf(kind)}/${name}`;
 }
 
 const selectorOf = ({ selector }: MetricIdentifier): string =>
@@ -151,7 +209,11 @@ async function read(
   const unable = `unable to fetch metrics from ${api} metrics API: `;
   const group = groups[api];
   const version = await preferredVersion(context, group, call);
-  if (version === undefined) throw notFound(`${unable}no ${api} metrics API (${group}) registered`);
+  const absent = {
+    custom: `no custom metrics API (${group}) registered`,
+    external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
+  };
+  if (version === undefined) throw notFound(unable + absent[api]);
   const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
     .read(`/apis/${group}/${version}/${path}`, given, call)
@@ -182,12 +244,5 @@ async function preferredVersion(
 }
 
 function notFound(message: string): ApiError {
-  return new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message,
-    code: 404,
-  });
+  return apiError('NotFound', message);
 }

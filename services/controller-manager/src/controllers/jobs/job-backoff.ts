@@ -1,0 +1,69 @@
+import type { Job, Pod } from '@kubelab/api';
+import { readyCondition } from '../../pods.js';
+import { indexFailureKey, indexIgnoredKey } from './job-indexes.js';
+import { isSucceeded, judgeFailure } from './job-policy.js';
+
+/** The delay after the first failure, the second, and so on. Further ones have the last delay. */
+const delaysMs = [10, 20, 40, 80, 160, 320, 600].map((seconds) => seconds * 1000);
+const delayMsAfter = (failures: number): number => delaysMs[Math.min(failures, delaysMs.length) - 1] ?? 0;
+
+/** Returns when the pod's last container ended, or else when it became unready, or else was deleted. */
+function finishedAtMs(pod: Pod): number {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  const ends = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
+    Date.parse(state?.terminated?.finishedAt ?? ''),
+  );
+  const ready = readyCondition(pod);
+  const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, creationTimestamp = '' } = pod.metadata;
+  const times = [
+    Math.max(...ends),
+    ready?.status === 'False' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN,
+    Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000,
+  ];
+  return times.find(Number.isFinite) ?? Date.parse(creationTimestamp);
+}
+
+/** The failures of a Job since its last success. As in Kubernetes, a new leader starts without them. */
+export class Backoff {
+  /** Times by uid, because a pod may be noted again until its finalizer is gone. */
+  readonly #failures = new Map<string | undefined, number>();
+
+  note(ended: readonly Pod[]): void {
+    for (const pod of [...ended].sort((a, b) => finishedAtMs(a) - finishedAtMs(b))) {
+      if (isSucceeded(pod)) this.#failures.clear();
+      else this.#failures.set(pod.metadata.uid, finishedAtMs(pod));
+      const [oldest] = this.#failures.keys();
+      if (this.#failures.size > delaysMs.length) this.#failures.delete(oldest);
+    }
+  }
+
+  /** No pod is created before this time. */
+  get endMs(): number {
+    return Math.max(0, ...this.#failures.values()) + delayMsAfter(this.#failures.size);
+  }
+}
+
+/** With backoffLimitPerIndex, each pod has annotations with the earlier failures of its index. */
+export function earlierFailures({ metadata }: Pod): { counted: number; ignored: number; all: number } {
+  const [counted = 0, ignored = 0] = [indexFailureKey, indexIgnoredKey].map((key) =>
+    Math.max(0, Number(metadata.annotations?.[key]) || 0),
+  );
+  return { counted, ignored, all: counted + ignored };
+}
+
+export function indexBackoffEndMs(failed: Pod | undefined): number {
+  return failed === undefined ? 0 : finishedAtMs(failed) + delayMsAfter(earlierFailures(failed).all + 1);
+}
+
+/** Returns these annotations for the first pod of an index, or for the successor of a failed one. */
+export function failureAnnotations(job: Job, failed: Pod | undefined): Record<string, string> {
+  if (job.spec?.backoffLimitPerIndex === undefined) return {};
+  if (failed === undefined) return { [indexFailureKey]: '0' };
+  let { counted, ignored } = earlierFailures(failed);
+  if (judgeFailure(job, failed).action === 'Ignore') ignored += 1;
+  else counted += 1;
+  return {
+    [indexFailureKey]: String(counted),
+    ...(ignored === 0 ? {} : { [indexIgnoredKey]: String(ignored) }),
+  };
+}

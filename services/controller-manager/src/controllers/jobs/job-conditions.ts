@@ -1,0 +1,103 @@
+import { type Job, type JobCondition, type JobStatus, type Pod, timestamp } from '@kubelab/api';
+import { isTrue, withCondition } from '../../common/conditions.js';
+import { isActive } from '../../pods.js';
+import { type Counted, type Ending, totalOf } from './job-accounting.js';
+import { parseIndexes } from './job-indexes.js';
+import { isSucceeded, judgeFailure, meetsSuccessPolicy, restartsOf } from './job-policy.js';
+
+export interface Verdict {
+  readonly type: Ending;
+  readonly reason: string;
+  readonly message: string;
+}
+
+const failure = (reason: string, message: string): Verdict => ({ type: 'FailureTarget', reason, message });
+const success = (reason: string, message: string): Verdict => ({
+  type: 'SuccessCriteriaMet',
+  reason,
+  message,
+});
+
+export function finishedType({ status }: Job): 'Complete' | 'Failed' | undefined {
+  return (['Complete', 'Failed'] as const).find((type) => isTrue(status?.conditions, type));
+}
+
+/** Returns the time until activeDeadlineSeconds are over, or undefined if they are not running. */
+export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: number): number | undefined {
+  if (spec?.activeDeadlineSeconds === undefined || spec.suspend === true || startTime === undefined)
+    return undefined;
+  return Date.parse(startTime) + spec.activeDeadlineSeconds * 1000 - nowMs;
+}
+
+/** Returns whether and how the job ends. An earlier verdict stays, and failures come before successes. */
+export function verdictOf(
+  job: Job,
+  pods: readonly Pod[],
+  { status, ended }: Counted,
+  nowMs: number,
+): Verdict | undefined {
+  for (const { type, status: value, reason = '', message = '' } of status.conditions ?? [])
+    if (value === 'True' && (type === 'FailureTarget' || type === 'SuccessCriteriaMet'))
+      return { type, reason, message };
+  const { backoffLimit = 6, completions, maxFailedIndexes, template } = job.spec ?? {};
+  const fatal = ended
+    .filter((pod) => !isSucceeded(pod))
+    .map((pod) => judgeFailure(job, pod))
+    .find(({ action }) => action === 'FailJob');
+  if (fatal !== undefined) return failure('PodFailurePolicy', fatal.message);
+  const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
+  if (totalOf(status, 'failed') > backoffLimit || restarts >= Math.max(1, backoffLimit))
+    return failure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
+  // A job that is being resumed gets a new startTime.
+  if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
+    return failure('DeadlineExceeded', 'Job was active longer than specified deadline');
+  const completed = parseIndexes(status.completedIndexes, completions ?? 0);
+  const failed = parseIndexes(status.failedIndexes, completions ?? 0);
+  if (maxFailedIndexes !== undefined && failed.size > maxFailedIndexes)
+    return failure(
+      'MaxFailedIndexesExceeded',
+      'Job has exceeded the specified maximal number of failed indexes',
+    );
+  if (failed.size > 0 && completed.size + failed.size >= (completions ?? 0))
+    return failure('FailedIndexes', 'Job has failed indexes');
+  const rule = meetsSuccessPolicy(job.spec, completed);
+  if (rule !== undefined) return success('SuccessPolicy', rule);
+  if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
+  return success('CompletionsReached', 'Reached expected number of succeeded pods');
+}
+
+function withJobCondition(status: JobStatus, condition: JobCondition, nowMs: number): JobStatus {
+  if (isTrue(status.conditions, condition.type) === (condition.status === 'True')) return status;
+  const probed = { lastProbeTime: timestamp(nowMs), ...condition };
+  return { ...status, conditions: withCondition(status.conditions, probed, nowMs) };
+}
+
+/** Sets the condition Suspended, and startTime, which is when the job started or was last resumed. */
+export function withSuspension({ spec }: Job, status: JobStatus, nowMs: number): JobStatus {
+  const type = 'Suspended';
+  if (spec?.suspend === true)
+    return withJobCondition(
+      status,
+      { type, status: 'True', reason: 'JobSuspended', message: 'Job suspended' },
+      nowMs,
+    );
+  if (status.startTime !== undefined && !isTrue(status.conditions, type)) return status;
+  const resumed = { type, status: 'False', reason: 'JobResumed', message: 'Job resumed' };
+  return withJobCondition({ ...status, startTime: timestamp(nowMs) }, resumed, nowMs);
+}
+
+/**
+ * Sets the conditions of a job that ends: first FailureTarget or SuccessCriteriaMet; then, after all pods
+ * have ended and been counted, Failed or Complete. The counts of a finished job never change.
+ */
+export function withVerdict(before: JobStatus, verdict: Verdict, isFinal: boolean, nowMs: number): JobStatus {
+  // A finished job needs a start that is not after its end, even if the former leader's clock was ahead.
+  const { startTime = timestamp(nowMs) } = before;
+  const condition = { status: 'True', ...verdict };
+  const status = withJobCondition({ ...before, startTime }, condition, nowMs);
+  if (!isFinal) return status;
+  if (verdict.type === 'FailureTarget')
+    return withJobCondition(status, { ...condition, type: 'Failed' }, nowMs);
+  const completionTime = timestamp(Math.max(nowMs, Date.parse(startTime)));
+  return withJobCondition({ ...status, completionTime }, { ...condition, type: 'Complete' }, nowMs);
+}

@@ -1,0 +1,42 @@
+import { type Pod, podKind, timestamp } from '@kubelab/api';
+import type { CallContext, ReconcileResult } from '@kubelab/client';
+import type { ControllerContext } from '../../controller.js';
+import { isActive } from '../../pods.js';
+
+const type = 'DisruptionTarget';
+/** If a pod with the condition is not deleted within this time, the component that set it has given up. */
+const staleAfterMs = 120_000;
+
+export function staleAtMs(pod: Pod): number | undefined {
+  const condition = pod.status?.conditions?.find((candidate) => candidate.type === type);
+  // A kubelet ends pods without deleting them.
+  if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod))
+    return undefined;
+  return Date.parse(condition.lastTransitionTime ?? '1970') + staleAfterMs;
+}
+
+/** Resets the condition, so that a podFailurePolicy does not take a later failure for a disruption. */
+export async function resetStaleDisruption(
+  context: ControllerContext,
+  key: string,
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const pod = context.informer<Pod>(podKind).get(key);
+  const atMs = pod && staleAtMs(pod);
+  if (pod === undefined || atMs === undefined) return undefined;
+  const nowMs = context.world.clock.nowMs();
+  if (atMs > nowMs) return { requeueAfterMs: atMs - nowMs };
+  const reset = {
+    type,
+    status: 'False',
+    observedGeneration: pod.metadata.generation ?? 0,
+    lastTransitionTime: timestamp(nowMs),
+  };
+  const conditions = (pod.status?.conditions ?? []).map((condition) =>
+    condition.type === type ? reset : condition,
+  );
+  await context.client
+    .for<Pod>(podKind)
+    .updateStatus({ ...pod, status: { ...pod.status, conditions } }, call);
+  return undefined;
+}

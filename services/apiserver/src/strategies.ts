@@ -2,6 +2,7 @@ import type { KindInfo } from '@kubelab/api';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './registry/strategies/certificate.js';
+import { daemonSetStrategy } from './registry/strategies/daemon-set.js';
 import { jobStrategy } from './registry/strategies/job.js';
 import { namespaceStrategy } from './registry/strategies/namespace.js';
 import { nodeStrategy } from './registry/strategies/node.js';
@@ -21,6 +22,7 @@ export function strategies(parts: { readonly services: ServiceAllocator }): (kin
     '/PersistentVolume': volumeStrategy,
     '/ReplicationController': { defaultPropagation: 'Orphan' },
     'apiregistration.k8s.io/APIService': apiServiceStrategy,
+    'apps/DaemonSet': daemonSetStrategy,
     'batch/Job': jobStrategy,
     'certificates.k8s.io/CertificateSigningRequest': certificateStrategy,
     'apiextensions.k8s.io/CustomResourceDefinition': definitionStrategy,

@@ -166,9 +166,9 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     await cluster.until('available', () => isDone(cluster));
     const [old] = await sets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
+    await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': before };
     await cluster.patch(replicaSetKind, old?.metadata.name ?? '', { metadata: { annotations } });
-    await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.until('rolled', () => isDone(cluster));
     t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], after, before);

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { pod, replicaSet, replicationController, template } from './manifests.js';
+import { labels, pod, replicaSet, replicationController, template } from './manifests.js';
 import { condition, count, endPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'replicasets/web';

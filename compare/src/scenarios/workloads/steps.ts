@@ -9,8 +9,10 @@ export async function reach(
   wanted: Readonly<Record<string, number | string>>,
 ): Promise<void> {
   await session.until(`${target} has ${JSON.stringify(wanted)}`, async () => {
-    const { metadata, status } = (await session.get(target)) ?? {};
-    if (!isObject(status) || (status.observedGeneration ?? metadata?.generation) !== metadata?.generation)
+    const object = await session.get(target);
+    if (object === undefined) return false;
+    const { metadata, status } = object;
+    if (!isObject(status) || (status.observedGeneration ?? metadata.generation) !== metadata.generation)
       return false;
     return Object.entries(wanted).every(([field, value]) => (status[field] ?? 0) === value);
   });

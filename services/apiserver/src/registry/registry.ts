@@ -139,6 +139,7 @@ export class Registry {
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
     applyDefaults(kind, object);
     normalizeObject(kind, object);
+    this.#strategyOf(kind).defaultCreate?.(object);
     if (tracked !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     await this.#admission.admit(attributes);

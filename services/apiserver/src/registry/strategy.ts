@@ -13,6 +13,8 @@ export interface DeleteDecision {
 export interface Strategy {
   /** The status is kept when an object is created. */
   readonly keepsStatus?: true;
+  /** Sets fields of a new object that its creator owns like defaults, in place. */
+  defaultCreate?(object: KubeObject): void;
   /** Sets fields that clients cannot set, in place. */
   prepareCreate?(object: KubeObject, user: UserInfo): void;
   /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */

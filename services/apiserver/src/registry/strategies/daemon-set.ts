@@ -1,0 +1,22 @@
+import { deepEqual, isObject, type KubeObject, templateGenerationAnnotation } from '@kubelab/api';
+import type { Strategy } from '../strategy.js';
+
+const templateOf = ({ spec }: KubeObject): unknown => (isObject(spec) ? spec.template : undefined);
+
+function generationOf({ metadata }: KubeObject): number {
+  const generation = Number(metadata.annotations?.[templateGenerationAnnotation]);
+  return Number.isSafeInteger(generation) ? generation : 0;
+}
+
+function setGeneration({ metadata }: KubeObject, generation: number): void {
+  metadata.annotations = { ...metadata.annotations, [templateGenerationAnnotation]: String(generation) };
+}
+
+/** Counts the changes of the template. A DaemonSet that was stored without the count gets it with the next. */
+export const daemonSetStrategy: Strategy = {
+  defaultCreate: (object) => setGeneration(object, Math.max(1, generationOf(object))),
+  prepareUpdate: (object, old) => {
+    const generation = generationOf(old) + (deepEqual(templateOf(object), templateOf(old)) ? 0 : 1);
+    if (generation !== generationOf(object)) setGeneration(object, generation);
+  },
+};

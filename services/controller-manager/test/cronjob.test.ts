@@ -132,7 +132,7 @@ t.test(
           annotations,
           ownerReferences: [controllerReference(cronJobKind, owner)],
         },
-        ...owner.spec?.jobTemplate,
+        ...cronJob().spec?.jobTemplate,
       });
       await cluster.advance(2 * minute);
       const isManual = annotations === manual;

@@ -1,5 +1,7 @@
-import type { Scenario } from '../../contract.js';
-import { autoscaler, labels, replicaSet } from './manifests.js';
+import type { Event } from '@kubelab/api';
+import type { Scenario, Session } from '../../contract.js';
+import { autoscaler, labels, replicaSet, template } from './manifests.js';
+import { withMetrics } from './metrics-adapter.js';
 import { condition, count, reach } from './steps.js';
 
 const web = 'horizontalpodautoscalers/web';
@@ -8,6 +10,53 @@ const external = {
   type: 'External',
   external: { metric: { name: 'queue', selector: { matchLabels: labels } }, target: average },
 };
+
+const utilization = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
+const resource = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
+const cpu = (percent: number) => resource('cpu', utilization(percent));
+const ofService = (target: object) => ({
+  type: 'Object',
+  object: {
+    metric: { name: 'hits' },
+    describedObject: { apiVersion: 'v1', kind: 'Service', name: 'web' },
+    target,
+  },
+});
+
+/** Records the first decision of an autoscaler whose pods request 100m of CPU. */
+async function decide(
+  session: Session,
+  cases: readonly (readonly [name: string, replicas: number, metrics: object[], behavior?: object])[],
+): Promise<void> {
+  const { spec } = template('web:1', {
+    containers: [{ name: 'main', image: 'web:1', resources: { requests: { cpu: '100m' } } }],
+  });
+  for (const [name, replicas] of cases)
+    await session.create(
+      replicaSet(
+        { replicas, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec } },
+        { name },
+      ),
+    );
+  await session.settle();
+  for (const [name, , metrics, behavior] of cases) {
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name };
+    await session.create(autoscaler({ scaleTargetRef, maxReplicas: 5, metrics, behavior }, { name }));
+  }
+  for (const [name] of cases) {
+    await condition(session, `horizontalpodautoscalers/${name}`, 'ScalingActive');
+    session.record(name, await session.get(`horizontalpodautoscalers/${name}`));
+  }
+  await session.settle();
+  const events = (await session.list<Event>('events')).filter(
+    ({ involvedObject }) => involvedObject.kind === 'HorizontalPodAutoscaler',
+  );
+  session.record(
+    'Events',
+    events.map(({ involvedObject, message }) => `${involvedObject.name}: ${message}`).sort(),
+  );
+  await session.kubectl('get hpa');
+}
 
 export const autoscalerScenarios: readonly Scenario[] = [
   {
@@ -81,6 +130,49 @@ export const autoscalerScenarios: readonly Scenario[] = [
       await condition(session, web, 'AmbiguousSelector');
       // The message lists both autoscalers in random order.
       await session.kubectl('get hpa web -o jsonpath={.status.conditions[*].reason}');
+    },
+  },
+  {
+    name: 'autoscaler-metrics',
+    covers: ['horizontalpodautoscaling'],
+    alone: true,
+    slow: true,
+    run: async (session) => {
+      const atOnce = { scaleDown: { stabilizationWindowSeconds: 0 } };
+      await withMetrics(session, () =>
+        decide(session, [
+          ['rate', 1, [cpu(10)]],
+          ['maximum', 2, [cpu(10)], {}],
+          ['tolerated', 2, [cpu(150)]],
+          ['stabilized', 2, [cpu(900)]],
+          ['down', 2, [cpu(900)], atOnce],
+          ['partial', 4, [cpu(900)], atOnce],
+          [
+            'policy',
+            1,
+            [cpu(10)],
+            { scaleUp: { policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] } },
+          ],
+          ['delayed', 1, [cpu(10)], { scaleUp: { stabilizationWindowSeconds: 60 } }],
+          ['memory', 1, [resource('memory', { type: 'AverageValue', averageValue: '60Mi' })]],
+          ['no-request', 1, [resource('memory', utilization(50))]],
+          ['one-missing', 1, [resource('memory', utilization(50)), cpu(100)]],
+          [
+            'container',
+            1,
+            [
+              {
+                type: 'ContainerResource',
+                containerResource: { name: 'cpu', container: 'main', target: utilization(100) },
+              },
+            ],
+          ],
+          ['pods', 1, [{ type: 'Pods', pods: { metric: { name: 'requests' }, target: average } }]],
+          ['object', 1, [ofService({ type: 'Value', value: '4' })]],
+          ['object-average', 3, [ofService(average)]],
+          ['external', 1, [external]],
+        ]),
+      );
     },
   },
 ];

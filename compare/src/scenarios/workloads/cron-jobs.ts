@@ -61,9 +61,11 @@ export const cronJobScenarios: readonly Scenario[] = [
     name: 'cronjob-lost-jobs',
     covers: ['cronjob'],
     run: async (session) => {
-      await session.create(cronJob({ failedJobsHistoryLimit: 0 }));
+      await session.create(cronJob());
       await makeDue(session, 1);
       await endPod(session, 1);
+      await lastJobEnds(session);
+      await setSpec(session, web, { failedJobsHistoryLimit: 0 });
       await count(session, 'jobs', 0);
       await session.snapshot('a failed Job is removed');
       await makeDue(session, 2);

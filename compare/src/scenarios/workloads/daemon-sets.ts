@@ -1,6 +1,6 @@
 import type { Scenario, Session } from '../../contract.js';
 import { daemonSet, labels, template } from './manifests.js';
-import { count, endPod, makeReady, reach, setImage } from './steps.js';
+import { count, endPod, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'daemonsets/web';
 
@@ -102,6 +102,8 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
       await reach(session, web, { numberAvailable: 2 });
       await session.patch('nodes/a', taint('NoSchedule'));
+      await session.settle();
+      await setSpec(session, web, { revisionHistoryLimit: 5 });
       await session.snapshot('misscheduled');
       await session.patch('nodes/a', { metadata: { labels: { app: null } } });
       await count(session, 'pods', 1);
@@ -122,6 +124,19 @@ export const daemonSetScenarios: readonly Scenario[] = [
         await makeReady(session);
       }
       await session.snapshot('complete');
+    },
+  },
+  {
+    name: 'daemonset-new-taint',
+    covers: ['daemonset'],
+    alone: true,
+    divergence: 'status of a DaemonSet after a node got a `NoSchedule` taint',
+    run: async (session) => {
+      await session.kubelet.addNode('a');
+      await start(session);
+      await session.patch('nodes/a', { spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
+      await session.settle();
+      await session.kubectl('get daemonset web');
     },
   },
 ];

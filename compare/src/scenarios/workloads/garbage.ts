@@ -127,4 +127,22 @@ export const garbageScenarios: readonly Scenario[] = [
       await session.snapshot('gone');
     },
   },
+  {
+    name: 'garbage-second-deletion',
+    covers: ['garbage-collector'],
+    run: async (session) => {
+      await session.create(configMap('owner'), configMap('marked', { finalizers: ['orphan'] }));
+      await session.create(
+        configMap('blocks', { ...keep, ...(await ownedBy(session, ['owner'], blocking)) }),
+      );
+      await session.create(configMap('below', await ownedBy(session, ['marked'])));
+      await session.settle();
+      await session.delete('configmaps/owner', foreground);
+      await session.delete('configmaps/owner');
+      await session.snapshot('a deletion without a policy changes nothing');
+      for (const name of ['owner', 'marked'])
+        await session.delete(`configmaps/${name}`, { propagationPolicy: 'Background' });
+      await session.snapshot('another policy replaces the finalizer');
+    },
+  },
 ];

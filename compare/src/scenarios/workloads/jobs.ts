@@ -265,4 +265,31 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('expired');
     },
   },
+  {
+    name: 'job-partial-backoff',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 2, { parallelism: 2, completions: 2 });
+      await endPod(session, 1);
+      await session.settle();
+      await session.snapshot('one pod runs during the back-off');
+    },
+  },
+  {
+    name: 'job-foreground',
+    covers: ['job'],
+    run: async (session) => {
+      await start(session, 1);
+      await session.kubelet.holdTermination(true);
+      await session.delete(web, { propagationPolicy: 'Foreground' });
+      await reach(session, web, { terminating: 1 });
+      // The pod counts as failed if it is deleted before its finalizer is removed.
+      session.record(
+        'finalizers',
+        (await session.list('pods')).map(({ metadata }) => metadata.finalizers ?? []),
+      );
+      await session.kubelet.holdTermination(false);
+      await count(session, 'jobs', 0);
+    },
+  },
 ];

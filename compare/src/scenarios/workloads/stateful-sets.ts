@@ -18,6 +18,8 @@ const withClaims = {
     },
   ],
 };
+/** This Event is repeated periodically. */
+const unbound = { random: ['Event:FailedBinding'] };
 
 async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(statefulSet({ replicas, ...spec }));
@@ -146,12 +148,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await start(session, 2, withClaims);
       await setSpec(session, web, { replicas: 1 });
-      await session.snapshot('retained');
+      await session.snapshot('retained', unbound);
       await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
-      await session.snapshot('owned by the set');
+      await session.snapshot('owned by the set', unbound);
       await session.delete(web);
       await count(session, 'persistentvolumeclaims', 1);
-      await session.snapshot('deleted');
+      await session.snapshot('deleted', unbound);
     },
   },
   {
@@ -164,10 +166,10 @@ export const statefulSetScenarios: readonly Scenario[] = [
       });
       await session.kubelet.holdTermination(true);
       await setSpec(session, web, { replicas: 1 });
-      await session.snapshot('owned by the pod');
+      await session.snapshot('owned by the pod', unbound);
       await session.kubelet.holdTermination(false);
       await count(session, 'persistentvolumeclaims', 1);
-      await session.snapshot('deleted');
+      await session.snapshot('deleted', unbound);
     },
   },
   {

@@ -84,7 +84,8 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
       manager,
       operation,
       apiVersion,
-      ...(time === '' ? {} : { time }),
+      // Kubernetes loses the time when it maps the owners of a Scale back to the object.
+      ...(time === '' || subresource === 'scale' ? {} : { time }),
       fieldsType: 'FieldsV1',
       fieldsV1: set,
       ...(subresource === '' ? {} : { subresource }),

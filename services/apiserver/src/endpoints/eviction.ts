@@ -1,7 +1,7 @@
 import {
+  ApiError,
   apiError,
   decodeAs,
-  deepEqual,
   evictionKind,
   evictionSchema,
   isObject,
@@ -11,6 +11,7 @@ import {
   podKind,
   statusErrors,
   timestamp,
+  withCondition,
 } from '@kubelab/api';
 import { disruptionBudgetKind } from '../admission/kinds.js';
 import { checkDeletePreconditions, type ObjectRef } from '../registry/preconditions.js';
@@ -49,15 +50,18 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const ref = { kind: podKind, namespace, name };
   const pod = (await registry.get(ref)) as Pod;
   const evicting = { ...request, scope: { ...scope, dryRun } };
-  const pinned = (await isGranted(evicting, pod)) === 'whileUnready';
-  const resourceVersion = pod.metadata.resourceVersion;
-  const held: DeleteOptions = pinned
+  const spared = await takeFromBudget(evicting, pod);
+  const { resourceVersion } = pod.metadata;
+  const isPinned = spared !== undefined && options.preconditions?.resourceVersion === undefined;
+  const held = isPinned
     ? { ...options, preconditions: { ...options.preconditions, resourceVersion } }
     : options;
-  const phase = pod.status?.phase;
-  const isEnding =
-    phase === 'Succeeded' || phase === 'Failed' || pod.metadata.deletionTimestamp !== undefined;
-  await registry.delete(evicting.scope, ref, dryRun || isEnding ? held : await announce(evicting, ref, held));
+  try {
+    await registry.delete(evicting.scope, ref, dryRun ? held : await announce(evicting, ref, held));
+  } catch (error) {
+    // The pod may have become ready. Clients such as `kubectl drain` repeat a request after 429 only.
+    throw isPinned && error instanceof ApiError && error.reason === 'Conflict' ? notProcessed(spared) : error;
+  }
   const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
   return reply(request.call, 201, success, request.form);
 }
@@ -72,34 +76,34 @@ async function announce(
   ref: ObjectRef,
   options: DeleteOptions,
 ): Promise<DeleteOptions> {
-  const { metadata } = await registry.mutate(scope, ref, 'status', (found) => {
-    checkDeletePreconditions(ref, found, options);
-    const { status } = found as Pod;
-    const conditions = status?.conditions ?? [];
-    const disrupted = {
-      type: 'DisruptionTarget',
-      status: 'True',
-      reason: 'EvictionByEvictionAPI',
-      message: 'Eviction API: evicting',
-      lastProbeTime: null,
-      lastTransitionTime: timestamp(world.clock.nowMs()),
+  const disrupted = {
+    type: 'DisruptionTarget',
+    status: 'True',
+    reason: 'EvictionByEvictionAPI',
+    message: 'Eviction API: evicting',
+  };
+  const addCondition = (pod: Pod) => {
+    checkDeletePreconditions(ref, pod, options);
+    pod.status = {
+      ...pod.status,
+      conditions: withCondition(pod.status?.conditions, disrupted, world.clock.nowMs()),
     };
-    const others = conditions.filter(({ type }) => type !== disrupted.type);
-    Reflect.set(found, 'status', { ...status, conditions: [...others, disrupted] });
-  });
+  };
+  // No field manager owns the condition.
+  const { metadata } = await registry.mutate(scope, ref, 'status', addCondition, { tracked: true });
   const { preconditions } = options;
   if (preconditions?.resourceVersion === undefined) return options;
   return { ...options, preconditions: { ...preconditions, resourceVersion: metadata.resourceVersion } };
 }
 
 /**
- * Returns `whileUnready` if no budget was used, which holds only while the pod is not ready.
- * Throws if eviction is forbidden.
+ * Throws if the eviction is forbidden. Returns the pod's budget if it was spared, which is only right while
+ * the pod is not ready.
  */
-async function isGranted(request: ObjectCall, pod: Pod): Promise<'granted' | 'whileUnready'> {
+async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
   const phase = pod.status?.phase;
   const gone = phase !== 'Running' && phase !== 'Unknown';
-  if (gone || pod.metadata.deletionTimestamp !== undefined) return 'granted';
+  if (gone || pod.metadata.deletionTimestamp !== undefined) return undefined;
   const all = await new Lookup(request.registry.storage).all<PodDisruptionBudget>(
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',
@@ -110,35 +114,32 @@ async function isGranted(request: ObjectCall, pod: Pod): Promise<'granted' | 'wh
   if (budgets.length > 1) {
     const text =
       'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
-    throw apiError('InternalError', text, { code: 500 });
+    throw apiError('', text, { code: 500 });
   }
-  if (budget === undefined) return 'granted';
+  if (budget === undefined) return undefined;
   const ready = (pod.status?.conditions ?? []).some(
     ({ type, status }) => type === 'Ready' && status === 'True',
   );
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
   const always = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
-  if (!ready && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return 'whileUnready';
+  if (!ready && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
   const ref = {
     kind: disruptionBudgetKind,
     namespace: pod.metadata.namespace ?? '',
     name: budget.metadata.name,
   };
-  await request.registry.mutate(request.scope, ref, 'status', (found) => {
-    take(found as PodDisruptionBudget, pod.metadata.name, timestamp(request.world.clock.nowMs()));
+  const scope = { ...request.scope, fieldManager: 'kube-apiserver' };
+  await request.registry.mutate(scope, ref, 'status', (found) => {
+    take(found as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
   });
-  return 'granted';
+  return undefined;
 }
 
 /** Uses one allowed disruption of the budget, in place. */
-function take(budget: PodDisruptionBudget, pod: string, now: string): void {
+function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
   const { metadata, status } = budget;
   const { disruptionsAllowed = 0, disruptedPods = {}, observedGeneration = 0 } = status ?? {};
-  if (observedGeneration < (metadata.generation ?? 0))
-    throw refused(
-      `The disruption budget ${metadata.name} is still being processed by the server.`,
-      retryAfterSeconds,
-    );
+  if (observedGeneration < (metadata.generation ?? 0)) throw notProcessed(budget);
   if (disruptionsAllowed < 0)
     throw statusErrors.forbidden(disruptionBudgetKind, metadata.name, 'pdb disruptions allowed is negative');
   if (Object.keys(disruptedPods).length > disruptedPodsMax)
@@ -154,12 +155,26 @@ function take(budget: PodDisruptionBudget, pod: string, now: string): void {
       0,
     );
   }
-  const next = {
-    ...status,
-    disruptionsAllowed: disruptionsAllowed - 1,
-    disruptedPods: { ...disruptedPods, [pod]: now },
+  if (status === undefined) return;
+  status.disruptionsAllowed -= 1;
+  status.disruptedPods = { ...disruptedPods, [pod]: timestamp(nowMs) };
+  if (status.disruptionsAllowed > 0) return;
+  const usedUp = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'InsufficientPods',
+    message: '',
+    observedGeneration,
+    lastTransitionTime: timestamp(nowMs),
   };
-  if (!deepEqual(next, status)) Reflect.set(budget, 'status', next);
+  status.conditions = withCondition(status.conditions, usedUp, nowMs);
+}
+
+function notProcessed({ metadata }: PodDisruptionBudget): Error {
+  return refused(
+    `The disruption budget ${metadata.name} is still being processed by the server.`,
+    retryAfterSeconds,
+  );
 }
 
 function refused(message: string, seconds: number): Error {

@@ -8,7 +8,7 @@ import type { RequestScope } from '../request/scope.js';
 export function markDeleted(
   scope: RequestScope,
   old: KubeObject,
-  propagation: NonNullable<DeleteOptions['propagationPolicy']>,
+  propagation: DeleteOptions['propagationPolicy'],
   graceSeconds: number,
 ): KubeObject {
   const next = deepClone(old);
@@ -22,9 +22,15 @@ export function markDeleted(
     if (metadata.generation !== undefined && old.metadata.deletionTimestamp === undefined)
       metadata.generation += 1;
   }
+  if (propagation === undefined) return next;
+  // A deletion with another policy replaces the finalizer of the earlier one.
   const policy = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined }[propagation];
-  const finalizers = metadata.finalizers ?? [];
-  if (policy !== undefined && !finalizers.includes(policy)) metadata.finalizers = [...finalizers, policy];
+  const finalizers = (metadata.finalizers ?? []).filter(
+    (name) => name === policy || !isPolicyFinalizer(name),
+  );
+  if (policy !== undefined && !finalizers.includes(policy)) finalizers.push(policy);
+  if (finalizers.length > 0) metadata.finalizers = finalizers;
+  else delete metadata.finalizers;
   return next;
 }
 
@@ -54,4 +60,8 @@ export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[]
   const rule = 'no new finalizers can be added if the object is being deleted';
   const text = `${rule}, found new finalizers []string{${list}}`;
   return [fieldErrors.forbidden('metadata.finalizers', text)];
+}
+
+export function isPolicyFinalizer(name: string): boolean {
+  return name === 'orphan' || name === 'foregroundDeletion';
 }

@@ -25,7 +25,7 @@ import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
 import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
-import { finalizerErrors, isGone, markDeleted } from './deletion.js';
+import { finalizerErrors, isGone, isPolicyFinalizer, markDeleted } from './deletion.js';
 import { assignIdentity, clearIdentity, keepIdentity } from './identity.js';
 import { withVersions, withVersionsIfPossible } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
@@ -377,7 +377,8 @@ export class Registry {
         graceSeconds: 0,
         held: false,
       };
-      const propagation = options.propagationPolicy ?? strategy.defaultPropagation ?? 'Background';
+      const hasPolicy = old.metadata.finalizers?.some(isPolicyFinalizer) === true;
+      const propagation = options.propagationPolicy ?? (hasPolicy ? undefined : strategy.defaultPropagation);
       const next = markDeleted(scope, old, propagation, graceSeconds);
       const stays = held || graceSeconds > 0 || (next.metadata.finalizers ?? []).length > 0;
       strategy.markDeleted?.(next);
@@ -438,13 +439,15 @@ export class Registry {
     ref: ObjectRef,
     subresource: string,
     change: (object: KubeObject) => void,
+    tracking: Tracking = {},
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
-    return this.#change(scope, ref, aspect, (old) => {
+    const changed = (old: KubeObject) => {
       const next = deepClone(old);
       change(next);
       return next;
-    });
+    };
+    return this.#change(scope, ref, aspect, changed, tracking);
   }
 }
 

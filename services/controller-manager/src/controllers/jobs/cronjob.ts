@@ -205,7 +205,7 @@ export function lastDue(
 ): { readonly atMs: number | undefined; readonly missed: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
   const since = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
-  const deadlineMs = startingDeadlineSeconds === undefined ? 0 : nowMs - startingDeadlineSeconds * 1000;
+  const deadlineMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   let atMs: number | undefined;
   let missed = 0;
   let cursorMs = Math.max(Date.parse(since), deadlineMs);

@@ -1,0 +1,80 @@
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import { createAuthority } from '@kubelab/pki';
+import type { Session } from '../../contract.js';
+import { condition } from './steps.js';
+
+const apis = [
+  { group: 'metrics.k8s.io', version: 'v1beta1', kind: 'PodMetricsList' },
+  { group: 'custom.metrics.k8s.io', version: 'v1beta2', kind: 'MetricValueList' },
+  { group: 'external.metrics.k8s.io', version: 'v1beta1', kind: 'ExternalMetricValueList' },
+];
+
+/** Each metric has a fixed value. The third and further pods of a workload have no metrics. */
+async function answer(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
+  const [, , group, version, ...rest] = pathname.split('/');
+  const kind = apis.find((api) => api.group === group)?.kind;
+  if (kind === undefined) return undefined;
+  const apiVersion = `${group}/${version}`;
+  const resources = [{ name: 'pods', kind: kind.replace('List', ''), namespaced: true, verbs: ['get'] }];
+  if (rest.length === 0)
+    return { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources };
+  if (rest[2] !== 'pods') return { apiVersion, kind, items: [{ value: '10' }] };
+  const pods = await session.list('pods', searchParams.get('labelSelector') ?? '');
+  const containers = [{ name: 'main', usage: { cpu: '155400000n', memory: '100Mi' } }];
+  const items = pods
+    .slice(0, 2)
+    .map(({ metadata: { name } }) =>
+      kind === 'PodMetricsList'
+        ? { metadata: { name }, timestamp: new Date().toISOString(), window: '0s', containers }
+        : { describedObject: { name }, value: '1500m' },
+    );
+  return { apiVersion, kind, items };
+}
+
+/** Serves the three APIs of metrics on the loopback interface while `use` runs. */
+export async function withMetrics(session: Session, use: () => Promise<void>): Promise<void> {
+  const { certPem, keyPem } = await createAuthority('metrics', {
+    nowMs: Date.now(),
+    days: 1,
+    serialNumber: Uint8Array.of(1),
+  });
+  const server = createServer({ cert: certPem, key: keyPem }, async (request, response) => {
+    const body = await answer(session, new URL(request.url ?? '', 'https://metrics'));
+    response.writeHead(body === undefined ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(body));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const service = { namespace: session.namespace, name: 'metrics', port: Object(server.address()).port };
+  try {
+    await session.create({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: service.name },
+      spec: { type: 'ExternalName', externalName: '127.0.0.1' },
+    });
+    for (const { group, version } of apis) {
+      const name = `${version}.${group}`;
+      const spec = {
+        group,
+        version,
+        service,
+        insecureSkipTLSVerify: true,
+        groupPriorityMinimum: 100,
+        versionPriority: 100,
+      };
+      await session.create({
+        apiVersion: 'apiregistration.k8s.io/v1',
+        kind: 'APIService',
+        metadata: { name },
+        spec,
+      });
+      await condition(session, `apiservices/${name}`, 'Passed');
+    }
+    await use();
+  } finally {
+    for (const { group, version } of apis) await session.delete(`apiservices/${version}.${group}`);
+    server.closeAllConnections();
+    server.close();
+  }
+}

@@ -171,3 +171,36 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   const { updatedNumberScheduled = 0, numberReady } = (await status(cluster)) ?? {};
   t.same([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
 });
+
+t.test('a revision and a pod in the form of earlier releases start no rollout', async (t) => {
+  const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
+  const containers = [{ name: 'main', image: 'node:1', env }];
+  const before = async (cluster: TestCluster) => {
+    const { spec } = await cluster.create(daemonSetKind, set({}, { containers }));
+    const stored = JSON.stringify(spec?.template, (key, value) => (key === 'divisor' ? undefined : value));
+    const metadata = {
+      name: 'agent-old',
+      namespace: 'default',
+      labels: { ...labels, 'controller-revision-hash': 'old' },
+    };
+    const data = { spec: { template: { ...JSON.parse(stored), $patch: 'replace' } } };
+    await cluster.create(controllerRevisionKind, {
+      apiVersion: 'apps/v1',
+      kind: 'ControllerRevision',
+      metadata,
+      data,
+      revision: 1,
+    });
+    await cluster.create(podKind, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata,
+      spec: { containers, nodeName: 'node-1' },
+    });
+  };
+  const cluster = await TestCluster.start(t, { controllers: ['daemonset'], before });
+  await cluster.advance(2_000);
+  t.equal((await status(cluster))?.updatedNumberScheduled, 1);
+  t.equal((await cluster.list(controllerRevisionKind)).length, 1);
+  t.same(await cluster.events(), []);
+});

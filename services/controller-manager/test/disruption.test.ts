@@ -1,4 +1,10 @@
-import { type Deployment, deploymentKind, type PodDisruptionBudget, podKind } from '@kubelab/api';
+import {
+  type Deployment,
+  deploymentKind,
+  type PodDisruptionBudget,
+  podKind,
+  withCondition,
+} from '@kubelab/api';
 import t from 'tap';
 import { disruptionBudgetKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
@@ -80,5 +86,22 @@ t.test('an unready pod uses up the budget; pods without a controller have no sca
   const events = await cluster.events('UnmanagedPods');
   t.equal(events.length, 1);
   t.match(events[0], /\(selector: &LabelSelector.*\{app: web,\}.*\) were found to be unmanaged/);
+  t.same(cluster.errors, []);
+});
+
+t.test('DisruptionTarget is reset if the pod still exists after two minutes', async (t) => {
+  const cluster = await TestCluster.start(t, { controllers: ['disruption'] });
+  const metadata = { name: 'web', namespace: 'default' };
+  await cluster.create(podKind, { apiVersion: 'v1', kind: 'Pod', metadata, spec: template(labels).spec });
+  const conditions = withCondition(
+    [],
+    { type: 'DisruptionTarget', status: 'True' },
+    cluster.world.clock.nowMs(),
+  );
+  await cluster.patch(podKind, 'web', { status: { conditions } }, 'status');
+  await cluster.advance(110_000);
+  t.match(await cluster.pods(), [{ status: { conditions } }]);
+  await cluster.advance(20_000);
+  t.match(await cluster.pods(), [{ status: { conditions: [{ status: 'False' }] } }]);
   t.same(cluster.errors, []);
 });

@@ -289,3 +289,25 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   await cluster.until('a pod', () => made(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
+
+t.test('the pods of a job that was deleted without them lose their finalizer', async (t) => {
+  const cluster = await start(t, () => ({ readyAfterMs: 100 }));
+  await cluster.create(jobKind, job());
+  await cluster.advance(1_000);
+  await cluster.delete(jobKind, 'work');
+  await cluster.advance(1_000);
+  t.same(
+    (await cluster.pods()).map(({ metadata }) => metadata.finalizers),
+    [undefined],
+  );
+});
+
+t.test('an index keeps its number of failures although its failed pod is deleted', async (t) => {
+  const cluster = await start(t, () => exits(1, 500));
+  await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
+  await cluster.advance(2_000);
+  await cluster.delete(podKind, (await cluster.pods())[0]?.metadata.name ?? '');
+  await cluster.advance(15_000);
+  t.equal(made(cluster), 2);
+  t.match(await status(cluster), { failed: 2, failedIndexes: '0' });
+});

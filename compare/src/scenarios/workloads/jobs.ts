@@ -267,6 +267,7 @@ export const jobScenarios: readonly Scenario[] = [
   },
   {
     name: 'job-partial-backoff',
+    divergence: 'status of a Job during a back-off, while other pods run',
     covers: ['job'],
     run: async (session) => {
       await start(session, 2, { parallelism: 2, completions: 2 });

@@ -368,6 +368,8 @@ export class Registry {
   ): Promise<{ object: KubeObject; gone: boolean }> {
     const { kind } = ref;
     const strategy = this.#strategyOf(kind);
+    if (options.propagationPolicy === undefined && strategy.defaultPropagationWarning !== undefined)
+      scope.warn(strategy.defaultPropagationWarning);
     for (let attempt = 1; ; attempt += 1) {
       const old = await this.get(ref);
       checkDeletePreconditions(ref, old, options);

@@ -24,6 +24,8 @@ export interface Strategy {
   decideDelete?(object: KubeObject, requestedGraceSeconds: number | undefined): DeleteDecision;
   /** Propagation policy for deletions that name none. The default is Background. */
   readonly defaultPropagation?: 'Orphan';
+  /** The warning for such deletions. */
+  readonly defaultPropagationWarning?: string;
   /** Sets further fields of an object that is being deleted, in place. */
   markDeleted?(object: KubeObject): void;
   /**

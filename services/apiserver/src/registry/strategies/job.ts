@@ -28,4 +28,7 @@ export const jobStrategy: Strategy = {
     };
   },
   defaultPropagation: 'Orphan',
+  defaultPropagationWarning:
+    'child pods are preserved by default when jobs are deleted; ' +
+    'set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
 };

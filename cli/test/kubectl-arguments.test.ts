@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Arguments } from '../src/kubectl/arguments.js';
-import { describeLines } from '../src/kubectl/description.js';
+import { describeLines } from '../src/kubectl/describe/generic.js';
 import { columns } from '../src/output.js';
 
 const flags = [
@@ -40,8 +40,8 @@ t.test('describe shows only the sizes of the values of a Secret', async (t) => {
     name: 'pass',
     annotations: { 'kubectl.kubernetes.io/last-applied-configuration': 'c2VjcmV0' },
   };
-  const lines = describeLines({ kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }, {}, 0);
-  t.same(lines, ['Name: pass', 'Annotations:', 'Data:', '  key: 6 bytes', 'Events: <none>']);
+  const lines = describeLines({ kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }, [], 0);
+  t.same(lines, ['Name: pass', 'Annotations:', 'Data:', '  key: 6 bytes', 'Events:  <none>']);
 });
 
 t.test('describe keeps the case of label and data keys', async (t) => {
@@ -49,7 +49,7 @@ t.test('describe keeps the case of label and data keys', async (t) => {
     metadata: { name: 'web', uid: 'hidden', labels: { app: 'web', 'kubernetes.io/os': 'linux' } },
     spec: { ports: [{ port: 80, name: 'http' }] },
   };
-  t.same(describeLines(object, { items: [] }, 0), [
+  t.same(describeLines(object, [], 0), [
     'Name: web',
     'Labels:',
     '  app: web',
@@ -58,7 +58,7 @@ t.test('describe keeps the case of label and data keys', async (t) => {
     '  Ports:',
     '    - Port: 80',
     '      Name: http',
-    'Events: <none>',
+    'Events:  <none>',
   ]);
 });
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { describeLines } from '../src/kubectl/description.js';
+import { describeLines } from '../src/kubectl/describe/generic.js';
 import { columns, styled, type Terminal, terminalLine } from '../src/output.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: true };
@@ -27,7 +27,7 @@ t.test('columns are as wide as their content', async (t) => {
 
 t.test('texts in objects and events are displayed as text', async (t) => {
   const event = { type: 'Normal', reason: 'Odd', message: clears };
-  const lines = describeLines({ metadata: { annotations: { note: 'a\u001bb' } } }, { items: [event] }, 0);
+  const lines = describeLines({ metadata: { annotations: { note: 'a\u001bb' } } }, [event], 0);
   const shown = terminalLine(lines.join('\n'));
   for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(shown, text);
   t.notMatch(shown, '\u001b');

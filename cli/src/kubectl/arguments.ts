@@ -98,8 +98,8 @@ export function keyAndValue(text: string, what: string): [key: string, value: st
 }
 
 /** Parses `a=1,b=2`. */
-export function labelsOf(text: string | undefined): Record<string, string> | undefined {
+export function labelsOf(text: string | undefined, what = 'label'): Record<string, string> | undefined {
   return text === undefined
     ? undefined
-    : Object.fromEntries(text.split(',').map((pair) => keyAndValue(pair, 'label')));
+    : Object.fromEntries(text.split(',').map((pair) => keyAndValue(pair, what)));
 }

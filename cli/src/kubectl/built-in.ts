@@ -17,7 +17,7 @@ export const commonFlags = [
 export async function builtInKubectl(context: KubectlContext, raw: readonly string[]): Promise<number> {
   const errors: KubectlError[] = [];
   await run(context, raw, errors).catch((error: unknown) => errors.push(worded(error)));
-  for (const { text } of errors) context.terminal.progress(text);
+  for (const { text } of errors) if (text !== '') context.terminal.progress(text);
   return errors.at(-1)?.exitCode ?? 0;
 }
 

@@ -76,3 +76,8 @@ export async function kindsCalled(session: Session, word: string): Promise<KindI
   if (found.length === 0) throw new KubectlError(`the server doesn't have a resource type "${word}"`);
   return found;
 }
+
+/** Like kindsCalled(), but without categories. Returns undefined if there is no such kind. */
+export async function findKindCalled(session: Session, word: string): Promise<KindInfo | undefined> {
+  return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => isCalled(kind, word));
+}

@@ -58,7 +58,7 @@ export async function podsCalled(session: Session, word: string | undefined): Pr
     const flaws = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
     return `${flaws.map(Number).join('')}${metadata.creationTimestamp}`;
   };
-  const [first, ...others] = items.toSorted((a, b) => rank(a).localeCompare(rank(b)));
+  const [first, ...others] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
   if (first === undefined) throw new KubectlError(`${word} has no pods`);
   return [first, ...others];
 }

@@ -102,3 +102,5 @@ function yamlText(value: unknown): string {
   });
   return document.toString({ indentSeq: false, lineWidth: 0 }).replace(/\n$/, '');
 }
+
+export const manifestText = (object: KubeObject): string => yamlText(sorted(object, false));

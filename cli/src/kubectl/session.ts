@@ -1,4 +1,4 @@
-import { type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
+import { groupVersionOf, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
 import { type ApiRequest, Client, type PatchType } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
 import { type KubectlContext, KubectlError, type ServerLink } from './contract.js';
@@ -137,6 +137,16 @@ export class Session {
     const placed =
       namespace === undefined ? object : { ...object, metadata: { namespace, ...object.metadata } };
     this.report({ kind, object: isLocal ? placed : await this.client.for(kind).create(placed) }, outcome);
+  }
+
+  /** Creates an object with the name of the only argument. */
+  createNamed(kind: KindInfo, fields: object): Promise<void> {
+    return this.create(kind, {
+      apiVersion: groupVersionOf(kind),
+      kind: kind.kind,
+      metadata: { name: this.newName() },
+      ...fields,
+    });
   }
 
   /** Returns the only argument, which names a new object. */

@@ -131,12 +131,9 @@ t.test('it reads files and directories, and knows custom kinds', async (t) => {
 
 t.test('it says what it lacks, and how to get the real kubectl', async (t) => {
   const advice = /install kubectl .*'\.\/kubelab env' prints the KUBECONFIG/;
-  t.match(
-    await kubectl('explain pods'),
-    /^error: unknown command "explain" .* get, describe, .*\n.*\n\[1\]$/,
-  );
-  t.match(await kubectl('create job x'), /unknown command "create job" .* create deployment, /);
-  for (const line of ['explain pods', 'get pods --chunk-size=1', 'help', '--help', 'rollout'])
+  t.match(await kubectl('cp a b'), /^error: unknown command "cp" .* get, describe, .*\n.*\n\[1\]$/);
+  t.match(await kubectl('create token x'), /unknown command "create token" .* create deployment, /);
+  for (const line of ['cp a b', 'get pods --chunk-size=1', 'help', '--help', 'rollout'])
     t.match(await kubectl(line), advice);
   t.match(await kubectl('create --help'), /kubectl create secret generic NAME.*--filename=FILE/s);
   t.equal(await kubectl('delete cm/'), 'error: resource name may not be empty\n[1]');

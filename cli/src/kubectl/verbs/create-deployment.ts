@@ -18,6 +18,7 @@ export const createDeployment: Verb = {
     const containers = images.map((image, at) => ({
       name: containerName(image),
       image,
+      resources: {},
       command: args.command.length > 0 ? args.command : undefined,
       ports: port !== undefined && at === 0 ? [{ containerPort: port }] : undefined,
     }));
@@ -25,10 +26,17 @@ export const createDeployment: Verb = {
     const spec = {
       replicas: args.integer('replicas') ?? 1,
       selector: { matchLabels: labels },
+      strategy: {},
       template: { metadata: { labels }, spec: { containers } },
     };
     await session
-      .create(deploymentKind, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, labels }, spec })
+      .create(deploymentKind, {
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata: { name, labels },
+        spec,
+        status: {},
+      })
       .catch(failedTo('create deployment:'));
   },
 };

@@ -5,10 +5,5 @@ export const createNamespace: Verb = {
   name: 'create namespace|ns',
   usage: 'NAME',
   flags: writeFlags,
-  run: async (session) =>
-    session.create(namespaceKind, {
-      apiVersion: 'v1',
-      kind: 'Namespace',
-      metadata: { name: session.newName() },
-    }),
+  run: async (session) => session.createNamed(namespaceKind, { spec: {}, status: {} }),
 };

@@ -1,5 +1,4 @@
-import { eventKind } from '@kubelab/api';
-import { describeLines } from '../description.js';
+import { descriptionOf } from '../describe/index.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, reportNothing, type Target, targetFlags, targetsOf } from '../targets.js';
 
@@ -14,16 +13,9 @@ export const describe: Verb = {
       (await Promise.all(targets.map((target) => completed(session, target)))).flat(),
     );
     if (found.length === 0) reportNothing(session, targets);
-    for (const [at, { kind, object }] of found.entries()) {
-      const { namespace, name, uid } = object.metadata;
-      // A kubelet names its node in Events without knowing the uid.
-      const fieldSelector =
-        kind.kind === 'Node'
-          ? `involvedObject.kind=Node,involvedObject.name=${name}`
-          : `involvedObject.uid=${uid}`;
-      const events = await session.client.for(eventKind).list({ namespace, fieldSelector });
+    for (const [at, described] of found.entries()) {
       if (at > 0) session.print('\n');
-      for (const line of describeLines(object, events, session.context.clock.nowMs())) session.print(line);
+      for (const line of await descriptionOf(session, described)) session.print(line);
     }
   },
 };

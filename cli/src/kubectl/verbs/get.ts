@@ -105,8 +105,10 @@ function inOrder<T>(session: Session, items: readonly T[], objectOf: (item: T) =
   const path = session.args.text('sort-by');
   if (path === undefined) return items;
   const find = fieldPath(path);
-  const keyOf = (item: T) => String(find(objectOf(item))[0] ?? '');
-  return items.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b), 'en', { numeric: true }));
+  // With leading zeros, numbers sort by their value. A locale's order would differ between browsers.
+  const keyOf = (item: T) =>
+    String(find(objectOf(item))[0] ?? '').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
+  return items.toSorted((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)));
 }
 
 async function watch(session: Session, [target, ...more]: readonly Target[], printer: Printer | undefined) {

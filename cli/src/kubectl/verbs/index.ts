@@ -1,23 +1,32 @@
 import type { Verb } from '../session.js';
 import { apiResources } from './api-resources.js';
 import { apply } from './apply.js';
+import { canI } from './auth.js';
+import { autoscale } from './autoscale.js';
 import { clusterInfo } from './cluster-info.js';
 import { cordon, uncordon } from './cordon.js';
 import { create } from './create.js';
+import { createRoles, createServiceAccount } from './create-access.js';
 import { createConfigMap } from './create-configmap.js';
 import { createDeployment } from './create-deployment.js';
 import { createIngress } from './create-ingress.js';
+import { createCronJob, createJob } from './create-job.js';
 import { createNamespace } from './create-namespace.js';
+import { createQuota } from './create-quota.js';
 import { createSecret } from './create-secret.js';
 import { remove } from './delete.js';
 import { describe } from './describe.js';
 import { drain } from './drain.js';
+import { edit } from './edit.js';
+import { events } from './events.js';
 import { exec } from './exec.js';
+import { explain } from './explain.js';
 import { expose } from './expose.js';
 import { get } from './get.js';
 import { annotate, label } from './label.js';
 import { logs } from './logs.js';
 import { patch } from './patch.js';
+import { replace } from './replace.js';
 import { rolloutHistory } from './rollout-history.js';
 import { rolloutPause, rolloutResume } from './rollout-pause.js';
 import { rolloutRestart } from './rollout-restart.js';
@@ -25,7 +34,12 @@ import { rolloutStatus } from './rollout-status.js';
 import { rolloutUndo } from './rollout-undo.js';
 import { run } from './run.js';
 import { scale } from './scale.js';
+import { setEnv } from './set-env.js';
 import { setImage } from './set-image.js';
+import { setResources } from './set-resources.js';
+import { setSelector } from './set-selector.js';
+import { taint } from './taint.js';
+import { topNode, topPod } from './top.js';
 import { version } from './version.js';
 import { wait } from './wait.js';
 
@@ -33,20 +47,35 @@ import { wait } from './wait.js';
 export const verbs: readonly Verb[] = [
   get,
   describe,
+  events,
+  topNode,
+  topPod,
+  explain,
   apply,
+  edit,
+  replace,
   create,
   createDeployment,
   createNamespace,
   createConfigMap,
   createSecret,
   createIngress,
+  createJob,
+  createCronJob,
+  createQuota,
+  createServiceAccount,
+  ...createRoles,
   expose,
   run,
   remove,
   logs,
   exec,
   scale,
+  autoscale,
   setImage,
+  setEnv,
+  setResources,
+  setSelector,
   label,
   annotate,
   patch,
@@ -60,6 +89,8 @@ export const verbs: readonly Verb[] = [
   cordon,
   uncordon,
   drain,
+  taint,
+  canI,
   version,
   clusterInfo,
   apiResources,

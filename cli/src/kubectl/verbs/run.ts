@@ -64,6 +64,7 @@ function podOf({ args }: Session) {
     [args.has('command') ? 'command' : 'args']: words.length > 0 ? words : undefined,
     env: env.length > 0 ? env.map(([key, value]) => ({ name: key, value })) : undefined,
     ports: port === undefined ? undefined : [{ containerPort: port }],
+    resources: {},
     stdin: args.has('stdin') || undefined,
     stdinOnce: args.has('stdin') || undefined,
     tty: args.has('tty') || undefined,
@@ -77,6 +78,7 @@ function podOf({ args }: Session) {
       dnsPolicy: 'ClusterFirst',
       restartPolicy: args.text('restart') ?? 'Always',
     },
+    status: {},
   };
 }
 

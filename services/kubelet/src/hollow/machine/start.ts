@@ -13,6 +13,7 @@ import { HollowNodes } from '../hollow-nodes.js';
 import { hollowUsage } from '../hollow-usage.js';
 import { onlyApiservers } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
+import { memoryLogShipment } from './log-shipment.js';
 import { machineVolumes } from './volumes.js';
 
 interface MachineKubeletConfig extends ComponentConfig {
@@ -47,7 +48,8 @@ export async function startKubeletOn(
     dnsOf: async (pod) => podDns(pod, machine.clusterDns, ''),
     simulatedVolumes: (pod, sources) => machineVolumes(machine, pod, sources),
   });
-  const services = [kubeletService(world, machine, pods), config.debug];
+  const logs = memoryLogShipment({ world, runtime, podOf: (key) => pods.pod(key) });
+  const services = [kubeletService(world, machine, pods), logs, config.debug];
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);
   const heartbeat = new HollowNodes({

@@ -1,10 +1,9 @@
-import { formatAge, isObject } from '@kubelab/api';
-import { columns } from '../output.js';
+import { isObject } from '@kubelab/api';
+import { type EventFields, eventAge, oldestFirst } from '../events.js';
+import { aligned, type Lines, lastApplied, none, section } from './layout.js';
 
 /** Fields that are not useful to read. */
 const hidden = new Set(['managedFields', 'uid', 'resourceVersion', 'generation']);
-
-const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Fields whose keys are user data. They are printed unchanged. */
 const keyed = new Set([
@@ -21,7 +20,7 @@ const keyed = new Set([
 ]);
 
 /** Formats an object and its Events as indented text, similar to `kubectl describe`. */
-export function describeLines(object: unknown, events: unknown, nowMs: number): string[] {
+export function describeLines(object: unknown, events: readonly EventFields[], nowMs: number): string[] {
   const lines: string[] = [];
   if (isObject(object)) {
     const metadata = isObject(object.metadata) ? object.metadata : {};
@@ -30,7 +29,7 @@ export function describeLines(object: unknown, events: unknown, nowMs: number): 
     if (kind === 'Secret' && isObject(parts.data)) parts.data = sizesOf(parts.data);
     append(lines, 0, parts);
   }
-  return [...lines, ...eventLines(events, nowMs)];
+  return [...lines, ...aligned(eventLines(events, nowMs))];
 }
 
 /** Like kubectl, `describe` does not show the values of a Secret. */
@@ -73,20 +72,23 @@ function title(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
-function eventLines(events: unknown, nowMs: number): string[] {
-  const items = isObject(events) && Array.isArray(events.items) ? events.items.filter(isObject) : [];
-  if (items.length === 0) return ['Events: <none>'];
-  const seenAt = ({ series, lastTimestamp, eventTime }: Record<string, unknown>) =>
-    String(isObject(series) ? series.lastObservedTime : (lastTimestamp ?? eventTime ?? ''));
-  const rows = items
-    .toSorted((a, b) => Date.parse(seenAt(a)) - Date.parse(seenAt(b)))
-    .map((event) => {
-      const source = isObject(event.source) ? event.source.component : undefined;
-      const seenMs = Date.parse(seenAt(event));
-      const age = Number.isNaN(seenMs) ? '<unknown>' : formatAge(nowMs - seenMs);
-      const from = source ?? event.reportingComponent ?? '';
-      return [event.type, event.reason, age, from, event.message].map((cell) => String(cell ?? ''));
-    });
-  const table = columns([['TYPE', 'REASON', 'AGE', 'FROM', 'MESSAGE'], ...rows]);
-  return ['Events:', ...table.map((line) => `  ${line}`)];
+export function eventLines(events: readonly EventFields[], nowMs: number): Lines {
+  const rows = oldestFirst(events).map((event) => {
+    const { type, reason, source, reportingComponent, message } = event;
+    return [
+      type,
+      reason,
+      eventAge(event, nowMs),
+      source?.component ?? reportingComponent,
+      message?.trim(),
+    ].join('\t');
+  });
+  const head = ['Type\tReason\tAge\tFrom\tMessage', '----\t------\t----\t----\t-------'];
+  return section('Events', [rows.length > 0 && head, rows], none);
+}
+
+export function fieldLines(fields: Record<string, unknown>): string[] {
+  const lines: string[] = [];
+  append(lines, 0, fields);
+  return lines;
 }

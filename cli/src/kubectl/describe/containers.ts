@@ -1,0 +1,116 @@
+import type {
+  Container,
+  ContainerState,
+  ContainerStatus,
+  EnvFromSource,
+  EnvVar,
+  Probe,
+  VolumeMount,
+} from '@kubelab/api';
+import { indented, type Lines, none, optional, pairs, section, timeText } from './layout.js';
+
+/** A container of a template has no status. */
+export function containerLines(container: Container, status: ContainerStatus | undefined): Lines {
+  const {
+    name,
+    image,
+    ports = [],
+    command = [],
+    args = [],
+    resources,
+    env = [],
+    envFrom = [],
+    volumeMounts = [],
+  } = container;
+  const portLine = (title: string, field: 'containerPort' | 'hostPort') => {
+    const texts = ports.map(
+      (port) => `${port[field] ?? 0}/${port.protocol}${port.name ? ` (${port.name})` : ''}`,
+    );
+    return `${title}${ports.length > 1 ? 's' : ''}:\t${texts.join(', ') || none}`;
+  };
+  const details = [
+    status && `Container ID:\t${status.containerID ?? ''}`,
+    `Image:\t${image}`,
+    status && `Image ID:\t${status.imageID ?? ''}`,
+    portLine('Port', 'containerPort'),
+    portLine('Host Port', 'hostPort'),
+    section(
+      'Command',
+      command.flatMap((word) => word.split('\n')),
+    ),
+    section(
+      'Args',
+      args.flatMap((word) => word.split('\n')),
+    ),
+    status && statusLines(status),
+    section('Limits', pairs(resources?.limits, ':\t')),
+    section('Requests', pairs(resources?.requests, ':\t')),
+    probeLine('Liveness', container.livenessProbe),
+    probeLine('Readiness', container.readinessProbe),
+    probeLine('Startup', container.startupProbe),
+    section('Environment Variables from', envFrom.map(envSourceLine)),
+    section(
+      'Environment',
+      env.map((variable) => `${variable.name}:\t${envText(variable)}`),
+      none,
+    ),
+    section('Mounts', volumeMounts.map(mountLine).sort(), none),
+  ];
+  return section(name, details);
+}
+
+function statusLines({ state = {}, lastState, ready, restartCount = 0 }: ContainerStatus): Lines {
+  return [
+    stateLines('State', state),
+    lastState?.terminated && stateLines('Last State', lastState),
+    `Ready:\t${ready ? 'True' : 'False'}`,
+    `Restart Count:\t${restartCount}`,
+  ];
+}
+
+function stateLines(title: string, { running, terminated, waiting }: ContainerState): Lines {
+  const details = [
+    optional('Reason', (terminated ?? waiting)?.reason),
+    optional('Message', terminated?.message),
+    terminated && `Exit Code:\t${terminated.exitCode ?? 0}`,
+    optional('Started', timeText((running ?? terminated)?.startedAt)),
+    optional('Finished', timeText(terminated?.finishedAt)),
+  ];
+  return [
+    `${title}:\t${(running && 'Running') ?? (terminated && 'Terminated') ?? 'Waiting'}`,
+    indented(details),
+  ];
+}
+
+function probeLine(title: string, probe: Probe | undefined): string | undefined {
+  if (probe === undefined) return undefined;
+  const times = `delay=${probe.initialDelaySeconds ?? 0}s timeout=${probe.timeoutSeconds}s period=${probe.periodSeconds}s`;
+  return `${title}:\t${probeAction(probe)} ${times} #success=${probe.successThreshold} #failure=${probe.failureThreshold}`;
+}
+
+function probeAction({ httpGet, tcpSocket, grpc, exec }: Probe): string {
+  if (httpGet)
+    return `http-get ${httpGet.scheme?.toLowerCase()}://${httpGet.host ?? ''}:${httpGet.port}${httpGet.path ?? ''}`;
+  if (tcpSocket) return `tcp-socket ${tcpSocket.host ?? ''}:${tcpSocket.port}`;
+  return grpc ? `grpc <pod>:${grpc.port} ${grpc.service ?? ''}` : `exec [${exec?.command?.join(' ')}]`;
+}
+
+function envText({ value = '', valueFrom = {} }: EnvVar): string {
+  const { fieldRef, resourceFieldRef, secretKeyRef, configMapKeyRef } = valueFrom;
+  if (fieldRef) return ` (${fieldRef.apiVersion}:${fieldRef.fieldPath})`;
+  if (resourceFieldRef) return ` (${resourceFieldRef.resource})`;
+  const source = secretKeyRef ?? configMapKeyRef;
+  if (source === undefined) return value.replaceAll('\n', '\n\t');
+  const place = secretKeyRef ? 'in secret' : 'of config map';
+  return `<set to the key '${source.key}' ${place} '${source.name}'>\tOptional: ${source.optional ?? false}`;
+}
+
+function envSourceLine({ configMapRef, secretRef, prefix }: EnvFromSource): string {
+  const source = configMapRef ?? secretRef;
+  const kind = `${configMapRef ? 'ConfigMap' : 'Secret'}${prefix ? ` with prefix '${prefix}'` : ''}`;
+  return `${source?.name}\t${kind}\tOptional: ${source?.optional ?? false}`;
+}
+
+function mountLine({ mountPath, name, readOnly, subPath }: VolumeMount): string {
+  return `${mountPath} from ${name} (${readOnly ? 'ro' : 'rw'}${subPath ? `,path="${subPath}"` : ''})`;
+}

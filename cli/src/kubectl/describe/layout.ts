@@ -1,0 +1,77 @@
+import { labelSelectorText, type ObjectMeta, type SelectorLike } from '@kubelab/api';
+
+/** Lines whose cells are separated by tabs. Empty values, such as `false`, stand for no line. */
+export type Lines = readonly (string | false | undefined | Lines)[];
+
+export const none = '<none>';
+export const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
+
+export function flat(lines: Lines): string[] {
+  return lines.flatMap((line) => (typeof line === 'object' ? flat(line) : line || []));
+}
+
+export const indented = (lines: Lines): string[] => flat(lines).map((line) => `  ${line}`);
+
+/** Like Go's tabwriter: a column reaches over the adjacent lines that have a tab after it. */
+export function aligned(lines: Lines, padding = 2): string[] {
+  const rows = flat(lines)
+    .flatMap((line) => line.split('\n'))
+    .map((line) => line.split('\t'));
+  const open: { width: number }[] = [];
+  const placed = rows.map((cells) => {
+    open.length = Math.min(open.length, cells.length - 1);
+    for (const [at, cell] of cells.slice(0, -1).entries()) {
+      open[at] ??= { width: 0 };
+      open[at].width = Math.max(open[at].width, cell.length + padding);
+    }
+    return { cells, columns: [...open] };
+  });
+  return placed.map(({ cells, columns }) =>
+    cells.map((cell, at) => cell.padEnd(columns[at]?.width ?? 0)).join(''),
+  );
+}
+
+/** A line that is left out if it has no value. */
+export const optional = (title: string, value: string | number | undefined): string | false =>
+  value !== undefined && value !== '' && `${title}:\t${value}`;
+
+/** Prints the values below each other, the first beside the title. */
+export function listed(title: string, [first = none, ...others]: readonly string[]): Lines {
+  return [`${title}:\t${first}`, others.map((value) => `\t${value}`)];
+}
+
+/** Without lines, the section is left out, or has `ifEmpty` beside its title. */
+export function section(title: string, lines: Lines, ifEmpty?: string): Lines {
+  const inner = indented(lines);
+  return inner.length === 0 ? [optional(title, ifEmpty)] : [`${title}:`, inner];
+}
+
+export function table(titles: readonly string[], rows: readonly (readonly unknown[])[]): Lines {
+  const rules = titles.map((title) => '-'.repeat(title.length));
+  return rows.length === 0 ? [] : [titles, rules, ...rows].map((cells) => cells.join('\t'));
+}
+
+export function pairs(map: Readonly<Record<string, unknown>> = {}, separator = '='): string[] {
+  return Object.keys(map)
+    .sort()
+    .map((key) => `${key}${separator}${map[key]}`);
+}
+
+export const selectorText = (selector: SelectorLike = {}): string => labelSelectorText(selector) || none;
+
+export const timeText = (time: string | undefined): string | undefined =>
+  time && new Date(time).toUTCString().replace('GMT', '+0000');
+
+export function nameLines({ name, namespace }: ObjectMeta): Lines {
+  return [`Name:\t${name}`, optional('Namespace', namespace)];
+}
+
+export function labelLines({ labels, annotations = {} }: ObjectMeta): Lines {
+  const { [lastApplied]: _manifest, ...shown } = annotations;
+  return [listed('Labels', pairs(labels)), listed('Annotations', pairs(shown, ': '))];
+}
+
+export function controllerLine({ ownerReferences }: ObjectMeta): string | undefined {
+  const owner = ownerReferences?.find(({ controller }) => controller === true);
+  return owner && `Controlled By:\t${owner.kind}/${owner.name}`;
+}

@@ -1,0 +1,117 @@
+import {
+  type EndpointSlice,
+  endpointSliceKind,
+  type NetworkPolicy,
+  type NetworkPolicyPeer,
+  type NetworkPolicyPort,
+  type Service,
+} from '@kubelab/api';
+import type { Session } from '../session.js';
+import { type Lines, labelLines, nameLines, none, optional, pairs, section, selectorText } from './layout.js';
+import { related } from './related.js';
+
+const endpointsShown = 3;
+
+export async function describeService(
+  { metadata, spec = {}, status }: Service,
+  session: Session,
+): Promise<Lines> {
+  const labelSelector = `kubernetes.io/service-name=${metadata.name}`;
+  const slices = await related<EndpointSlice>(session, endpointSliceKind, {
+    namespace: metadata.namespace,
+    labelSelector,
+  });
+  return [
+    nameLines(metadata),
+    labelLines(metadata),
+    `Selector:\t${pairs(spec.selector).join(',') || none}`,
+    `Type:\t${spec.type}`,
+    optional('IP Family Policy', spec.ipFamilyPolicy),
+    `IP Families:\t${spec.ipFamilies?.join(',') ?? none}`,
+    `IP:\t${spec.clusterIP ?? ''}`,
+    `IPs:\t${spec.clusterIPs?.join(',') ?? none}`,
+    optional('External IPs', spec.externalIPs?.join(',')),
+    optional('External Name', spec.externalName),
+    optional(
+      'LoadBalancer Ingress',
+      status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(', '),
+    ),
+    spec.ports?.map(({ name = '', port, protocol, targetPort, nodePort }) => [
+      `Port:\t${name || '<unset>'}\t${port}/${protocol}`,
+      `TargetPort:\t${targetPort}/${protocol}`,
+      nodePort !== undefined && `NodePort:\t${name || '<unset>'}\t${nodePort}/${protocol}`,
+      `Endpoints:\t${slices.length === 0 ? none : endpointsText(slices, name)}`,
+    ]),
+    optional('Session Affinity', spec.sessionAffinity),
+    optional('External Traffic Policy', spec.externalTrafficPolicy),
+    optional('Internal Traffic Policy', spec.internalTrafficPolicy),
+    optional('HealthCheck NodePort', spec.healthCheckNodePort),
+  ];
+}
+
+function endpointsText(slices: readonly EndpointSlice[], portName: string): string {
+  const all = slices.flatMap(({ ports, endpoints, addressType }) => {
+    const port = ports?.find(({ name = '' }) => name === portName)?.port;
+    const ready = (endpoints ?? []).filter(
+      ({ conditions }) => port !== undefined && conditions?.ready !== false,
+    );
+    return ready.map(({ addresses: [host] }) =>
+      addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
+    );
+  });
+  const more = all.length > endpointsShown ? ` + ${all.length - endpointsShown} more...` : '';
+  return all.slice(0, endpointsShown).join(',') + more;
+}
+
+interface PolicyRule {
+  readonly ports?: readonly NetworkPolicyPort[];
+  readonly from?: readonly NetworkPolicyPeer[];
+  readonly to?: readonly NetworkPolicyPeer[];
+}
+
+export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines {
+  const { policyTypes = [], podSelector } = spec ?? {};
+  const direction = (name: 'ingress' | 'egress') => {
+    if (!policyTypes.some((type) => type.toLowerCase() === name)) return `Not affecting ${name} traffic`;
+    const rules = (spec?.[name] ?? []).map((rule, at) => [at > 0 && '----------', ruleLines(rule, name)]);
+    return section(
+      `Allowing ${name} traffic`,
+      rules.length > 0 ? rules : [`<none> (Selected pods are isolated for ${name} connectivity)`],
+    );
+  };
+  const selected = selectorText(podSelector).replace(
+    none,
+    '<none> (Allowing the specific traffic to all pods in this namespace)',
+  );
+  return [
+    nameLines(metadata),
+    `Created on:\t${metadata.creationTimestamp?.replace('T', ' ').replace('Z', ' +0000 UTC')}`,
+    labelLines(metadata),
+    section('Spec', [
+      `PodSelector:     ${selected}`,
+      direction('ingress'),
+      direction('egress'),
+      `Policy Types: ${policyTypes.join(', ')}`,
+    ]),
+  ];
+}
+
+function ruleLines({ ports = [], from, to }: PolicyRule, direction: 'ingress' | 'egress'): Lines {
+  const [title, end] = direction === 'ingress' ? ['From', 'source'] : ['To', 'destination'];
+  const peers = from ?? to ?? [];
+  return [
+    ports.length === 0 && 'To Port: <any> (traffic allowed to all ports)',
+    ports.map(({ port = '<any>', endPort, protocol }) =>
+      endPort ? `To Port Range: ${port}-${endPort}/${protocol}` : `To Port: ${port}/${protocol}`,
+    ),
+    peers.length === 0 && `${title}: <any> (traffic not restricted by ${end})`,
+    peers.map(({ namespaceSelector, podSelector, ipBlock }) =>
+      section(title, [
+        namespaceSelector && `NamespaceSelector: ${selectorText(namespaceSelector)}`,
+        podSelector && `PodSelector: ${selectorText(podSelector)}`,
+        ipBlock &&
+          section('IPBlock', [`CIDR: ${ipBlock.cidr}`, `Except: ${ipBlock.except?.join(', ') ?? ''}`]),
+      ]),
+    ),
+  ];
+}

@@ -1,0 +1,167 @@
+import {
+  formatAge,
+  type Pod,
+  type PodSpec,
+  type PodStatus,
+  type PodTemplateSpec,
+  type Toleration,
+  type Volume,
+  type VolumeProjection,
+} from '@kubelab/api';
+import type { Session } from '../session.js';
+import { containerLines } from './containers.js';
+import { fieldLines } from './generic.js';
+import {
+  controllerLine,
+  flat,
+  type Lines,
+  labelLines,
+  listed,
+  nameLines,
+  none,
+  optional,
+  pairs,
+  section,
+  timeText,
+} from './layout.js';
+
+const emptySpec: PodSpec = { containers: [] };
+
+export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { context }: Session): Lines {
+  const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
+  const conditions = (status.conditions ?? []).map((condition) => `${condition.type} \t${condition.status} `);
+  return [
+    nameLines(metadata),
+    optional('Priority', spec.priority),
+    optional('Priority Class Name', spec.priorityClassName),
+    optional('Runtime Class Name', spec.runtimeClassName),
+    optional('Service Account', spec.serviceAccountName),
+    `Node:\t${spec.nodeName ? `${spec.nodeName}/${status.hostIP ?? ''}` : none}`,
+    optional('Start Time', timeText(status.startTime)),
+    labelLines(metadata),
+    deletionTimestamp
+      ? [
+          `Status:\tTerminating (lasts ${formatAge(context.clock.nowMs() - Date.parse(deletionTimestamp))})`,
+          `Termination Grace Period:\t${deletionGracePeriodSeconds ?? 0}s`,
+        ]
+      : `Status:\t${status.phase}`,
+    optional('Reason', status.reason),
+    optional('Message', status.message),
+    `IP:\t${status.podIP ?? ''}`,
+    section(
+      'IPs',
+      (status.podIPs ?? []).map(({ ip }) => `IP:\t${ip}`),
+      none,
+    ),
+    controllerLine(metadata),
+    optional('NominatedNodeName', status.nominatedNodeName),
+    containerSections(spec, status),
+    conditions.length > 0 && section('Conditions', ['Type\tStatus', conditions]),
+    volumeSection(spec),
+    optional('QoS Class', status.qosClass),
+    placementLines(spec),
+  ];
+}
+
+export function templateLines({ metadata = {}, spec = emptySpec }: PodTemplateSpec = {}): Lines {
+  // kubectl indents the names in a template by one space, and their details by two.
+  const nested = flat([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
+    line.replace(/^ (?= \S)|^ {2}/, ''),
+  );
+  return section('Pod Template', [
+    listed('Labels', pairs(metadata.labels)),
+    metadata.annotations && listed('Annotations', pairs(metadata.annotations, ': ')),
+    optional('Service Account', spec.serviceAccountName),
+    nested,
+    optional('Priority Class Name', spec.priorityClassName),
+    placementLines(spec),
+  ]);
+}
+
+function containerSections(spec: PodSpec, status: PodStatus): Lines {
+  const groups = [
+    ['Init Containers', spec.initContainers, status.initContainerStatuses],
+    ['Containers', spec.containers, status.containerStatuses],
+    ['Ephemeral Containers', spec.ephemeralContainers, status.ephemeralContainerStatuses],
+  ] as const;
+  return groups.map(([title, containers = [], statuses = []]) =>
+    section(
+      title,
+      containers.map((container) =>
+        containerLines(
+          container,
+          statuses.find(({ name }) => name === container.name),
+        ),
+      ),
+    ),
+  );
+}
+
+function placementLines({ nodeSelector, tolerations = [] }: PodSpec): Lines {
+  return [
+    listed('Node-Selectors', pairs(nodeSelector)),
+    listed('Tolerations', tolerations.map(tolerationText).sort()),
+  ];
+}
+
+function tolerationText({ key = '', value, effect, operator, tolerationSeconds }: Toleration): string {
+  const taint = `${key}${value ? `=${value}` : ''}${effect ? `:${effect}` : ''}`;
+  return flat([
+    taint,
+    operator === 'Exists' && 'op=Exists',
+    tolerationSeconds !== undefined && `for ${tolerationSeconds}s`,
+  ]).join(' ');
+}
+
+function volumeSection({ volumes = [] }: PodSpec): Lines {
+  return section(
+    'Volumes',
+    volumes.map(({ name, ...source }) => section(name, volumeLines(source))),
+    none,
+  );
+}
+
+function volumeLines(source: Omit<Volume, 'name'>): Lines {
+  const { configMap, secret, emptyDir, persistentVolumeClaim: claim, projected } = source;
+  if (configMap)
+    return [
+      'Type:\tConfigMap (a volume populated by a ConfigMap)',
+      `Name:\t${configMap.name}`,
+      `Optional:\t${configMap.optional ?? false}`,
+    ];
+  if (secret)
+    return [
+      'Type:\tSecret (a volume populated by a Secret)',
+      `SecretName:\t${secret.secretName}`,
+      `Optional:\t${secret.optional ?? false}`,
+    ];
+  if (emptyDir)
+    return [
+      "Type:\tEmptyDir (a temporary directory that shares a pod's lifetime)",
+      `Medium:\t${emptyDir.medium ?? ''}`,
+      `SizeLimit:\t${emptyDir.sizeLimit ?? '<unset>'}`,
+    ];
+  if (claim)
+    return [
+      'Type:\tPersistentVolumeClaim (a reference to a PersistentVolumeClaim in the same namespace)',
+      `ClaimName:\t${claim.claimName}`,
+      `ReadOnly:\t${claim.readOnly ?? false}`,
+    ];
+  if (projected)
+    return [
+      'Type:\tProjected (a volume that contains injected data from multiple sources)',
+      projected.sources?.map(projectionLines),
+    ];
+  return fieldLines(source);
+}
+
+function projectionLines({ serviceAccountToken, configMap, secret, downwardAPI }: VolumeProjection): Lines {
+  const object = configMap ?? secret;
+  return [
+    optional('TokenExpirationSeconds', serviceAccountToken?.expirationSeconds),
+    optional('ConfigMapName', configMap?.name),
+    optional('SecretName', secret?.name),
+    object && `Optional:\t${object.optional ?? false}`,
+    downwardAPI && 'DownwardAPI:\ttrue',
+  ];
+}

@@ -1,0 +1,22 @@
+import { type Event, formatAge } from '@kubelab/api';
+
+export type EventFields = Partial<Event>;
+
+function lastSeenMs({ series, lastTimestamp, eventTime }: EventFields): number {
+  return Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? '');
+}
+
+/** Most Events have times in whole seconds. Within a second, the order of the writes decides. */
+export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
+  const second = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
+  const revision = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;
+  return events.toSorted((a, b) => second(a) - second(b) || revision(a) - revision(b));
+}
+
+/** `5s`, or `5s (x3 over 2m)` for an Event that recurs. */
+export function eventAge(event: EventFields, nowMs: number): string {
+  const count = event.series?.count ?? event.count ?? 1;
+  const last = formatAge(nowMs - lastSeenMs(event));
+  const first = formatAge(nowMs - Date.parse(event.eventTime ?? event.firstTimestamp ?? ''));
+  return count > 1 ? `${last} (x${count} over ${first})` : last;
+}

@@ -1,0 +1,98 @@
+import {
+  clusterRoleBindingKind,
+  clusterRoleKind,
+  type KindInfo,
+  roleBindingKind,
+  roleKind,
+  serviceAccountKind,
+} from '@kubelab/api';
+import type { Arguments } from '../arguments.js';
+import { KubectlError } from '../contract.js';
+import { kindsCalled } from '../discovery.js';
+import { failedTo } from '../errors.js';
+import { type Session, type Verb, writeFlags } from '../session.js';
+
+const apiGroup = 'rbac.authorization.k8s.io';
+
+export const createServiceAccount: Verb = {
+  name: 'create serviceaccount|sa',
+  usage: 'NAME',
+  flags: writeFlags,
+  run: async (session) =>
+    session.createNamed(serviceAccountKind, {}).catch(failedTo('create serviceaccount:')),
+};
+
+const createRole = (kind: KindInfo): Verb => ({
+  name: `create ${kind.singular}`,
+  usage: 'NAME --verb=VERB,... --resource=TYPE[/SUBRESOURCE],...',
+  flags: ['--verb=VERBS', '--resource=TYPES', '--resource-name=NAME', ...writeFlags],
+  run: async (session) => session.createNamed(kind, { rules: await rulesOf(session) }),
+});
+
+const createBinding = (kind: KindInfo): Verb => ({
+  name: `create ${kind.singular}`,
+  usage: `NAME --${kind.namespaced ? '[cluster]' : 'cluster'}role=NAME [--user=NAME] [--serviceaccount=NAMESPACE:NAME]`,
+  flags: [
+    ...(kind.namespaced ? ['--role=NAME'] : []),
+    '--clusterrole=NAME',
+    '--user=NAME',
+    '--group=NAME',
+    '--serviceaccount=NAMESPACE:NAME',
+    ...writeFlags,
+  ],
+  async run(session) {
+    const { args } = session;
+    const role = args.text('role');
+    if (kind.namespaced && (role === undefined) === (args.text('clusterrole') === undefined))
+      throw new KubectlError('exactly one of clusterrole or role must be specified');
+    const roleRef = {
+      apiGroup,
+      kind: role === undefined ? 'ClusterRole' : 'Role',
+      name: role ?? args.required('clusterrole'),
+    };
+    await session
+      .createNamed(kind, { roleRef, subjects: subjectsOf(args) })
+      .catch(failedTo(`create ${kind.singular}:`));
+  },
+});
+
+export const createRoles: readonly Verb[] = [
+  createRole(roleKind),
+  createRole(clusterRoleKind),
+  createBinding(roleBindingKind),
+  createBinding(clusterRoleBindingKind),
+];
+
+/** Returns one rule for each API group. */
+async function rulesOf(session: Session) {
+  const { args } = session;
+  const values = (flag: string) => {
+    if (args.all(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);
+    return [...new Set(args.all(flag).flatMap((list) => list.split(',')))];
+  };
+  const verbs = values('verb');
+  const byGroup = new Map<string, string[]>();
+  for (const word of values('resource')) {
+    const [type = '', ...subresource] = word.split('/');
+    const kinds = /^\*($|\.)/.test(type)
+      ? [{ group: type.slice(2), resource: '*' }]
+      : await kindsCalled(session, type);
+    for (const { group, resource } of kinds)
+      byGroup.set(group, [...(byGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
+  }
+  const resourceNames = args.text('resource-name') === undefined ? undefined : args.all('resource-name');
+  return [...byGroup.keys()]
+    .sort()
+    .map((group) => ({ apiGroups: [group], resources: byGroup.get(group), resourceNames, verbs }));
+}
+
+function subjectsOf(args: Arguments) {
+  const accounts = args.all('serviceaccount').map((text) => {
+    const [namespace, name, ...more] = text.split(':');
+    if (!namespace || !name || more.length > 0)
+      throw new KubectlError('serviceaccount must be <namespace>:<name>');
+    return { kind: 'ServiceAccount', namespace, name };
+  });
+  const named = (kind: string) => args.all(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
+  return [...named('User'), ...named('Group'), ...accounts];
+}

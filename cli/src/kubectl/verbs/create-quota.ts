@@ -1,0 +1,19 @@
+import { knownKind } from '@kubelab/api';
+import { labelsOf } from '../arguments.js';
+import { failedTo } from '../errors.js';
+import { type Verb, writeFlags } from '../session.js';
+
+export const createQuota: Verb = {
+  name: 'create quota|resourcequota',
+  usage: 'NAME --hard=RESOURCE=AMOUNT,...',
+  flags: ['--hard=RESOURCE=AMOUNT,...', '--scopes=SCOPE,...', ...writeFlags],
+  async run(session) {
+    const spec = {
+      hard: labelsOf(session.args.text('hard'), 'resource'),
+      scopes: session.args.text('scopes')?.split(','),
+    };
+    await session
+      .createNamed(knownKind('', 'v1', 'ResourceQuota'), { spec, status: {} })
+      .catch(failedTo('create quota:'));
+  },
+};

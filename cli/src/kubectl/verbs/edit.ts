@@ -1,0 +1,103 @@
+import {
+  ApiError,
+  deepEqual,
+  getField,
+  isKubeObject,
+  isObject,
+  jsonText,
+  type KubeObject,
+  objectPath,
+  parseManifests,
+} from '@kubelab/api';
+import { parseUserFile, UserFileError } from '@kubelab/world';
+import { KubectlError } from '../contract.js';
+import { worded } from '../errors.js';
+import { fileFlag } from '../manifests.js';
+import { manifestText } from '../printers.js';
+import type { Found, Session, Verb } from '../session.js';
+import { chosenObjects } from '../targets.js';
+
+const encoder = new TextEncoder();
+const instruction = 'Change the object and save it. An empty file cancels the edit.';
+
+export const edit: Verb = {
+  name: 'edit',
+  usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
+  flags: [fileFlag],
+  run: async (session) => session.each(await chosenObjects(session), (found) => editObject(session, found)),
+};
+
+/** After a mistake the editor opens again, with the reason above the user's text. */
+async function editObject(session: Session, found: Found): Promise<void> {
+  const name = `${found.kind.singular}-${found.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
+  let text = `${manifestText(found.object)}\n`;
+  const [original = found.object] = parseManifests(text);
+  let mistake: KubectlError | undefined;
+  for (;;) {
+    const header = [instruction, ...(mistake === undefined ? [] : [mistake.text])]
+      .join('\n')
+      .replace(/^/gm, '# ');
+    const saved = await session.context.edit(name, `${header}\n${text}`);
+    const edited =
+      saved === undefined ? text : asUsersMistake(() => parseUserFile(name, saved, withoutHeader));
+    if (saved === undefined || edited === text || edited.trim() === '') {
+      if (mistake === undefined)
+        return session.warn(
+          edited === text ? 'Edit cancelled, no changes made.' : 'Edit cancelled, saved file was empty.',
+        );
+      session.warn(mistake.text);
+      throw new KubectlError('Edit cancelled, no valid changes were saved.');
+    }
+    text = edited;
+    try {
+      const objects = asUsersMistake(() => parseUserFile(name, saved, parseManifests));
+      return await save(session, { ...found, object: original }, objects);
+    } catch (error) {
+      if (error instanceof ApiError && error.code === 404) throw error;
+      mistake = worded(error);
+    }
+  }
+}
+
+const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^(#.*\n)*/, '');
+
+function asUsersMistake<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    throw error instanceof UserFileError ? new KubectlError(`error parsing ${error.message}`) : error;
+  }
+}
+
+async function save(
+  session: Session,
+  { kind, object }: Found,
+  [edited, ...more]: readonly KubeObject[],
+): Promise<void> {
+  const identity = (given: KubeObject) =>
+    [given.apiVersion, given.kind, given.metadata.namespace, given.metadata.name].join();
+  if (edited === undefined || more.length > 0 || identity(edited) !== identity(object))
+    throw new KubectlError(
+      'the file must hold one object, with the same apiVersion, kind, namespace and name',
+    );
+  if (deepEqual(object, edited)) return session.report({ kind, object }, 'skipped');
+  const patched = await session.send({
+    method: 'PATCH',
+    path: objectPath(kind, object.metadata.namespace, object.metadata.name),
+    query: { fieldValidation: 'Strict' },
+    headers: { 'content-type': 'application/merge-patch+json' },
+    body: encoder.encode(jsonText(difference(object, edited))),
+  });
+  session.report({ kind, object: isKubeObject(patched) ? patched : edited }, 'edited');
+}
+
+/** Returns a merge patch (RFC 7386), which keeps the fields that others have changed meanwhile. */
+function difference(before: unknown, after: unknown): unknown {
+  if (!isObject(before) || !isObject(after)) return after ?? null;
+  const changed = Object.keys({ ...before, ...after }).filter(
+    (key) => !deepEqual(getField(before, key), getField(after, key)),
+  );
+  return Object.fromEntries(
+    changed.map((key) => [key, difference(getField(before, key), getField(after, key))]),
+  );
+}

@@ -1,0 +1,98 @@
+import { isObject, type KindInfo } from '@kubelab/api';
+import { KubectlError } from '../contract.js';
+import { findKindCalled } from '../discovery.js';
+import type { Session, Verb } from '../session.js';
+
+/** The parts of an OpenAPI v3 schema that are shown. */
+interface Schema {
+  readonly $ref?: string;
+  readonly allOf?: readonly Schema[];
+  readonly type?: string;
+  readonly description?: string;
+  readonly items?: Schema;
+  readonly additionalProperties?: Schema;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly required?: readonly string[];
+  readonly enum?: readonly string[];
+  readonly 'x-kubernetes-group-version-kind'?: readonly Pick<KindInfo, 'group' | 'kind'>[];
+}
+
+type Schemas = ReadonlyMap<string, Schema>;
+
+export const explain: Verb = {
+  name: 'explain',
+  usage: 'TYPE[.FIELD...]',
+  flags: [],
+  async run(session) {
+    const [type, ...path] = session.args.words[0]?.split('.') ?? [];
+    if (type === undefined)
+      throw new KubectlError('you must specify the type of resource to explain, for example pod.spec');
+    const kind = await findKindCalled(session, type);
+    if (kind === undefined) throw new KubectlError(`the server doesn't have a resource type "${type}"`);
+    const schemas = await schemasOf(session, kind);
+    const field = fieldAt(schemas, kind, path);
+    const { description, properties = {}, required = [] } = elementOf(schemas, field);
+    if (kind.group !== '') session.print(`GROUP:      ${kind.group}`);
+    session.print(`KIND:       ${kind.kind}\nVERSION:    ${kind.version}\n`);
+    if (path.length > 0) session.print(`FIELD: ${path.at(-1)} <${typeText(schemas, field)}>`);
+    if (path.length > 0) session.print(field.enum ? `ENUM:\n${wrapped(field.enum.join('\n'))}\n` : '\n');
+    session.print(
+      `DESCRIPTION:\n${wrapped([...new Set([field.description, description])].join('\n').trim() || '<empty>')}\n`,
+    );
+    const fields = Object.entries(properties).sort(([a], [b]) => (a < b ? -1 : 1));
+    if (fields.length > 0) session.print('FIELDS:');
+    for (const [name, schema] of fields) {
+      session.print(
+        `  ${name}\t<${typeText(schemas, schema)}>${required.includes(name) ? ' -required-' : ''}`,
+      );
+      if (schema.enum) session.print(`  enum: ${schema.enum.join(', ')}`);
+      session.print(`${wrapped(schema.description ?? '<no description>')}\n`);
+    }
+  },
+};
+
+async function schemasOf(session: Session, { group, version }: KindInfo): Promise<Schemas> {
+  const document = await session.send({
+    method: 'GET',
+    path: `/openapi/v3/${group === '' ? 'api' : `apis/${group}`}/${version}`,
+  });
+  const schemas =
+    isObject(document) && isObject(document.components) ? document.components.schemas : undefined;
+  return new Map(
+    Object.entries(schemas ?? {}).map(([name, schema]) => [
+      `#/components/schemas/${name}`,
+      isObject(schema) ? schema : {},
+    ]),
+  );
+}
+
+function fieldAt(schemas: Schemas, { group, kind }: KindInfo, path: readonly string[]): Schema {
+  const root = [...schemas.values()].find((schema) =>
+    schema['x-kubernetes-group-version-kind']?.some((named) => named.group === group && named.kind === kind),
+  );
+  if (root === undefined) throw new KubectlError(`the server has no schema of ${kind}`);
+  return path.reduce((parent, name) => {
+    const field = new Map(Object.entries(elementOf(schemas, parent).properties ?? {})).get(name);
+    if (field === undefined) throw new KubectlError(`field "${name}" does not exist`);
+    return field;
+  }, root);
+}
+
+/** Follows references, lists and maps to the schema that has fields. */
+function elementOf(schemas: Schemas, schema: Schema): Schema {
+  const inner =
+    schemas.get(schema.$ref ?? '') ?? schema.items ?? schema.additionalProperties ?? schema.allOf?.[0];
+  return inner === undefined || schema.properties !== undefined ? schema : elementOf(schemas, inner);
+}
+
+function typeText(schemas: Schemas, schema: Schema): string {
+  if (schema.items) return `[]${typeText(schemas, schema.items)}`;
+  if (schema.additionalProperties) return `map[string]${typeText(schemas, schema.additionalProperties)}`;
+  const reference = schema.$ref ?? schema.allOf?.[0]?.$ref;
+  const { type = 'object' } = schemas.get(reference ?? '') ?? schema;
+  return type === 'object' ? (reference?.split('.').at(-1) ?? 'Object') : type;
+}
+
+function wrapped(text: string): string {
+  return (text.match(/\S.{0,75}(?=\s|$)|\S+/g) ?? []).map((line) => `    ${line}`).join('\n');
+}

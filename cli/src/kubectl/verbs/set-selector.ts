@@ -1,0 +1,23 @@
+import { serviceKind } from '@kubelab/api';
+import { labelsOf } from '../arguments.js';
+import { KubectlError } from '../contract.js';
+import { type Verb, writeFlags } from '../session.js';
+import { chosenObjects } from '../targets.js';
+
+export const setSelector: Verb = {
+  name: 'set selector',
+  usage: 'service NAME KEY=VALUE,...',
+  flags: writeFlags,
+  async run(session) {
+    const { words } = session.args;
+    const value = labelsOf(words.at(-1), 'selector');
+    await session.each(await chosenObjects(session, words.slice(0, -1)), async (found) => {
+      if (found.kind !== serviceKind)
+        throw new KubectlError('setting a selector is only supported for Services');
+      session.report(
+        await session.patch(found, 'json', [{ op: 'add', path: '/spec/selector', value }]),
+        'selector updated',
+      );
+    });
+  },
+};

@@ -1,0 +1,125 @@
+import { isObject, type Node, nodeKind, podKind, quantityValue } from '@kubelab/api';
+import { KubectlError } from '../contract.js';
+import { aligned } from '../describe/layout.js';
+import type { Session, Verb } from '../session.js';
+import { reportNothing } from '../targets.js';
+
+type Usage = Readonly<Partial<Record<'cpu' | 'memory', string>>>;
+
+/** NodeMetrics or PodMetrics of metrics.k8s.io. */
+interface Metrics {
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly usage?: Usage;
+  readonly containers?: readonly { readonly name: string; readonly usage: Usage }[];
+}
+
+interface Row {
+  readonly cells: readonly string[];
+  readonly cpu: number;
+  readonly memory: number;
+}
+
+const flags = ['-l, --selector=SELECTOR', '--sort-by=cpu|memory', '--no-headers'];
+const cpuText = (cores: number) => `${Math.ceil(Math.round(cores * 1e9) / 1e6)}m`;
+const memoryText = (bytes: number) => `${Math.floor(bytes / 2 ** 20)}Mi`;
+
+export const topNode: Verb = {
+  name: 'top node|nodes|no',
+  usage: '[NAME]',
+  flags,
+  async run(session) {
+    const { args } = session;
+    const measured = await readMetrics(session, 'nodes');
+    const fieldSelector = args.words[0] && `metadata.name=${args.words[0]}`;
+    const { items } = await session.client
+      .for<Node>(nodeKind)
+      .list({ labelSelector: args.text('selector'), fieldSelector });
+    const rows = items.map(({ metadata: { name }, status }) => {
+      const usage = measured.find(({ metadata }) => metadata.name === name)?.usage;
+      const sum = total([usage ?? {}]);
+      const share = (resource: keyof Usage) =>
+        `${Math.floor((100 * sum[resource]) / quantityValue(status?.allocatable?.[resource]))}%`;
+      const figures = [cpuText(sum.cpu), share('cpu'), memoryText(sum.memory), share('memory')];
+      return { ...sum, cells: [name, ...(usage === undefined ? figures.fill('<unknown>') : figures)] };
+    });
+    print(session, ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'], rows);
+  },
+};
+
+export const topPod: Verb = {
+  name: 'top pod|pods|po',
+  usage: '[NAME]',
+  flags: [...flags, '-A, --all-namespaces', '--containers'],
+  async run(session) {
+    const { args } = session;
+    const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+    const measured = await readMetrics(
+      session,
+      namespace === undefined ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`,
+    );
+    if (measured.length === 0) return reportNothing(session, [{ kind: podKind, namespace }]);
+    const firstColumn = namespace === undefined ? 0 : 1;
+    const rows = measured.flatMap(({ metadata, containers = [] }) => {
+      const row = (names: readonly string[], usages: readonly Usage[]) => {
+        const sum = total(usages);
+        return {
+          ...sum,
+          cells: [
+            metadata.namespace ?? '',
+            metadata.name,
+            ...names,
+            cpuText(sum.cpu),
+            memoryText(sum.memory),
+          ].slice(firstColumn),
+        };
+      };
+      return args.has('containers')
+        ? containers.map(({ name, usage }) => row([name], [usage]))
+        : row(
+            [],
+            containers.map(({ usage }) => usage),
+          );
+    });
+    print(
+      session,
+      ['NAMESPACE', ...(args.has('containers') ? ['POD'] : []), 'NAME', 'CPU(cores)', 'MEMORY(bytes)'].slice(
+        firstColumn,
+      ),
+      rows,
+    );
+  },
+};
+
+async function readMetrics(session: Session, collection: string): Promise<Metrics[]> {
+  const path = [
+    '/apis/metrics.k8s.io/v1beta1',
+    collection,
+    ...session.args.words.slice(0, 1).map(encodeURIComponent),
+  ].join('/');
+  const answer = await session.send({
+    method: 'GET',
+    path,
+    query: { labelSelector: session.args.text('selector') },
+  });
+  const items: unknown[] = isObject(answer) && Array.isArray(answer.items) ? answer.items : [answer];
+  return items.filter((item): item is Metrics => isObject(item) && isObject(item.metadata));
+}
+
+function total(usages: readonly Usage[]) {
+  const sum = (resource: keyof Usage) =>
+    usages.reduce((amount, usage) => amount + quantityValue(usage[resource]), 0);
+  return { cpu: sum('cpu'), memory: sum('memory') };
+}
+
+function print(session: Session, titles: readonly string[], rows: readonly Row[]): void {
+  const key = session.args.text('sort-by');
+  if (key !== undefined && key !== 'cpu' && key !== 'memory')
+    throw new KubectlError('--sort-by accepts only cpu or memory');
+  const sorted = key === undefined ? rows : rows.toSorted((a, b) => b[key] - a[key]);
+  const all = [...(session.args.has('no-headers') ? [] : [titles]), ...sorted.map(({ cells }) => cells)];
+  for (const line of aligned(
+    all.map((cells) => cells.join('\t')),
+    3,
+  ))
+    session.print(line);
+}

@@ -1,0 +1,88 @@
+import type { Pod } from '@kubelab/api';
+import { requireOperator } from '@kubelab/component';
+import {
+  type ContainerOrigin,
+  containerLogsMethod,
+  type HistoryMessage,
+  type KubeletMessage,
+  type LogCursor,
+  linePrefix,
+} from '@kubelab/history/container-logs';
+import { noBytes, type WireService, type WireStream } from '@kubelab/wire';
+import type { World } from '@kubelab/world';
+import type { SimulatedLog, SimulatedRuntime } from '../../runtime/hollow/contract.js';
+import { describePod } from '../../streaming/log-origin.js';
+
+/** The log of a container that is created and removed within this time is not sent. */
+const turnMs = 500;
+
+interface Parts {
+  readonly world: World;
+  /** Its logs must stay current, also after the container is removed. */
+  readonly runtime: SimulatedRuntime;
+  readonly podOf: (key: string) => Pod | undefined;
+}
+
+interface Tail {
+  readonly log: SimulatedLog;
+  readonly origin: ContainerOrigin;
+  /** Its position is the number of lines sent. Undefined until history-0 has said where to resume. */
+  cursor?: LogCursor;
+}
+
+/** Serves logs in memory to history-0. packages/history/src/container-logs.ts has the protocol. */
+export function memoryLogShipment(parts: Parts): WireService {
+  return { stream: { [containerLogsMethod]: (stream) => ship(parts, stream) }, authorize: requireOperator };
+}
+
+async function ship(parts: Parts, stream: WireStream): Promise<void> {
+  const tails = new Map<string, Tail>();
+  const timer = parts.world.timers.setInterval(
+    () => stream.queuedBytes === 0 && turn(parts, stream, tails),
+    turnMs,
+  );
+  try {
+    for await (const { head } of stream) {
+      const message: HistoryMessage = Object(head);
+      const tail = tails.get(message.id);
+      if (tail !== undefined && message.type === 'resume')
+        tail.cursor = message.cursor ?? { position: '0', number: 0 };
+    }
+  } finally {
+    timer.cancel();
+  }
+}
+
+async function turn({ runtime, podOf }: Parts, stream: WireStream, tails: Map<string, Tail>): Promise<void> {
+  const send = (head: KubeletMessage, payload = noBytes) => stream.send({ head, payload });
+  const present = new Set<string>();
+  for (const { id: uid, namespace, name } of await runtime.ListPodSandbox())
+    for (const { id, name: container, attempt: restarts } of await runtime.ListContainers(uid)) {
+      present.add(id);
+      const pod = podOf(`${namespace}/${name}`);
+      if (tails.has(id) || pod === undefined) continue;
+      tails.set(id, {
+        log: runtime.logOf(id),
+        origin: { namespace, pod: name, uid, container, restarts, ...describePod(pod) },
+      });
+      send({ type: 'ask', id });
+    }
+  for (const [id, tail] of tails) {
+    const { log, origin, cursor } = tail;
+    if (cursor === undefined) continue;
+    const start = Number(cursor.position) - log.dropped;
+    const lines = log.lines.slice(Math.max(0, start));
+    if (lines.length > 0) {
+      const times = lines.map(({ timeMs }) => Math.floor(timeMs));
+      const texts = lines.map(
+        (line) => `${linePrefix(line.timeMs, line.stream === 'stdout' ? 'o' : 'e')}${line.text}\n`,
+      );
+      tail.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
+      const extent = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -start) };
+      send({ type: 'lines', id, origin, cursor: tail.cursor, ...extent }, Buffer.from(texts.join('')));
+    }
+    if (present.has(id)) continue;
+    send({ type: 'end', id });
+    tails.delete(id);
+  }
+}

@@ -22,6 +22,7 @@ import {
   optional,
   pairs,
   section,
+  selectorText,
   timeText,
 } from './layout.js';
 
@@ -60,6 +61,7 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
     volumeSection(spec),
     optional('QoS Class', status.qosClass),
     placementLines(spec),
+    spreadLines(spec),
   ];
 }
 
@@ -73,6 +75,7 @@ export function templateLines({ metadata = {}, spec = emptySpec }: PodTemplateSp
     metadata.annotations && listed('Annotations', pairs(metadata.annotations, ': ')),
     optional('Service Account', spec.serviceAccountName),
     nested,
+    spreadLines(spec),
     optional('Priority Class Name', spec.priorityClassName),
     placementLines(spec),
   ]);
@@ -102,6 +105,14 @@ function placementLines({ nodeSelector, tolerations = [] }: PodSpec): Lines {
     listed('Node-Selectors', pairs(nodeSelector)),
     listed('Tolerations', tolerations.map(tolerationText).sort()),
   ];
+}
+
+function spreadLines({ topologySpreadConstraints = [] }: PodSpec): Lines {
+  const texts = topologySpreadConstraints.map(
+    ({ topologyKey, whenUnsatisfiable, maxSkew, labelSelector }) =>
+      `${topologyKey}:${whenUnsatisfiable} when max skew ${maxSkew} is exceeded for selector ${selectorText(labelSelector)}`,
+  );
+  return texts.length === 0 ? [] : listed('Topology Spread Constraints', texts);
 }
 
 function tolerationText({ key = '', value, effect, operator, tolerationSeconds }: Toleration): string {

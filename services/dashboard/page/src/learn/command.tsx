@@ -20,12 +20,29 @@ export function Command({ text, copyOnly = false }: { readonly text: string; rea
   return (
     <button type="button" class="command" onClick={(event) => void act(event.currentTarget)}>
       <code>
-        <span>{line}</span>
+        <Words text={line} />
         {comment === '' ? null : <span class="command-comment">{comment}</span>}
       </code>
       <span class="command-action" aria-live="polite">
         {result || (run === undefined ? 'Copy' : 'Run')}
       </span>
     </button>
+  );
+}
+
+/** Keeps a line from breaking at the hyphens of a flag. */
+function Words({ text }: { readonly text: string }) {
+  return (
+    <span>
+      {text.split(/(\S+)/).map((part, at) =>
+        at % 2 === 0 ? (
+          part
+        ) : (
+          <span class="command-word" key={at}>
+            {part}
+          </span>
+        ),
+      )}
+    </span>
   );
 }

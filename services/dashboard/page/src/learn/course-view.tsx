@@ -1,7 +1,7 @@
 import { link } from '../router.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { chapters } from './chapters.js';
-import type { Chapter } from './model/chapter.js';
+import { type Chapter, plainText } from './model/chapter.js';
 import { forgetProgress, hasAchieved } from './progress.js';
 
 export default function CourseView() {
@@ -20,9 +20,6 @@ export default function CourseView() {
 }
 
 function entryOf({ name, title, sections }: Chapter): Entry {
-  const text = sections
-    .slice(1)
-    .map((section) => section.title)
-    .join(' · ');
+  const text = plainText(sections[0]?.blocks.slice(0, 1) ?? []);
   return { target: link('/course', name), title, text, isDone: hasAchieved('chapter', name) };
 }

@@ -18,6 +18,7 @@ import {
   activity,
   checking,
   type ExerciseAction,
+  easiestFirst,
   failure,
   followExercises,
   obstacleOf,
@@ -25,7 +26,7 @@ import {
   perform,
 } from './exercises.js';
 import { Material } from './material.js';
-import { guideParts } from './open-guide.js';
+import { commandRunner, guideParts } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
 
 export default function ExerciseGuide() {
@@ -33,7 +34,8 @@ export default function ExerciseGuide() {
   const [, name = ''] = guideParts.value;
   return (
     <Material method={exerciseMethods.list}>
-      {({ exercises }: ExerciseList) => {
+      {(list: ExerciseList) => {
+        const exercises = easiestFirst(list.exercises);
         const at = exercises.findIndex((exercise) => exercise.name === name);
         const next = exercises.slice(at + 1).find((exercise) => obstacleOf(exercise) === undefined);
         if (openExercise.value?.name === name) return <Started exercise={openExercise.value} next={next} />;
@@ -177,7 +179,7 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
       <Command text={`kubectl get all -n ${exerciseNamespace}`} />
       {hints.map((hint, at) => (
         <Callout key={at} class="exercise-hint">
-          <strong>Hint {at + 1}.</strong> <WithCode text={hint} />
+          <strong>Hint {at + 1}.</strong> <WithCode text={hint} run={commandRunner.value} />
         </Callout>
       ))}
       {solution === undefined ? null : (

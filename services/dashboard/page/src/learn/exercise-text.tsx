@@ -1,9 +1,26 @@
 import type { ExerciseSummary } from '@kubelab/chaos';
 
-/** Shows a text of an exercise, in which backticks mark code. */
-export function WithCode({ text }: { readonly text: string }) {
+/** Shows a text of an exercise, in which backticks mark code. With `run`, its commands can be clicked. */
+export function WithCode(props: {
+  readonly text: string;
+  readonly run?: ((command: string) => void) | undefined;
+}) {
+  const { text, run } = props;
+  const codeOf = (code: string) =>
+    run !== undefined && /^kube(ctl|lab)\s/.test(code) ? (
+      <button type="button" class="command-inline" title="Run" onClick={() => run(code)}>
+        <code>{code}</code>
+      </button>
+    ) : (
+      <code>{code}</code>
+    );
   return (
-    <>{text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+    <>
+      {text
+        .replaceAll('\n', ' ')
+        .split(/`([^`]+)`/)
+        .map((part, at) => (at % 2 === 0 ? part : codeOf(part)))}
+    </>
   );
 }
 

@@ -4,7 +4,7 @@ import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { topicText, WithCode } from './exercise-text.js';
-import { followExercises, obstacleOf, openExercise } from './exercises.js';
+import { easiestFirst, followExercises, obstacleOf, openExercise } from './exercises.js';
 import { Material } from './material.js';
 import { forgetProgress, hasAchieved } from './progress.js';
 
@@ -19,7 +19,7 @@ export default function ExercisesView() {
         {({ exercises, invalid }: ExerciseList) => (
           <>
             <Entries
-              entries={exercises.map(entryOf)}
+              entries={easiestFirst(exercises).map(entryOf)}
               doneWord="repaired"
               forget={() => forgetProgress('exercise')}
             />

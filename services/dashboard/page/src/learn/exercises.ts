@@ -44,6 +44,12 @@ export function followExercises(): void {
   );
 }
 
+/** chaos-0 sorts topics by the alphabet, but a newcomer should begin with this one. */
+export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSummary[] {
+  const rank = ({ topic }: ExerciseSummary) => (topic === 'First steps' ? 0 : 1);
+  return exercises.toSorted((a, b) => rank(a) - rank(b));
+}
+
 /** Returns why this page cannot start the exercise, or undefined. */
 export function obstacleOf({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
   if (tab.value !== undefined && !runsInTab) return 'needs a real cluster';

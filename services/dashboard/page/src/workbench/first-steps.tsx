@@ -1,6 +1,7 @@
 import { type ExerciseList, exerciseMethods } from '@kubelab/chaos';
 import { useEffect } from 'preact/hooks';
 import { Command } from '../learn/command.js';
+import { easiestFirst } from '../learn/exercises.js';
 import { Material } from '../learn/material.js';
 import { guideParts, turnTo } from '../learn/open-guide.js';
 import { Pager, Slide } from '../learn/slide.js';
@@ -10,7 +11,6 @@ import { Simulated } from './simulated.js';
 import { showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
 
-const easiestTopic = 'First steps';
 const pages = [
   { title: 'A Kubernetes cluster, running in this tab', Text: Welcome },
   { title: 'Run a Deployment', Text: Deploy },
@@ -91,11 +91,11 @@ function Kill() {
         members have a copy each. The blue one is the <strong>leader</strong>, which orders all writes.
       </p>
       <p class="callout">
-        Press <strong>Kill the leader</strong> below the drawing.
+        Press <strong>Kill the leader</strong> below <a href="#/">the drawing</a>.
       </p>
       <p>
-        The member turns red, and the others elect a new leader. The killed one starts again and catches up.
-        Nothing is lost:
+        The member turns red for a moment, and the others elect a new leader. The killed one starts again and
+        catches up. Nothing is lost:
       </p>
       <Command text="kubectl get deployments" />
     </>
@@ -110,7 +110,7 @@ function Election() {
         Kill the leader, and stop time
       </button>
       <p>
-        The first message of the election is now on its way. Read it below the drawing. Press{' '}
+        Time stops at the first message of the election. Read it below the drawing. Press{' '}
         <strong>Deliver it</strong> or <kbd>N</kbd> until there is a new leader.
       </p>
       <p>
@@ -151,9 +151,8 @@ function Repair() {
       </p>
       <Material method={exerciseMethods.list}>
         {({ exercises }: ExerciseList) =>
-          exercises
+          easiestFirst(exercises)
             .filter(({ runsInTab }) => runsInTab)
-            .toSorted((a, b) => Number(b.topic === easiestTopic) - Number(a.topic === easiestTopic))
             .slice(0, 3)
             .map(({ name, title }) => (
               <a class="callout" key={name} href={link('/exercises', name)}>

@@ -40,7 +40,7 @@ export function Messages() {
       <ol class="stepper-passed" aria-label="Earlier messages">
         {passed.value.map(({ message: earlier, isDropped }) => (
           <li key={earlier.id}>
-            <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'passed'}</span>{' '}
+            <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'delivered'}</span>{' '}
             {messageWords(earlier)[0]}
           </li>
         ))}

@@ -6,7 +6,8 @@ import { dialog } from './dialogs.js';
 import { attempt, cluster, isPaused } from './state.js';
 import { dropNext, step } from './stepping.js';
 
-const speeds = [0.01, 0.1, 0.5, 1, 3, 10, 60];
+const speedGroups = { 'Slow motion': [0.01, 0.1, 0.5], 'Real time': [1], 'Fast forward': [3, 10, 60] };
+const speeds = Object.values(speedGroups).flat();
 const icons = {
   pause: 'M8 5v14M16 5v14',
   resume: 'M7 5l12 7-12 7z',
@@ -47,6 +48,9 @@ export function TimeBar() {
         press={toggle}
       />
       <Tool icon={icons.step} label="Next message" shortcut="N" press={step} />
+      <span class="time-label muted" aria-hidden="true">
+        Speed
+      </span>
       <select
         class="input"
         aria-label="Speed"
@@ -54,10 +58,14 @@ export function TimeBar() {
         value={speed}
         onChange={(event) => setSpeed(Number(event.currentTarget.value))}
       >
-        {speeds.map((value) => (
-          <option key={value} value={value}>
-            {value}× {value < 1 ? 'slow motion' : value > 1 ? 'fast forward' : 'real time'}
-          </option>
+        {Object.entries(speedGroups).map(([label, values]) => (
+          <optgroup key={label} label={label}>
+            {values.map((value) => (
+              <option key={value} value={value}>
+                {value}×
+              </option>
+            ))}
+          </optgroup>
         ))}
       </select>
       <span class="time-clock number" title="The time since the cluster's start">

@@ -32,7 +32,7 @@ export function parseChapter(name: string, markdown: string): Chapter {
   return { name, title, sections: sections.filter(({ blocks }) => blocks.length > 0) };
 }
 
-function plainText(tokens: readonly Token[]): string {
+export function plainText(tokens: readonly Token[]): string {
   const textOf = (token: Token) => {
     if ('tokens' in token && token.tokens !== undefined) return plainText(token.tokens);
     return isToken(token, 'codespan') ? token.text : token.raw;

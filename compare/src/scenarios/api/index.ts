@@ -1,3 +1,11 @@
 import type { Scenario } from '../../contract.js';
+import { accessScenarios } from './access.js';
+import { admissionScenarios } from './admission.js';
+import { applyScenarios } from './apply.js';
+import { auditScenarios } from './audit.js';
+import { columnScenarios } from './columns.js';
+import { customScenarios } from './custom.js';
+import { readScenarios } from './reads.js';
+import { writeScenarios } from './writes.js';
 
-export const apiScenarios: readonly Scenario[] = [];
+export const apiScenarios: readonly Scenario[] = [...accessScenarios, ...admissionScenarios, ...applyScenarios, ...auditScenarios, ...columnScenarios, ...customScenarios, ...readScenarios, ...writeScenarios];

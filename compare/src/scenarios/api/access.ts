@@ -1,0 +1,112 @@
+import type { Scenario } from '../../contract.js';
+import { idle, script, template, workload } from './script.js';
+
+const rbac = 'rbac.authorization.k8s.io/v1';
+const reviews = '/apis/authorization.k8s.io/v1';
+const ada = 'impersonate-user:ada';
+const node = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
+
+export const accessScenarios: readonly Scenario[] = [
+  {
+    name: 'api-roles',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${rbac}/roles {metadata: {name: a}, rules: [{apiGroups: [''], resources: [pods, pods/log],
+          verbs: [get, list]}, {apiGroups: [''], resources: [secrets], resourceNames: [a], verbs: ['*']},
+          {apiGroups: [rbac.authorization.k8s.io], resources: ['*'], verbs: [create]}]}
+        POST ${rbac}/rolebindings {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind:
+          User, name: ada}, {kind: ServiceAccount, name: default}]}
+        POST ${rbac}/rolebindings {metadata: {name: b}, roleRef: {kind: Role, name: absent}, subjects:
+          [{kind: Group, name: lost}]}
+        settle
+        GET v1/pods ${ada}
+        GET /api/v1/pods ${ada}
+        GET v1/secrets ${ada}
+        GET v1/secrets?fieldSelector=metadata.name%3Da ${ada}
+        GET apps/v1/deployments/a/scale ${ada} impersonate-group:lost
+        GET /metrics ${ada}
+        GET /api impersonate-user:system:anonymous
+        GET /api impersonate-group:a
+        POST ${rbac}/roles ${ada} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
+          verbs: [get, delete]}]}
+        POST ${rbac}/rolebindings ${ada} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:
+          cluster-admin}}
+        POST ${rbac}/rolebindings ${ada} {metadata: {name: c}, roleRef: {kind: Role, name: absent}}
+        POST ${reviews}/subjectaccessreviews {spec: {user: ada, resourceAttributes: {namespace: $NS, verb:
+          get, resource: pods}}}
+        POST ${reviews}/subjectaccessreviews {spec: {groups: [lost], resourceAttributes: {namespace:
+          $NS}}}
+        POST ${reviews}/subjectaccessreviews {spec: {}}
+        POST ${reviews}/selfsubjectaccessreviews ${ada} {spec: {nonResourceAttributes: {path: /api, verb:
+          get}}}
+        POST ${reviews}/selfsubjectrulesreviews {spec: {}}
+        POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: ada, resourceAttributes:
+          {namespace: other}}}
+        POST /apis/authentication.k8s.io/v1/selfsubjectreviews
+          impersonate-user:system:serviceaccount:$NS:default {}
+        kubectl auth can-i --list --as=ada
+        kubectl auth can-i delete pods --as=ada --as-group=lost
+        kubectl auth whoami`,
+      ),
+  },
+  {
+    name: 'api-create-rights',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${rbac}/roles quiet {metadata: {name: a}, rules: [{apiGroups: [''], resources: ['*'], verbs:
+          [update, patch]}]}
+        POST ${rbac}/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects:
+          [{kind: User, name: ada}]}
+        settle
+        APPLY v1/configmaps/a?fieldManager=a ${ada} {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
+        PUT v1/limitranges/a ${ada} {metadata: {name: a}}`,
+      ),
+  },
+  {
+    name: 'api-node-rights',
+    run: (session) =>
+      script(
+        session,
+        `
+        GET v1/secrets/a ${node}
+        GET v1/secrets ${node}
+        GET /api/v1/pods ${node}
+        POST v1/pods ${node} {metadata: {name: a}, spec: {${idle}}}
+        POST /api/v1/nodes?dryRun=All ${node} {metadata: {name: other}}
+        POST /api/v1/nodes?dryRun=All ${node} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a:
+          ''}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {${idle}}}
+        MERGE v1/pods/a/status ${node} {status: {message: a}}
+        DELETE v1/pods/a ${node}
+        POST v1/serviceaccounts/default/token ${node} {}`,
+      ),
+  },
+  {
+    name: 'api-tokens',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST v1/serviceaccounts/default/token {}
+        POST v1/serviceaccounts/default/token {spec: {audiences: [a], expirationSeconds: 700}}
+        POST v1/serviceaccounts/default/token {spec: {expirationSeconds: 5}}
+        POST v1/serviceaccounts/default/token {metadata: {name: other}}
+        POST v1/serviceaccounts/absent/token {}
+        POST v1/serviceaccounts/default/token {spec: {boundObjectRef: {apiVersion: v1, kind: Secret, name:
+          a}}}
+        POST v1/secrets quiet {metadata: {name: a}}
+        POST v1/serviceaccounts/default/token {spec: {boundObjectRef: {apiVersion: v1, kind: Secret, name:
+          a}}}
+        POST v1/serviceaccounts/default/token {spec: {boundObjectRef: {apiVersion: v1, kind: Secret, name:
+          a, uid: u}}}
+        POST v1/serviceaccounts/default/token {spec: {boundObjectRef: {apiVersion: v1, kind: Service,
+          name: a}}}
+        POST /apis/authentication.k8s.io/v1/tokenreviews {spec: {token: wrong}}
+        POST /apis/authentication.k8s.io/v1/tokenreviews {spec: {}}`,
+      ),
+  },
+];

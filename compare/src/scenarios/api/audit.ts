@@ -1,0 +1,56 @@
+import { bindings, inNamespace, policies, secrets } from './admission.js';
+import type { Scenario } from '../../contract.js';
+import { idle, script, template, workload } from './script.js';
+
+const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secrets}], sideEffects: None,
+            failurePolicy: Ignore, admissionReviewVersions: [v1],
+            clientConfig: {service: {namespace: $NS, name: absent}}}`;
+
+export const auditScenarios: readonly Scenario[] = [
+  {
+    name: 'api-audit-log',
+    run: async (session) => {
+      await script(
+        session,
+        `
+        MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {pod-security.kubernetes.io/audit:
+          baseline}}}
+        POST ${policies} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${inNamespace},
+          resourceRules: [${secrets}]}, validations: [{expression: 'true'}, {expression: 'false', message:
+          never}], auditAnnotations: [{key: name, valueExpression: 'string(object.metadata.name)'}, {key:
+          none, valueExpression: 'null'}]}}
+        POST ${bindings} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions:
+          [Audit]}}
+        POST /apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations quiet {metadata: {name:
+          $NS}, webhooks: [${webhook}]}
+        POST /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations quiet {metadata: {name:
+          $NS}, webhooks: [${webhook}]}
+        POST rbac.authorization.k8s.io/v1/rolebindings quiet {metadata: {name: a}, roleRef: {kind:
+          ClusterRole, name: view}, subjects: [{kind: User, name: ada}]}
+        settle
+        settle
+        POST v1/configmaps audit-id:mine x-forwarded-for:192.0.2.1 {metadata: {name: a}, data: {a: b}}
+        POST v1/configmaps {metadata: {name: a}}
+        PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '1'}}
+        JSON v1/configmaps/a [{op: remove, path: /data}]
+        APPLY v1/configmaps/a?fieldManager=a raw {apiVersion: v1, kind: ConfigMap, data: {c: d}}
+        GET v1/configmaps?fieldSelector=metadata.name%3Da impersonate-user:ada
+        GET v1/configmaps/a table
+        GET v1/configmaps?watch=true&timeoutSeconds=1&labelSelector=none
+        DELETE v1/configmaps/a impersonate-user:ada
+        DELETE v1/configmaps/a {propagationPolicy: Background}
+        POST v1/secrets {metadata: {name: a}}
+        POST v1/secrets {metadata: {generateName: a-}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${idle}}}
+        MERGE v1/pods/a/status quiet {status: {message: a}}
+        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${workload}}}
+        GET v1/endpoints
+        GET v1/services
+        GET /livez/log
+        kubectl create configmap b`,
+      );
+      await session.settle();
+      for (const event of session.auditEvents()) session.record(`${event.stage} ${event.verb} ${event.requestURI}`, event);
+},
+  },
+];

@@ -1,0 +1,136 @@
+import type { Scenario } from '../../contract.js';
+import { idle, script, template, workload } from './script.js';
+
+const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const names = 'names: {plural: things, kind: Thing}';
+/** It leaves the spec open. */
+const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
+const free = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
+const any = `schema: {openAPIV3Schema: ${free}}`;
+const things = '$NS.io/v1/things';
+const thing = 'apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a}';
+
+export const customScenarios: readonly Scenario[] = [
+  {
+    name: 'api-custom-objects',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} {${named}, versions: [{name: v1, served: true, storage: true, subresources:
+          {status: {}, scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size,
+          labelSelectorPath: .status.pods}}, selectableFields: [{jsonPath: .spec.size}],
+          additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}, {name: Ports,
+          type: string, jsonPath: .spec.ports, priority: 1}, {name: Pods, type: string, jsonPath:
+          .status.pods}], schema: {openAPIV3Schema: {type: object, properties: {status: ${free}, spec:
+          {type: object, properties: {size: {type: integer, default: 1}, free: ${free}, ports: {type:
+          array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [name], items: {type: object,
+          required: [name], properties: {name: {type: string}, port: {type: integer}}}}}}}}}}]}}
+        settle
+        GET ${definitions}/things.$NS.io
+        GET /apis/$NS.io/v1
+        POST ${things} {metadata: {name: z}}
+        POST ${things} {${thing}, spec: {extra: 1, free: {a: {b: [1]}}, ports: [{name: a}]}, status:
+          {size: 1}}
+        GET ${things}?fieldSelector=spec.size%3D1
+        GET ${things}?fieldSelector=spec.free%3D1
+        GET ${things} table
+        PUT ${things}/a {${thing}}
+        STRATEGIC ${things}/a {}
+        MERGE ${things}/a/status {metadata: {labels: {a: b}}, status: {size: 2, pods: a=b}}
+        MERGE ${things}/a/scale {spec: {replicas: 3}}
+        MERGE ${things}/a/scale {spec: {replicas: -3}}
+        JSON ${things}/a/scale [{op: replace, path: /spec/replicas, value: 0}]
+        APPLY ${things}/a?fieldManager=a {${thing}, spec: {size: 5}}
+        APPLY ${things}/a?fieldManager=a {${thing}, spec: {free: {c: {d: e}}, ports: [{name: b, port:
+          1}]}}
+        APPLY ${things}/a/status?fieldManager=a {${thing}, status: {a: {b: c}}}
+        APPLY ${things}/a?fieldManager=a {${thing}}
+        GET ${things}/a/other
+        kubectl describe things.$NS.io a
+        DELETE ${things}/a
+        GET ${things}
+        GET ${things}/a
+        DELETE ${definitions}/things.$NS.io`,
+      ),
+  },
+  {
+    name: 'api-custom-schemas',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+          {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations:
+          [{rule: '!has(self.size) || self.size != 4', message: unlucky, fieldPath: .size}, {rule:
+          '!has(self.size) || self.size != 6'}], properties: {size: {type: integer, minimum: 2, maximum:
+          8, multipleOf: 2}, word: {type: string, minLength: 2, maxLength: 4, pattern: '^a',
+          x-kubernetes-validations: [{rule: self == oldSelf}]}, mode: {type: string, enum: [a, b],
+          nullable: true}, time: {type: string, format: date-time}, port: {x-kubernetes-int-or-string:
+          true}, tags: {type: array, minItems: 1, maxItems: 2, x-kubernetes-list-type: set, items: {type:
+          string}}, map: {type: object, maxProperties: 1, additionalProperties: {type: boolean}}, either:
+          {type: object, oneOf: [{required: [a]}, {required: [b]}], properties: {a: {type: string}, b:
+          {type: string}}}, inner: {type: object, x-kubernetes-embedded-resource: true,
+          x-kubernetes-preserve-unknown-fields: true}}}}}}}]}}
+        settle
+        POST ${things}?dryRun=All {${thing}, spec: {size: 0}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: 10}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: 3}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: 4}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: 6}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: a}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: 2.5}}
+        POST ${things}?dryRun=All {${thing}, spec: {size: null}}
+        POST ${things}?dryRun=All {${thing}, spec: {word: a}}
+        POST ${things}?dryRun=All {${thing}, spec: {word: aaaaa}}
+        POST ${things}?dryRun=All {${thing}, spec: {word: bb}}
+        POST ${things}?dryRun=All {${thing}, spec: {mode: c}}
+        POST ${things}?dryRun=All {${thing}, spec: {mode: null}}
+        POST ${things}?dryRun=All {${thing}, spec: {time: now}}
+        POST ${things}?dryRun=All {${thing}, spec: {port: true}}
+        POST ${things}?dryRun=All {${thing}, spec: {tags: []}}
+        POST ${things}?dryRun=All {${thing}, spec: {tags: [a, a]}}
+        POST ${things}?dryRun=All {${thing}, spec: {tags: [a, b, c]}}
+        POST ${things}?dryRun=All {${thing}, spec: {tags: [null]}}
+        POST ${things}?dryRun=All {${thing}, spec: {map: {a: 1}}}
+        POST ${things}?dryRun=All {${thing}, spec: {map: {a: true, b: true}}}
+        POST ${things}?dryRun=All {${thing}, spec: {either: {}}}
+        POST ${things}?dryRun=All {${thing}, spec: {either: {a: a, b: b}}}
+        POST ${things}?dryRun=All {${thing}, spec: {inner: {}}}
+        POST ${things}?fieldValidation=Strict {${thing}, spec: {extra: 1}}
+        POST ${things} {${thing}, spec: {word: aa}}
+        MERGE ${things}/a {spec: {word: ab}}
+        kubectl explain things.spec --api-version=$NS.io/v1`,
+      ),
+  },
+  {
+    name: 'api-custom-versions',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+          deprecated: true, ${any}}, {name: v2, served: true, storage: false, ${any}}, {name: v3, served:
+          false, storage: false, ${any}}]}}
+        settle
+        GET /apis/$NS.io
+        POST ${things} {${thing}, spec: {a: b}, status: {a: b}}
+        POST $NS.io/v2/things {${thing}}
+        MERGE $NS.io/v2/things/a {status: {a: c}, metadata: {finalizers: [a.io/b]}}
+        GET $NS.io/v2/things table
+        GET $NS.io/v3/things
+        MERGE ${definitions}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true,
+          ${any}}]}}
+        POST ${definitions} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+          names: {plural: others, kind: Thing}, versions: [{name: v1, served: true, storage: true,
+          ${any}}]}}
+        settle
+        GET ${definitions}/others.$NS.io
+        DELETE ${definitions}/things.$NS.io quiet
+        settle
+        GET ${definitions}/things.$NS.io
+        POST ${things} {${thing}}
+        MERGE ${things}/a {metadata: {finalizers: null}}`,
+      ),
+  },
+];

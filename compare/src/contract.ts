@@ -49,6 +49,8 @@ export interface Session {
   settle(): Promise<void>;
   /** Settles, and records the scenario's objects with their managedFields, and its Events. */
   snapshot(label: string, options?: SnapshotOptions): Promise<void>;
+  /** Returns the events of the audit log so far, as compare/audit-policy.yaml selects them. Not recorded. */
+  auditEvents(): Record<string, unknown>[];
   /** Records a value that the scenario has worked out, such as the number of pods in each zone. */
   record(label: string, value: unknown): void;
 }

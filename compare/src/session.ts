@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isKubeObject, type KubeObject, parseDocuments } from '@kubelab/api';
@@ -20,6 +21,7 @@ export interface SessionPlace {
   readonly kubelet: Kubelet;
   readonly kubectl: string;
   readonly kubeconfig: string;
+  readonly auditLog: string;
   readonly namespace: string;
   owns(object: KubeObject): boolean;
 }
@@ -62,6 +64,12 @@ export class RecordingSession implements Session {
   record(label: string, value: unknown): void {
     const copy = structuredClone(value);
     this.#records.push({ label, masked: () => this.#mask.value(copy) });
+  }
+
+  auditEvents(): Record<string, unknown>[] {
+    const lines = readFileSync(this.#place.auditLog, 'utf8').split('\n').slice(0, -1);
+    // Kubernetes adds its times to requests that took more than half a second.
+    return lines.map((line) => JSON.parse(line, (key, value) => (key.includes('.latency.') ? undefined : value)));
   }
 
   async kubectl(args: string | readonly string[], input = ''): Promise<void> {

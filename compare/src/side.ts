@@ -63,6 +63,7 @@ export class Side {
       kubelet: this.#kubelet.in(namespace),
       kubectl: this.#kubectl,
       kubeconfig: this.#plane.kubeconfig,
+      auditLog: this.#plane.auditLog,
       namespace,
       owns,
     });

@@ -1,14 +1,18 @@
+import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import type { ApiTransport } from '@kubelab/client';
 import { httpsTransport } from '@kubelab/client/https';
 import { startRealControlPlane } from '@kubelab/e2e';
 import { startAdaptedCluster } from 'kubelab/adapted-cluster';
 
+const auditPolicy = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
+
 /** An apiserver with controllers and a scheduler, and without nodes. */
 export interface ControlPlane {
   /** Both have the rights of the administrator. */
   readonly transport: ApiTransport;
   readonly kubeconfig: string;
+  readonly auditLog: string;
   stop(): Promise<void>;
 }
 
@@ -16,6 +20,8 @@ export interface ControlPlane {
 export async function startKubernetes(): Promise<ControlPlane> {
   const plane = await startRealControlPlane([
     '--allow-privileged',
+    `--audit-policy-file=${auditPolicy}`,
+    '--audit-log-path=audit.log',
     '--enable-admission-plugins=NodeRestriction',
     '--enable-bootstrap-token-auth',
   ]);
@@ -30,7 +36,7 @@ export async function startKubernetes(): Promise<ControlPlane> {
       `--cluster-signing-key-file=${join(plane.directory, 'ca.key')}`,
     ],
   });
-  return { transport: plane.client.transport, kubeconfig: plane.kubeconfig('admin'), stop: plane.stop };
+  return { transport: plane.client.transport, kubeconfig: plane.kubeconfig('admin'), auditLog: join(plane.directory, 'audit.log'), stop: plane.stop };
 }
 
 /** Starts kubelab in this process, with the Service addresses and the tolerations of the other side. */

@@ -52,6 +52,7 @@ const layers = {
     'streaming',
     'kubelets',
     'endpoints',
+    'audit',
     'faults',
     'aggregation',
     'transport',

@@ -7,6 +7,7 @@ void runServer('kube-apiserver', (warn) =>
     args: process.argv.slice(2),
     env: process.env,
     warn,
+    print: (line) => process.stdout.write(line),
     writeLog: (line) => void process.stderr.write(line),
   }),
 );

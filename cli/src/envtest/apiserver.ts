@@ -1,4 +1,4 @@
-import { serveHttps } from '@kubelab/apiserver';
+import { readAuditFlags, serveHttps } from '@kubelab/apiserver';
 import type { World } from '@kubelab/world';
 import { type ApiserverSettings, readApiserverFlags } from './apiserver-flags.js';
 import { apiserverFlags, type Environment, type Server, type Warn } from './contract.js';
@@ -15,18 +15,31 @@ interface Invocation {
   readonly env: Environment;
   readonly warn: Warn;
   readonly writeLog: (line: string) => void;
+  /** Writes to standard output. Default: `writeLog`. */
+  readonly print?: (line: string) => void;
 }
 
 /** Starts an apiserver with the command line of kube-apiserver, and the components that variables ask for. */
 export async function startKubeApiserver(
   world: World,
-  { args, env, warn, writeLog }: Invocation,
+  { args, env, warn, writeLog, print }: Invocation,
 ): Promise<Server> {
   const flags = new GoFlags(apiserverFlags, args, warn);
   const components = await readVariables(env);
   const settings = await readApiserverFlags(world, flags, warn);
+  const audit = await readAuditFlags(
+    world,
+    {
+      policyFile: flags.text('audit-policy-file'),
+      logPath: flags.text('audit-log-path'),
+      maxSizeMiB: flags.wholeNumber('audit-log-maxsize', 0),
+      maxBackups: flags.wholeNumber('audit-log-maxbackup', 0),
+      maxAgeDays: flags.wholeNumber('audit-log-maxage', 0),
+    },
+    print ?? writeLog,
+  );
   const parts: ApiserverParts = {
-    settings,
+    settings: { ...settings, config: { ...settings.config, audit } },
     writeLog,
     serveSecure: (options) => servingAfter(starting, settings)(options),
     openStore: (ownWorld, config) => openSuiteStore(ownWorld, config, flags),

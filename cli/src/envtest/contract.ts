@@ -62,6 +62,11 @@ export const apiserverFlags = {
   'default-unreachable-toleration-seconds': { description: 'the same on an unreachable one (default 300)' },
   'service-cluster-ip-range': { description: 'one CIDR, or one of each IP family (default 10.0.0.0/24)' },
   'service-node-port-range': { description: 'FIRST-LAST (default 30000-32767)' },
+  'audit-policy-file': { description: 'Policy that selects the requests for the audit log' },
+  'audit-log-path': { description: 'file of the audit log; -: standard output' },
+  'audit-log-maxsize': { description: 'size in MiB at which that file is rotated; 0: 100' },
+  'audit-log-maxbackup': { description: 'number of rotated files that are kept; 0: all' },
+  'audit-log-maxage': { description: 'days for which rotated files are kept; 0: no limit' },
   v: { description: 'log level: 0 for warnings (the default), from 1 info, from 4 debug' },
 } as const satisfies Record<string, Flag>;
 

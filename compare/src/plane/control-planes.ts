@@ -1,8 +1,12 @@
-import { fileURLToPath } from 'node:url';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { readAuditFlags } from '@kubelab/apiserver';
 import type { ApiTransport } from '@kubelab/client';
 import { httpsTransport } from '@kubelab/client/https';
 import { startRealControlPlane } from '@kubelab/e2e';
+import { createRealWorld } from '@kubelab/world';
 import { startAdaptedCluster } from 'kubelab/adapted-cluster';
 
 const auditPolicy = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
@@ -36,19 +40,35 @@ export async function startKubernetes(): Promise<ControlPlane> {
       `--cluster-signing-key-file=${join(plane.directory, 'ca.key')}`,
     ],
   });
-  return { transport: plane.client.transport, kubeconfig: plane.kubeconfig('admin'), auditLog: join(plane.directory, 'audit.log'), stop: plane.stop };
+  return {
+    transport: plane.client.transport,
+    kubeconfig: plane.kubeconfig('admin'),
+    auditLog: join(plane.directory, 'audit.log'),
+    stop: plane.stop,
+  };
 }
 
 /** Starts kubelab in this process, with the Service addresses and the tolerations of the other side. */
 export async function startKubelab(): Promise<ControlPlane> {
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-audit-'));
+  const auditLog = join(directory, 'audit.log');
+  const audit = await readAuditFlags(
+    createRealWorld({ host: 'compare' }),
+    { policyFile: auditPolicy, logPath: auditLog },
+    () => undefined,
+  );
   const cluster = await startAdaptedCluster(
     { readyTimeoutMs: 120_000 },
-    { configure: (usual) => ({ ...usual, serviceCidr: '10.96.0.0/16', defaultTolerationSeconds: 300 }) },
+    {
+      configure: (usual) => ({ ...usual, audit, serviceCidr: '10.96.0.0/16', defaultTolerationSeconds: 300 }),
+    },
   );
-  const [user] = cluster.kubeconfig.object.users;
+  const kubeconfig = await cluster.kubeconfigFor({ user: 'kubernetes-admin', groups: ['system:masters'] });
+  const [user] = kubeconfig.object.users;
   const tls = { ca: cluster.caPem, cert: atob(user?.certData ?? ''), key: atob(user?.keyData ?? '') };
   const transport = httpsTransport({ url: cluster.url, tls, userAgent: 'compare', broken: (error) => error });
   // Like kind, kubelab brings a default StorageClass. Kubernetes alone has none.
   await transport.request({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
-  return { transport, kubeconfig: cluster.kubeconfig.path, stop: cluster.stop };
+  const stop = () => cluster.stop().finally(() => rmSync(directory, { recursive: true }));
+  return { transport, kubeconfig: kubeconfig.path, auditLog, stop };
 }

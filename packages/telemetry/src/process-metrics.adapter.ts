@@ -1,3 +1,4 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { EventLoopLag } from './event-loop-lag.adapter.js';
 import type { Metrics } from './metrics.js';
 
@@ -32,5 +33,38 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
     lag.set({ quantile: '0.99' }, measured.p99);
     lag.set({ quantile: '1' }, measured.max);
   });
+  if (existsSync('/proc/self/limits')) linuxMetrics(metrics);
   return { stop: () => eventLoop.stop() };
+}
+
+function linuxMetrics(metrics: Metrics): void {
+  const open = metrics.gauge('process_open_fds', 'Open file descriptors.');
+  const openMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
+  const virtual = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
+  const virtualMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
+  const received = metrics.counter(
+    'process_network_receive_bytes_total',
+    'Bytes into the network namespace.',
+  );
+  const sent = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
+  /** Returns the words after `start` in each line that begins with it. */
+  const rows = (file: string, start: string) => {
+    const path = `/proc/self/${file}`;
+    const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
+    return lines
+      .filter((line) => line.startsWith(start))
+      .map((line) => line.slice(start.length).trim().split(/\s+/));
+  };
+  // `unlimited` is no number.
+  const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;
+  metrics.collect((isScrape) => {
+    if (!isScrape) return;
+    open.set({}, readdirSync('/proc/self/fd').length);
+    openMax.set({}, limit('Max open files'));
+    virtual.set({}, Number(rows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
+    virtualMax.set({}, limit('Max address space'));
+    const [names = [], values = []] = rows('net/netstat', 'IpExt:');
+    received.set({}, Number(values[names.indexOf('InOctets')] ?? 0));
+    sent.set({}, Number(values[names.indexOf('OutOctets')] ?? 0));
+  });
 }

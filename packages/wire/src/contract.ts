@@ -76,6 +76,8 @@ export interface RequestContext {
   readonly peer: Identity;
   /** Name by which the caller introduced itself. Only for display; never use it for authorization. */
   readonly from: string;
+  /** The other end of the connection, as HOST:PORT. Datagrams have none. */
+  readonly remote?: string;
   readonly trace: Traceparent | undefined;
   /** Aborts on cancel, at the deadline, or when the connection breaks. */
   readonly signal: AbortSignal;

@@ -32,6 +32,7 @@ class Call implements RequestContext {
   readonly method: string;
   readonly peer: RequestContext['peer'];
   readonly from: string;
+  readonly remote: string;
   readonly trace: RequestContext['trace'];
   readonly deadlineAtMs: number;
   #controller: AbortController | undefined;
@@ -45,6 +46,7 @@ class Call implements RequestContext {
     this.method = frame.method;
     this.peer = session.connection.peer;
     this.from = session.peerName;
+    this.remote = session.connection.remote;
     this.trace = frame.trace;
     this.deadlineAtMs = nowMs + frame.deadlineMs;
   }

@@ -2,6 +2,7 @@ import type { Logger, Metrics } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { ApiServices } from './aggregation/api-services.js';
+import type { Auditor } from './audit/auditor.js';
 import type { Authorizer } from './auth/authorize.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
@@ -20,6 +21,7 @@ export interface HandlerParts {
   readonly custom: CustomResources;
   readonly apiServices: ApiServices;
   readonly authorizer: Authorizer;
+  readonly auditor: Auditor | undefined;
   readonly tokens: Tokens;
   /** Address of this API for clients outside the cluster: `HOST:PORT`. */
   readonly externalHost: string;

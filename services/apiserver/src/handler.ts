@@ -48,6 +48,7 @@ import {
   begin,
   failure,
   finish,
+  noteKind,
   type RequestState,
   streamedSubresources,
   takeSeats,
@@ -71,13 +72,15 @@ export function createHandler(parts: HandlerParts): ApiHandler {
     const state = begin(parts, received);
     const { info } = state;
     const share = memory.share();
+    let call = received;
     try {
       // 1. Determine the user and the priority level.
-      let call = asImpersonated(parts.authorizer, received);
+      call = asImpersonated(parts.authorizer, received);
       state.flow = parts.flow.classify(call.user, info);
 
-      // 2. Authorize. Paths that belong to no resource are authorized in step 6.
-      if (info.resource) authorizeRequest(parts.authorizer, call, info);
+      // 2. Authorize.
+      if (info.resource) authorizeRequest(parts.authorizer, call, info, state.audit?.annotate);
+      else authorizePath(parts, call, info.path, state.audit?.annotate);
 
       // 3. Read the body, unless it is passed on to an extension server.
       const extension = parts.apiServices.find(received.path);
@@ -96,10 +99,10 @@ export function createHandler(parts: HandlerParts): ApiHandler {
       const working = dispatch(parts, state, call, extension);
       const answer = await (state.long ? working : withTimeout(parts, working, timeoutMs));
 
-      // 7. Let flow control count a streamed body, record metrics, add the common headers.
-      return finish(parts, state, trackStreams(parts, state, answer, timeoutMs));
+      // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
+      return finish(parts, state, call, trackStreams(parts, state, answer, timeoutMs));
     } catch (error) {
-      return finish(parts, state, failure(parts, received, error));
+      return finish(parts, state, call, failure(parts, received, error));
     } finally {
       state.releaseSeats();
       share.release();
@@ -115,16 +118,12 @@ async function dispatch(
   extension: Extension | undefined,
 ): Promise<ApiReply> {
   if (extension === undefined) return route(parts, call, state);
-  if (!state.info.resource) authorizePath(parts, call, state.info.path);
   return isAvailable(extension.apiService) ? relay(extension.server, call, state.long) : unavailable();
 }
 
 /** Passes the request to its endpoint, by kind, subresource and verb. */
-async function route(
-  parts: HandlerParts,
-  call: ApiCall,
-  { info, warnings, faulty }: RequestState,
-): Promise<ApiReply> {
+async function route(parts: HandlerParts, call: ApiCall, state: RequestState): Promise<ApiReply> {
+  const { info, warnings, faulty, audit } = state;
   const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return nonResource(parts, call, info.path);
   const metricsReply = await parts.usage.answer(parts.registry, call, info);
@@ -133,7 +132,7 @@ async function route(
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
   // could grant access to them.
   if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notServed(call);
-  if (kind.deprecation !== undefined) warn(kind.deprecation);
+  noteKind(parts, state, kind);
   const isRequest =
     reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
   const form = streamedSubresources.includes(info.subresource)
@@ -146,7 +145,7 @@ async function route(
     return componentStatuses({ world: context.world, storage: registry.storage }, call, info, form);
   }
   const { namespace, name, subresource } = info;
-  const scope = requestScope(parts, call, info, warn);
+  const scope = requestScope(parts, call, info, { warn, annotate: audit?.annotate });
   const { world } = parts.context;
   const request: ObjectCall = {
     world,
@@ -251,7 +250,7 @@ function requestScope(
   parts: HandlerParts,
   call: ApiCall,
   request: RequestInfo & { readonly resource: true },
-  warn: (text: string) => void,
+  { warn, annotate }: Pick<RequestScope, 'warn' | 'annotate'>,
 ): RequestScope {
   checkWriteOptions(call);
   const dryRun = call.query.dryRun ?? [];
@@ -271,5 +270,7 @@ function requestScope(
     },
     signal: call.signal,
     warn,
+    annotate,
+    authorizeCreate: () => authorizeRequest(parts.authorizer, call, { ...request, verb: 'create' }),
   };
 }

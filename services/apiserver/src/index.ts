@@ -1,4 +1,5 @@
 export { readFrontProxyFlags } from './aggregation/front-proxy.js';
+export { readAuditFlags } from './audit/flags.js';
 export { type AuthorizationMode, authorizationModes } from './auth/authorize.js';
 export { ownTokenConfig } from './auth/tokens/index.js';
 export type * from './faults/contract.js';

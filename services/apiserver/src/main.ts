@@ -1,5 +1,6 @@
 import { runComponent } from '@kubelab/component';
 import { readFrontProxyFlags } from './aggregation/front-proxy.js';
+import { readAuditFlags } from './audit/flags.js';
 import { readCompactionInterval } from './registry/compactor.js';
 import { readNodePorts } from './registry/strategies/node-ports.js';
 import { tracedChangesPerSecondDefault } from './request/change-traces.js';
@@ -99,6 +100,28 @@ void runComponent({
       description: 'seconds for which pods stay on a node that is not ready or unreachable',
       default: '5',
     },
+    'audit-policy-file': {
+      kind: 'path',
+      description: 'Policy that selects the requests for the audit log',
+      default: '',
+    },
+    'audit-policy': { kind: 'string', description: 'the text of such a file', default: '' },
+    'audit-log-path': { kind: 'path', description: 'file of the audit log; -: standard output', default: '' },
+    'audit-log-maxsize': {
+      kind: 'int',
+      description: 'size in MiB at which that file is rotated; 0: 100',
+      default: '0',
+    },
+    'audit-log-maxbackup': {
+      kind: 'int',
+      description: 'number of rotated files that are kept; 0: all',
+      default: '0',
+    },
+    'audit-log-maxage': {
+      kind: 'int',
+      description: 'days for which rotated files are kept; 0: no limit',
+      default: '0',
+    },
     'traced-changes-per-second': {
       kind: 'int',
       description: "number of clients' changes whose traces are kept each second, whatever the sampling rate",
@@ -136,6 +159,18 @@ void runComponent({
       }),
       defaultTolerationSeconds: flags['default-toleration-seconds'],
       tracedChangesPerSecond: flags['traced-changes-per-second'],
+      audit: await readAuditFlags(
+        world,
+        {
+          policyFile: flags['audit-policy-file'],
+          policyText: flags['audit-policy'],
+          logPath: flags['audit-log-path'],
+          maxSizeMiB: flags['audit-log-maxsize'],
+          maxBackups: flags['audit-log-maxbackup'],
+          maxAgeDays: flags['audit-log-maxage'],
+        },
+        (line) => process.stdout.write(line),
+      ),
       frontProxy: await readFrontProxyFlags(world, {
         caFile: flags['requestheader-client-ca-file'],
         certFile: flags['proxy-client-cert-file'],

@@ -1,4 +1,5 @@
 import { ApiError, groupVersions } from '@kubelab/api';
+import { annotateDecision } from './auth/authorize-request.js';
 import { discovery } from './endpoints/discovery.js';
 import { type HealthChecks, health, isHealth } from './endpoints/health.js';
 import { metricsGroupVersion } from './endpoints/metrics-api.js';
@@ -8,20 +9,27 @@ import { openApi } from './endpoints/openapi.js';
 import type { HandlerParts } from './handler-parts.js';
 import { documentsWith } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
+import type { Annotate } from './request/scope.js';
 
 /** Throws Forbidden (403) if the user may not use a path that belongs to no resource. */
-export function authorizePath(parts: HandlerParts, { user, method }: ApiCall, path: string): void {
+export function authorizePath(
+  parts: HandlerParts,
+  { user, method }: ApiCall,
+  path: string,
+  annotate: Annotate | undefined,
+): void {
   const verb = method.toLowerCase();
   const { allowed, reason } = parts.authorizer.authorize(user, { verb, path });
   // Health checks are answered even before the roles have been read.
-  if (allowed || isHealth({ resource: false, verb, path })) return;
+  const isServed = allowed || isHealth({ resource: false, verb, path });
+  annotateDecision(annotate, { allowed: isServed, reason });
+  if (isServed) return;
   const why = `User "${user.name}" cannot ${verb} path "${path}"`;
   throw pathForbidden(`${why}${reason === '' ? '' : `: ${reason}`}`);
 }
 
-/** Authorizes and serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
+/** Serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
 export async function nonResource(parts: HandlerParts, call: ApiCall, path: string): Promise<ApiReply> {
-  authorizePath(parts, call, path);
   const { custom, apiServices } = parts;
   const turn = parts.registry.storage.beginWork();
   const answer =
@@ -32,10 +40,12 @@ export async function nonResource(parts: HandlerParts, call: ApiCall, path: stri
   const keys = tokenKeys(parts, path);
   if (keys !== undefined) return keys;
   if (path === '/version' || path === '/version/') return reply(call, 200, parts.version, jsonForm);
-  if (path === '/metrics')
+  if (path === '/metrics') {
+    await parts.apiMetrics.measureStore(parts.registry.storage.store);
     return textReply(200, parts.metrics.text(), {
       'content-type': 'text/plain; version=0.0.4; charset=utf-8',
     });
+  }
   if (path === '/') return reply(call, 200, { paths: rootPaths(parts.health) }, jsonForm);
   return notServed(call);
 }

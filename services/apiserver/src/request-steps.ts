@@ -1,5 +1,7 @@
-import { ApiError, bodyBytesMax, reviewKinds, statusErrors } from '@kubelab/api';
-import { newTraceparent, type Span, traceIdOf } from '@kubelab/telemetry';
+import { ApiError, bodyBytesMax, type KindInfo, reviewKinds, statusErrors } from '@kubelab/api';
+import type { Span } from '@kubelab/telemetry';
+import type { RequestAudit } from './audit/auditor.js';
+import { auditIdOf } from './audit/event-parts.js';
 import { held, heldUpgrade, keptUntilRead } from './endpoints/held-streams.js';
 import { errorForm, reply } from './endpoints/negotiate.js';
 import { warningHeader } from './endpoints/warning-header.js';
@@ -27,6 +29,10 @@ export interface RequestState {
   /** True for watches and streamed subresources. They have no timeout and no span. */
   readonly long: boolean;
   readonly span: Span | undefined;
+  /** Undefined unless an audit policy selects the request. */
+  readonly audit: RequestAudit | undefined;
+  /** For a custom resource, it is undefined until the request is routed. */
+  kind: KindInfo | undefined;
   /** Undefined until the user is known. */
   flow: Flow | undefined;
   /** Undefined without faults and observers. */
@@ -38,14 +44,18 @@ export interface RequestState {
 const noSeats: Release = () => {};
 
 /** Parses the request's path and starts its span. */
-export function begin({ context }: HandlerParts, call: ApiCall): RequestState {
+export function begin({ context, auditor }: HandlerParts, call: ApiCall): RequestState {
   const startedMs = context.world.clock.monotonicMs();
   const info = requestInfo(call.method, call.path, call.query);
   const long = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
   const span = long ? undefined : beginRequest(context.telemetry.tracer, call, info);
+  const audit = auditor?.begin(call, info, call.user);
+  void audit?.write('RequestReceived');
   return {
     call,
     info,
+    audit,
+    kind: info.resource ? info.kind : undefined,
     warnings: [],
     startedMs,
     long,
@@ -54,6 +64,15 @@ export function begin({ context }: HandlerParts, call: ApiCall): RequestState {
     faulty: undefined,
     releaseSeats: noSeats,
   };
+}
+
+/** Records the kind of a request, and reports the use of a deprecated one. */
+export function noteKind({ apiMetrics }: HandlerParts, state: RequestState, kind: KindInfo): void {
+  state.kind = kind;
+  if (kind.deprecation === undefined) return;
+  state.warnings.push(kind.deprecation);
+  state.audit?.annotate('k8s.io/deprecated', 'true');
+  apiMetrics.deprecated(state);
 }
 
 /** Limit for reviews, which all authenticated users may send: parsing a megabyte of YAML takes a second. */
@@ -102,7 +121,7 @@ export function withTimeout(
  * request's seats until it has been read. Other streams and upgraded connections count as open streams.
  */
 export function trackStreams(
-  { context, flow }: HandlerParts,
+  { context, flow, apiMetrics }: HandlerParts,
   state: RequestState,
   answer: ApiReply,
   timeoutMs: number,
@@ -112,12 +131,14 @@ export function trackStreams(
   if (!(body instanceof Uint8Array) && answer.finite === true && call.method !== 'HEAD') {
     const until = { release: state.releaseSeats, signal: call.signal, timeoutMs };
     state.releaseSeats = noSeats;
-    return { ...answer, body: keptUntilRead(context.world, body, until) };
+    return { ...answer, body: keptUntilRead(context.world, apiMetrics.measured(state, body), until) };
   }
+  if (body instanceof Uint8Array && upgrade === undefined) return answer;
+  const hold = () => apiMetrics.running(state, flow.hold());
   return {
     ...answer,
-    ...(body instanceof Uint8Array ? {} : { body: held(body, () => flow.hold()) }),
-    ...(upgrade === undefined ? {} : { upgrade: heldUpgrade(upgrade, flow.hold()) }),
+    ...(body instanceof Uint8Array ? {} : { body: held(body, hold) }),
+    ...(upgrade === undefined ? {} : { upgrade: heldUpgrade(upgrade, hold()) }),
   };
 }
 
@@ -142,24 +163,22 @@ export function failure(parts: HandlerParts, call: ApiCall, thrown: unknown): Ap
   );
 }
 
-/** Ends the span, records metrics, adds the common headers, and applies injected faults to the response. */
+/**
+ * Ends the span, records metrics and audit events, adds the common headers, and applies injected faults to
+ * the response. `call` has the impersonated user and the body, if the request came that far.
+ */
 export function finish(
   parts: HandlerParts,
   state: RequestState,
+  call: ApiCall,
   answer: ApiReply,
 ): ApiReply | Promise<ApiReply> {
-  const { call, info, warnings, startedMs, long } = state;
+  const { warnings, startedMs, long, audit, faulty } = state;
   const { world } = parts.context;
   endRequest(state.span, answer);
-  parts.apiMetrics.request(info, {
-    code: answer.code,
-    seconds: (world.clock.monotonicMs() - startedMs) / 1000,
-    long,
-    apply: call.headers['content-type']?.startsWith('application/apply-patch') === true,
-    dryRun: call.query.dryRun !== undefined,
-  });
+  parts.apiMetrics.request(state, answer, (world.clock.monotonicMs() - startedMs) / 1000);
   const headers: Record<string, string> = {
-    'audit-id': traceIdOf(call.trace) ?? newTraceparent(world.random).slice(3, 35),
+    'audit-id': auditIdOf(call),
     'cache-control': 'no-cache, private',
     traceparent: call.trace,
     ...state.flow?.headers,
@@ -168,5 +187,6 @@ export function finish(
   const warning = warningHeader(warnings);
   if (warning !== undefined) headers.warning = warning;
   const complete = { ...answer, headers };
-  return state.faulty?.after(complete) ?? complete;
+  if (audit === undefined) return faulty?.after(complete) ?? complete;
+  return audit.answered(call, complete, long).then((audited) => faulty?.after(audited) ?? audited);
 }

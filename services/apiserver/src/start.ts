@@ -6,6 +6,8 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { Admission } from './admission/admission.js';
 import type { AdmissionOptions } from './admission/contract.js';
 import { ApiServices } from './aggregation/api-services.js';
+import { Auditor } from './audit/auditor.js';
+import type { AuditConfig } from './audit/contract.js';
 import { authenticate, type Credentials } from './auth/authenticate.js';
 import { type AuthorizationMode, Authorizer } from './auth/authorize.js';
 import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
@@ -54,6 +56,8 @@ export interface ApiserverConfig extends ComponentConfig {
    */
   readonly defaultTolerationSeconds: number;
   readonly admission?: Pick<AdmissionOptions, 'plugins' | 'unreachableTolerationSeconds'>;
+  /** Default: no audit log. */
+  readonly audit?: AuditConfig | undefined;
   /** Default: Node, RBAC. */
   readonly authorizationModes?: readonly AuthorizationMode[];
   /** Default: `all`. */
@@ -154,7 +158,7 @@ function objectParts(
   };
   const admission = new Admission(storage, options, gates.admission);
   const registry = new Registry(storage, admission, strategies({ services }));
-  const custom = new CustomResources(world, registry, log, callWebhook);
+  const custom = new CustomResources(world, registry, log, { callWebhook, timeRules: gates.timeRules });
   const checks = [danglingSchemas, checkedPolicies].map((make) =>
     make({ world, storage, log }, registry, options),
   );
@@ -207,7 +211,9 @@ export async function serveApiserver(
   const storeAnswers = () => storage.ready && apiServices.synced && bootstrap.storeAnswers;
   const ready = () => storeAnswers() && bootstrap.done && !stopping;
   const faults = new ApiFaults(context, storage, custom);
+  const auditor = config.audit && new Auditor(world, telemetry, config.audit);
   const handler = createHandler({
+    auditor,
     context,
     tls,
     registry,
@@ -230,7 +236,12 @@ export async function serveApiserver(
     }),
   });
   const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
-  const front = { world, tracer: telemetry.tracer, changes: new ChangeTraces(world.clock, changesMax) };
+  const front = {
+    world,
+    auditor,
+    tracer: telemetry.tracer,
+    changes: new ChangeTraces(world.clock, changesMax),
+  };
   const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({
     ...front,

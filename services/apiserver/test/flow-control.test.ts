@@ -251,7 +251,10 @@ t.test('a server', async (t) => {
     /apiserver_flowcontrol_dispatched_requests_total\{priority_level="none",flow_schema="jane"\} \d/,
   );
   t.match(text, /apiserver_flowcontrol_nominal_limit_seats\{priority_level="global-default"\} 49\n/);
-  t.match(text, /apiserver_flowcontrol_current_executing_seats\{priority_level="exempt"\} 1\n/);
+  t.match(
+    text,
+    /apiserver_flowcontrol_current_executing_seats\{priority_level="exempt",flow_schema="exempt"\} 1\n/,
+  );
   const executing = 'apiserver_flowcontrol_current_executing_requests';
   t.match(
     text,

@@ -107,12 +107,12 @@ t.test('under load', async (t) => {
     await call('POST', path, { body: { metadata: { name: 'seen' } } });
     await events.next();
     const metrics = async () => (await call('GET', '/metrics')).text;
-    t.match(await metrics(), /apiserver_longrunning_requests\{component="apiserver"\} 1\n/);
+    t.match(await metrics(), /apiserver_longrunning_requests\{verb="WATCH",.*\} 1\n/);
     t.match(await metrics(), /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/);
     stream.cancel();
     await events.next();
     await eventually('the seat is free', async () =>
-      /apiserver_longrunning_requests\{component="apiserver"\} 0\n/.test(await metrics()),
+      /apiserver_longrunning_requests\{verb="WATCH",.*\} 0\n/.test(await metrics()),
     );
   });
 });

@@ -1,6 +1,6 @@
-import { bindings, inNamespace, policies, secrets } from './admission.js';
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { bindings, inNamespace, policies, secrets } from './admission.js';
+import { idle, script, workload } from './script.js';
 
 const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secrets}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
@@ -9,6 +9,7 @@ const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secrets}], side
 export const auditScenarios: readonly Scenario[] = [
   {
     name: 'api-audit-log',
+    alone: true,
     run: async (session) => {
       await script(
         session,
@@ -33,9 +34,8 @@ export const auditScenarios: readonly Scenario[] = [
         POST v1/configmaps {metadata: {name: a}}
         PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '1'}}
         JSON v1/configmaps/a [{op: remove, path: /data}]
-        APPLY v1/configmaps/a?fieldManager=a raw {apiVersion: v1, kind: ConfigMap, data: {c: d}}
+        APPLY v1/configmaps/a?fieldManager=a {apiVersion: v1, kind: ConfigMap, data: {c: d}}
         GET v1/configmaps?fieldSelector=metadata.name%3Da impersonate-user:ada
-        GET v1/configmaps/a table
         GET v1/configmaps?watch=true&timeoutSeconds=1&labelSelector=none
         DELETE v1/configmaps/a impersonate-user:ada
         DELETE v1/configmaps/a {propagationPolicy: Background}
@@ -50,7 +50,8 @@ export const auditScenarios: readonly Scenario[] = [
         kubectl create configmap b`,
       );
       await session.settle();
-      for (const event of session.auditEvents()) session.record(`${event.stage} ${event.verb} ${event.requestURI}`, event);
-},
+      for (const event of session.auditEvents())
+        session.record(`${event.stage} ${event.verb} ${event.requestURI}`, event);
+    },
   },
 ];

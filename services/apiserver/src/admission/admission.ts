@@ -1,8 +1,8 @@
 import { type KindInfo, secretKind } from '@kubelab/api';
-import type { World } from '@kubelab/world';
 import type { Companions, Storage } from '../storage/storage.js';
 import { noCompanions } from '../storage/storage.js';
 import type {
+  AdmissionObserver,
   AdmissionOptions,
   AdmissionPlugin,
   Admitted,
@@ -12,15 +12,6 @@ import type {
 } from './contract.js';
 import { mutatingWebhookKind } from './kinds.js';
 import { admissionPlugins } from './plugins/index.js';
-
-/** The labels of a metric for one step of a plugin. */
-type AdmissionStep = Readonly<Record<'name' | 'type' | 'operation' | 'rejected', string>>;
-
-export interface AdmissionObserver {
-  readonly clock: Pick<World['clock'], 'monotonicMs'>;
-  /** Called after each step. */
-  readonly observe: (step: AdmissionStep, seconds: number) => void;
-}
 
 /** Runs the admission plugins in the order of plugins/index.ts. */
 export class Admission {
@@ -34,7 +25,7 @@ export class Admission {
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
     this.#storage = storage;
     this.#observer = observer;
-    this.#plugins = admissionPlugins({ ...options, storage });
+    this.#plugins = admissionPlugins({ ...options, storage, observer });
     this.#forRequests = this.#plugins.filter(({ seesRequests }) => seesRequests === true);
     this.#forChanges = this.#plugins.filter(({ seesRequests }) => seesRequests !== true);
   }
@@ -92,10 +83,11 @@ export class Admission {
     plugins: readonly AdmissionPlugin[],
     step: (plugin: AdmissionPlugin) => Admitted | undefined | Promise<Admitted>,
   ): Promise<boolean> {
-    const { clock, observe } = this.#observer;
+    const { clock, observe, phase } = this.#observer;
     const type = method === 'admit' ? 'admit' : 'validate';
     let again = false;
-    let sinceMs = clock.monotonicMs();
+    const startedMs = clock.monotonicMs();
+    let sinceMs = startedMs;
     for (const plugin of plugins) {
       if (plugin[method] === undefined) continue;
       if (plugin.kinds?.includes(kind) === false || plugin.operations?.includes(operation) === false)
@@ -110,8 +102,10 @@ export class Admission {
         const nowMs = clock.monotonicMs();
         observe({ name: plugin.name, type, operation, rejected }, (nowMs - sinceMs) / 1000);
         sinceMs = nowMs;
+        if (rejected === 'true') phase({ type, operation, rejected }, (nowMs - startedMs) / 1000);
       }
     }
+    phase({ type, operation, rejected: 'false' }, (sinceMs - startedMs) / 1000);
     return again;
   }
 

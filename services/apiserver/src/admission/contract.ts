@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
+import type { World } from '@kubelab/world';
 import type { Authorizer } from '../auth/authorize.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { GroupVersion } from '../request/group-version.js';
@@ -103,7 +104,22 @@ export interface AdmissionOptions {
   readonly plugins?: ReadonlyMap<string, boolean> | undefined;
 }
 
+type Observe<Label extends string> = (labels: Readonly<Record<Label, string>>, seconds: number) => void;
+
+/** Measures admission. */
+export interface AdmissionObserver {
+  readonly clock: Pick<World['clock'], 'monotonicMs'>;
+  /** One step of a plugin. */
+  readonly observe: Observe<'name' | 'type' | 'operation' | 'rejected'>;
+  /** The same step of all plugins. */
+  readonly phase: Observe<'type' | 'operation' | 'rejected'>;
+  readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
+  /** A validation of a policy has failed. */
+  readonly policy: Observe<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
+}
+
 /** Dependencies of the plugins. */
 export interface PluginParts extends AdmissionOptions {
   readonly storage: Storage;
+  readonly observer: AdmissionObserver;
 }

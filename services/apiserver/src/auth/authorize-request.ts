@@ -1,33 +1,64 @@
-import { parseFieldSelector, statusErrors } from '@kubelab/api';
+import { ApiError, parseFieldSelector, statusErrors } from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
-import type { ResourceInfo } from '../request/request-info.js';
+import type { Query, RequestInfo, ResourceInfo } from '../request/request-info.js';
+import type { Annotate } from '../request/scope.js';
+import type { Attributes, Decision, ResourceAttributes } from './attributes.js';
 import type { Authorizer } from './authorize.js';
 
 const commandSubresources = ['exec', 'attach', 'portforward'];
+const collectionVerbs = ['list', 'watch', 'deletecollection'];
 
 /** Throws Forbidden (403) unless the user may make this request. */
-export function authorizeRequest(authorizer: Authorizer, call: ApiCall, info: ResourceInfo): void {
-  authorizeVerb(authorizer, call, info);
+export function authorizeRequest(
+  authorizer: Authorizer,
+  { user, query }: ApiCall,
+  info: ResourceInfo,
+  annotate?: Annotate,
+): void {
+  let attributes = resourceAttributes(query, info);
+  let decision = authorizer.authorize(user, attributes);
   // A WebSocket request is a GET but runs a command, so the right to `get` alone is not enough.
-  if (info.verb === 'get' && commandSubresources.includes(info.subresource))
-    authorizeVerb(authorizer, call, { ...info, verb: 'create' });
-}
-
-function authorizeVerb(authorizer: Authorizer, call: ApiCall, info: ResourceInfo): void {
-  const { group, resourceName: resource, subresource, name, verb } = info;
-  // A collection request that selects one name is authorized like a request for the object of that name.
-  const selected = ['list', 'watch', 'deletecollection'].includes(verb)
-    ? parseFieldSelector(call.query.fieldSelector?.[0] ?? '')
-    : [];
-  const byName =
-    selected.find((requirement) => requirement.field === 'metadata.name' && requirement.equal)?.value ?? '';
-  const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
-  const object = name === '' ? byName : name;
-  const attributes = { verb, group, resource, subresource, namespace, name: object, fieldSelector: selected };
-  const { allowed, reason } = authorizer.authorize(call.user, attributes);
-  if (allowed) return;
+  if (decision.allowed && info.verb === 'get' && commandSubresources.includes(info.subresource)) {
+    attributes = { ...attributes, verb: 'create' };
+    decision = authorizer.authorize(user, attributes);
+  }
+  annotateDecision(annotate, decision);
+  if (decision.allowed) return;
+  const { verb, group, resource, subresource, namespace, name } = attributes;
   const full = subresource === '' ? resource : `${resource}/${subresource}`;
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${call.user.name}" cannot ${verb} resource "${full}" in API group "${group}" ${where}`;
-  throw statusErrors.forbidden({ group, resource }, object, `${why}${reason === '' ? '' : `: ${reason}`}`);
+  const why = `User "${user.name}" cannot ${verb} resource "${full}" in API group "${group}" ${where}`;
+  throw statusErrors.forbidden(
+    { group, resource },
+    name,
+    decision.reason === '' ? why : `${why}: ${decision.reason}`,
+  );
+}
+
+export function annotateDecision(annotate: Annotate | undefined, { allowed, reason }: Decision): void {
+  annotate?.('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid');
+  annotate?.('authorization.k8s.io/reason', reason);
+}
+
+export function attributesOf(query: Query, info: RequestInfo): Attributes {
+  return info.resource ? resourceAttributes(query, info) : { verb: info.verb, path: info.path };
+}
+
+function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttributes {
+  const { group, resourceName: resource, subresource, name, verb } = info;
+  // A collection request that selects one name is authorized like a request for the object of that name.
+  const fieldSelector = collectionVerbs.includes(verb) ? validSelector(query.fieldSelector?.[0] ?? '') : [];
+  const byName = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
+  const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
+  return { verb, group, resource, subresource, namespace, name: name || byName, fieldSelector };
+}
+
+/** A malformed selector narrows nothing. The endpoint refuses it. */
+function validSelector(text: string): ReturnType<typeof parseFieldSelector> {
+  try {
+    return parseFieldSelector(text);
+  } catch (error) {
+    if (error instanceof ApiError) return [];
+    throw error;
+  }
 }

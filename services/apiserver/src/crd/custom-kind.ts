@@ -38,6 +38,9 @@ export interface ScalePaths {
   readonly selector: readonly string[] | undefined;
 }
 
+/** Runs a step of validation rules, and measures it. */
+export type TimeRules = <T>(step: 'compilation' | 'evaluation', work: () => T) => T;
+
 const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 /**
  * After these errors, validation rules are not evaluated, because they would only
@@ -63,6 +66,7 @@ export function serveVersion(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
   conversion?: Pick<CustomKind, 'version'> & { readonly convert: Converter },
+  timeRules: TimeRules = (_step, work) => work(),
 ): ServedVersion {
   const { spec, status } = definition;
   const { group = '', scope, versions = [] } = spec ?? {};
@@ -93,7 +97,7 @@ export function serveVersion(
       ? { deprecation: version.deprecationWarning ?? `${group}/${version.name} ${kind} is deprecated` }
       : {}),
     custom: {
-      ...customKind(schema, version, groupVersionOf({ group, version: storage })),
+      ...customKind(schema, version, groupVersionOf({ group, version: storage }), timeRules),
       ...conversion,
     },
   };
@@ -121,6 +125,7 @@ function customKind(
   schema: Schema,
   version: CustomResourceDefinitionVersion,
   storedApiVersion: string,
+  timeRules: TimeRules,
 ): CustomKind {
   let rules: CompiledRules | undefined;
   return {
@@ -135,10 +140,11 @@ function customKind(
         ...listTypeErrors(schema, object, ''),
       ];
       // Rules are compiled for the first validation, so that listing kinds does not need them.
-      rules ??= compileRules(schema, '');
-      if (rules.isEmpty) return errors;
+      rules ??= timeRules('compilation', () => compileRules(schema, ''));
+      const { isEmpty, validate } = rules;
+      if (isEmpty) return errors;
       if (errors.some(({ reason }) => blocking.includes(reason))) return [...errors, notAsked];
-      return [...errors, ...rules.validate(object, old)];
+      return [...errors, ...timeRules('evaluation', () => validate(object, old))];
     },
   };
 }

@@ -23,7 +23,7 @@ import { Lookup } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookParts } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
-import { type ScalePaths, type ServedVersion, serveVersion } from './custom-kind.js';
+import { type ScalePaths, type ServedVersion, serveVersion, type TimeRules } from './custom-kind.js';
 import { MadeDocuments } from './made-documents.js';
 import { decideNames, isTrue } from './names.js';
 import { compareVersions } from './version-order.js';
@@ -65,8 +65,15 @@ export class CustomResources {
   readonly #dirty = new Set<string>();
 
   readonly #webhook: WebhookParts;
+  readonly #timeRules: TimeRules;
 
-  constructor(world: World, registry: Registry, log: Logger, callWebhook?: WebhookParts['callWebhook']) {
+  constructor(
+    world: World,
+    registry: Registry,
+    log: Logger,
+    { callWebhook, timeRules }: Pick<WebhookParts, 'callWebhook'> & { readonly timeRules: TimeRules },
+  ) {
+    this.#timeRules = timeRules;
     this.#world = world;
     this.#registry = registry;
     this.#log = log;
@@ -174,7 +181,7 @@ export class CustomResources {
     const version = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
     const conversion = convert === undefined ? undefined : { convert, version };
     const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((version) =>
-      serveVersion(definition, version, conversion),
+      serveVersion(definition, version, conversion, this.#timeRules),
     );
     for (const { kind } of versions) this.#registry.storage.addKind(kind);
     return { definition, versions };

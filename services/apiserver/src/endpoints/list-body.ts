@@ -1,11 +1,11 @@
-import { groupVersionOf, jsonText, type KindInfo, withNulls, yamlText } from '@kubelab/api';
+import { groupVersionOf, jsonText, type KindInfo, parseExact, withNulls, yamlText } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
 import { tableHead, tableRow } from '../printers/table.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { Pace } from '../storage/pace.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { type ListParts, pieceBytes } from './list-parts.js';
-import { includeObjectOf, protobufType, wantsPretty } from './negotiate.js';
+import { includeObjectOf, jsonForm, protobufType, wantsPretty } from './negotiate.js';
 import { protobufList } from './protobuf-list.js';
 
 const encoder = new TextEncoder();
@@ -30,14 +30,31 @@ interface Writer {
  * Writes the JSON of each object as the cache holds it, so that no second copy of the whole list is created.
  */
 export async function listReply(parts: ListParts, page: readonly StoredObject[]): Promise<ApiReply> {
+  return { value: () => listValue(parts, page), ...(await encodedList(parts, page)) };
+}
+
+const valueBytesMax = 10 * 2 ** 20;
+
+function listValue(parts: ListParts, page: readonly StoredObject[]): unknown {
+  if (bytesOf(page) > valueBytesMax) return undefined;
+  const form = { ...parts.form, type: jsonForm.type };
+  return parseExact(whole(writerFor({ ...parts, form }, page.length === 0), page).toString());
+}
+
+const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.bytes, 0);
+
+function whole(writer: Writer, page: readonly StoredObject[]): Buffer {
+  const written = page.flatMap((stored, at) => writer.item(stored, at === 0));
+  return Buffer.concat([encoder.encode(writer.head), ...written, encoder.encode(writer.tail)]);
+}
+
+async function encodedList(parts: ListParts, page: readonly StoredObject[]): Promise<ApiReply> {
   if (parts.form.type === protobufType) return protobufList(parts, page);
   const headers = { 'content-type': parts.form.type };
-  const estimate = page.reduce((sum, stored) => sum + stored.bytes, 0);
   const writer = writerFor(parts, page.length === 0);
-  if (estimate > pieceBytes) return { code: 200, headers, body: pieces(writer, page, parts), finite: true };
-  const written = page.flatMap((stored, at) => writer.item(stored, at === 0));
-  const all = [encoder.encode(writer.head), ...written, encoder.encode(writer.tail)];
-  return { code: 200, headers, body: new Uint8Array(Buffer.concat(all)) };
+  if (bytesOf(page) > pieceBytes)
+    return { code: 200, headers, body: pieces(writer, page, parts), finite: true };
+  return { code: 200, headers, body: new Uint8Array(whole(writer, page)) };
 }
 
 async function* pieces(
@@ -79,7 +96,11 @@ function writerFor(parts: ListParts, empty: boolean): Writer {
     const head = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata };
     return jsonWriter(call, head, 'items', empty, ({ object }) => partialMetadata(object, form.version));
   }
-  const head = { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
+  const head = {
+    kind: kind.listKind,
+    apiVersion: groupVersionOf(kind),
+    metadata: kind.custom === undefined ? metadata : { continue: '', ...metadata },
+  };
   if (form.type === 'application/yaml') return yamlWriter(kind, head, empty);
   if (wantsPretty(call)) return jsonWriter(call, head, 'items', empty, (stored) => itemOf(kind, stored));
   const start = JSON.stringify(head).slice(0, -1);

@@ -159,10 +159,20 @@ export function reply(
   headers: Readonly<Record<string, string>> = {},
 ): ApiReply & { readonly body: Uint8Array } {
   if (form.type === protobufType)
-    return { code, headers: { 'content-type': form.type, ...headers }, body: encodeProtobuf(value) };
+    return {
+      code,
+      headers: { 'content-type': form.type, ...headers },
+      body: encodeProtobuf(value),
+      value: () => value,
+    };
   const pretty = wantsPretty(call);
   const text = form.type === yamlType ? yamlText(value) : `${jsonText(value, pretty ? 2 : undefined)}\n`;
-  return { code, headers: { 'content-type': form.type, ...headers }, body: encoder.encode(text) };
+  return {
+    code,
+    headers: { 'content-type': form.type, ...headers },
+    body: encoder.encode(text),
+    value: () => value,
+  };
 }
 
 /** Like reply(), for an object of a stored kind. Its JSON is usually known already. */
@@ -175,7 +185,7 @@ export function kindReply(
   if (form.type === protobufType) return reply(call, code, object, form);
   const known = form.type === yamlType || wantsPretty(call) ? undefined : knownLine(object);
   if (known === undefined) return reply(call, code, servedForm(kind, object), form);
-  return { code, headers: { 'content-type': form.type }, body: known };
+  return { code, headers: { 'content-type': form.type }, body: known, value: () => servedForm(kind, object) };
 }
 
 /** Whether to indent JSON: if `?pretty` is set, or for user agents that people use directly. */

@@ -30,7 +30,7 @@ export interface Flow {
   /** Headers of the response that name both. */
   readonly headers: Readonly<Record<string, string>>;
   /** Stays the same object when schemas change, because running requests count in it. */
-  readonly counts: { executing: number; dispatched: number };
+  readonly counts: { executing: number; seats: number; dispatched: number };
 }
 
 export interface FlowRequest {
@@ -125,14 +125,15 @@ export class FlowControl {
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
     const taken = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });
-    const counted = (release: Release) => this.#counted(flow, info, release);
+    const counted = (release: Release) => this.#counted(flow, info, seats, release);
     return taken instanceof Promise ? taken.then(counted) : counted(taken);
   }
 
-  #counted(flow: Flow, info: RequestInfo, release: Release): Release {
+  #counted(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
     const kind = readingVerbs.has(info.verb) ? 'readOnly' : 'mutating';
     this.running[kind] += 1;
     flow.counts.executing += 1;
+    flow.counts.seats += seats;
     flow.counts.dispatched += 1;
     let isHeld = true;
     return () => {
@@ -140,6 +141,7 @@ export class FlowControl {
       isHeld = false;
       this.running[kind] -= 1;
       flow.counts.executing -= 1;
+      flow.counts.seats -= seats;
       release();
     };
   }
@@ -185,7 +187,7 @@ export class FlowControl {
       const level = this.#levels.get(schema.spec?.priorityLevelConfiguration.name ?? '');
       // A schema without its level has no effect.
       if (level === undefined) return [];
-      const counts = before.get(name)?.counts ?? { executing: 0, dispatched: 0 };
+      const counts = before.get(name)?.counts ?? { executing: 0, seats: 0, dispatched: 0 };
       const headers = {
         'x-kubernetes-pf-flowschema-uid': uid,
         'x-kubernetes-pf-prioritylevel-uid': level.config.metadata.uid ?? '',

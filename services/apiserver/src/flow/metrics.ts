@@ -2,7 +2,7 @@ import type { Metrics } from '@kubelab/telemetry';
 import type { FlowControl } from './flow-control.js';
 import type { LevelObserver } from './priority-level.js';
 
-const waitBuckets = [0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15];
+const waitBuckets = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30];
 const ofFlow = ['priority_level', 'flow_schema'];
 
 /**
@@ -23,7 +23,7 @@ export class FlowMetrics {
     );
     this.#waits = metrics.histogram(
       'apiserver_flowcontrol_request_wait_duration_seconds',
-      'Time in a queue of the requests that had to wait.',
+      'Time that requests waited for seats.',
       [...ofFlow, 'execute'],
       waitBuckets,
     );
@@ -50,7 +50,7 @@ export class FlowMetrics {
     );
     const executing = gauge('current_executing_requests', 'Requests that have seats.', ofFlow);
     const waiting = gauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
-    const seats = gauge('current_executing_seats', 'Seats in use.', ['priority_level']);
+    const seats = gauge('current_executing_seats', 'Seats in use.', ofFlow);
     const limits = {
       nominal: gauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
       lower: gauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
@@ -64,11 +64,11 @@ export class FlowMetrics {
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };
         dispatched.set(labels, counts.dispatched);
         executing.set(labels, counts.executing);
+        seats.set(labels, counts.seats);
         waiting.set(labels, level.waitingBySchema().get(name) ?? 0);
       }
       for (const [name, level] of flow.levels) {
         const labels = { priority_level: name };
-        seats.set(labels, level.executingSeats);
         if (level.isExempt) continue;
         limits.current.set(labels, level.limit);
         const { nominal, lower, upper } = flow.limitsOf(name);

@@ -40,7 +40,7 @@ interface Queue {
 
 export interface LevelObserver {
   rejected(schema: string, reason: Rejection): void;
-  /** Called for requests that had to wait. */
+  /** Called for all requests that are not exempt. */
   waited(schema: string, ms: number, executed: boolean): void;
 }
 
@@ -98,8 +98,10 @@ export class PriorityLevel {
   acquire(request: SeatRequest): Release | Promise<Release> {
     const { seats } = request;
     this.peak = Math.max(this.peak, this.wantedSeats + seats);
-    if (this.isExempt || (this.#waiting === 0 && this.#fits(seats))) return this.#take(seats, undefined);
-    return this.#enqueue(request);
+    if (this.isExempt) return this.#take(seats, undefined);
+    if (this.#waiting > 0 || !this.#fits(seats)) return this.#enqueue(request);
+    this.#observer.waited(request.schema, 0, true);
+    return this.#take(seats, undefined);
   }
 
   /** A request that needs more seats than there are runs alone. */

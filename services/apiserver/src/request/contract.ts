@@ -31,6 +31,8 @@ export interface ApiCall {
    */
   readonly bodyStream?: AsyncIterable<Uint8Array>;
   readonly user: UserInfo;
+  /** The other end of the connection. Absent within the process. */
+  readonly remoteHost?: string | undefined;
   /** Trace context of this request. Its effects continue this trace. */
   readonly trace: Traceparent;
   /** The context that the caller sent. Absent if the trace begins with this request. */
@@ -42,6 +44,12 @@ export interface ApiCall {
    */
   readonly upgrade?: 'websocket' | 'spdy' | 'other';
 }
+
+/** The parts of a request that are known before authentication. */
+export type CallHead = Pick<
+  ApiCall,
+  'method' | 'path' | 'query' | 'search' | 'headers' | 'trace' | 'remoteHost'
+>;
 
 /** A piece of a streamed body, with the trace of the write that it reports. */
 export interface StreamChunk {
@@ -59,6 +67,8 @@ export interface ApiReply {
    */
   readonly repeated?: Readonly<Record<string, readonly string[]>>;
   readonly body: Uint8Array | AsyncIterable<StreamChunk>;
+  /** Returns the object in the body for the audit log, or undefined if it is too large. */
+  readonly value?: () => unknown;
   /**
    * Set if WebSocket clients can receive the streamed body as messages: one for each event of a watch, or
    * bytes of a log. Otherwise they get an ordinary response.

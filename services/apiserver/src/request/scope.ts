@@ -12,6 +12,12 @@ export interface UserInfo {
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
+/**
+ * Adds an annotation to a request's audit events, if they have at least this level. The first value of a key
+ * stays.
+ */
+export type Annotate = (key: string, value: string, level?: 'Metadata' | 'Request') => void;
+
 /** Context of a request, available to all verbs. */
 export interface RequestScope {
   readonly world: World;
@@ -37,6 +43,10 @@ export interface RequestScope {
    */
   readonly isReviewed?: true;
   readonly signal: AbortSignal | undefined;
+  /** Absent if the request is not audited. */
+  readonly annotate?: Annotate | undefined;
+  /** Throws Forbidden unless the user may also create the object of an update or apply. */
+  readonly authorizeCreate?: () => void;
   /** Adds a Warning header to the response. */
   readonly warn: (text: string) => void;
 }

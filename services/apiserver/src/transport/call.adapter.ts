@@ -39,6 +39,7 @@ export async function replyTo(
 ): Promise<ApiReply> {
   const { method, body } = request;
   const { path, query, search } = request.target;
+  const remoteHost = options.auditor && remoteHostOf(request.socket);
   // The certificate is read first, because a socket that has closed has none.
   const user = await authenticated(options, request.socket, request.headers);
   await cohorts.join();
@@ -46,7 +47,11 @@ export async function replyTo(
   const begun = { method, path, query, headers, user };
   const { trace, parent } = requestContext(headers.traceparent, options, begun);
   report(options, 'receive', `${method} ${path}`, trace, Number(headers['content-length'] ?? 0));
-  if (user === undefined) return unauthorized();
+  if (user === undefined) {
+    if (isMethod(method))
+      await options.auditor?.unauthorized({ method, path, query, search, headers, trace, remoteHost });
+    return unauthorized();
+  }
   if (!isMethod(method)) return notAllowed();
   return options.handler({
     method,
@@ -59,11 +64,17 @@ export async function replyTo(
     readBody: body && ((max, share) => readBody(options, body, max, share)),
     bodyStream: body && bodyStream(body),
     user,
+    remoteHost,
     trace,
     parent,
     signal: request.signal,
     upgrade: request.upgrade,
   });
+}
+
+function remoteHostOf(socket: Duplex): string | undefined {
+  const host: unknown = Reflect.get(socket, 'remoteAddress');
+  return typeof host === 'string' ? host : undefined;
 }
 
 /** If the reader stops early, the rest is still received, because the client's next request follows it. */

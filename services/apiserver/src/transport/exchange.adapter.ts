@@ -7,6 +7,7 @@ import { constants, gzip } from 'node:zlib';
 import { apiError, bodyBytesMax, statusErrors } from '@kubelab/api';
 import type { Logger, MessageCollector, Tracer } from '@kubelab/telemetry';
 import { type Address, requestUrl, type TlsMaterial, type World } from '@kubelab/world';
+import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyShare } from '../request/body-memory.js';
 import type { ChangeTraces } from '../request/change-traces.js';
@@ -48,6 +49,8 @@ export interface HttpsOptions {
   readonly authenticate: (credentials: Credentials) => Promise<UserInfo | undefined>;
   readonly log: Logger;
   readonly handler: ApiHandler;
+  /** Records the requests that do not reach the handler. */
+  readonly auditor?: Auditor | undefined;
 }
 
 export function notAllowed(): ApiReply {

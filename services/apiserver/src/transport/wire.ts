@@ -7,6 +7,7 @@ import {
   type WireService,
   type WireStream,
 } from '@kubelab/wire';
+import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { gather } from '../request/gather.js';
@@ -25,14 +26,16 @@ const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELE
  * the header Authorization comes from a program that the component runs, and has the user of its token.
  */
 export function wireService(
-  front: TraceStart,
+  front: TraceStart & { readonly auditor?: Auditor | undefined },
   handle: ApiHandler,
   identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
   const withToken = async (call: ApiCall): Promise<ApiReply> => {
     const { authorization = '', ...headers } = call.headers;
     const user = await identify({ certificate: undefined, authorization });
-    return user === undefined ? unauthorized() : handle({ ...call, headers, user });
+    if (user !== undefined) return handle({ ...call, headers, user });
+    await front.auditor?.unauthorized(call);
+    return unauthorized();
   };
   const handler: ApiHandler = (call) =>
     call.headers.authorization === undefined ? handle(call) : withToken(call);
@@ -157,6 +160,7 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
     method,
     path: head.path,
     query: parsed,
+    remoteHost: context.remote?.replace(/:\d+$/, ''),
     user,
     ...callHeaders(headers),
   };

@@ -7,7 +7,7 @@ import {
   type Validation,
 } from '@kubelab/api';
 import { type Budget, fromJson } from '@kubelab/api/cel';
-import type { AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
+import type { AdmissionObserver, AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
 import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { checkExpressions } from './check.js';
@@ -33,7 +33,15 @@ const codes: Readonly<Record<Reason, number>> = {
 interface Denial {
   readonly reason: Reason;
   readonly message: string;
+  /** The position of the failed validation. */
+  readonly expressionIndex?: number;
 }
+
+/** Gets the value of one of a policy's auditAnnotations. */
+type Publish = (key: string, value: string) => void;
+
+const failureAnnotation = 'validation.policy.admission.k8s.io/validation_failure';
+const annotationLengthMax = 10 * 1024;
 
 /** ValidatingAdmissionPolicy (KEP-3488). Each binding evaluates its policy once per parameter object. */
 export function validatingPolicies(parts: PluginParts): AdmissionPlugin {
@@ -55,18 +63,40 @@ export function validatingPolicies(parts: PluginParts): AdmissionPlugin {
 
 class Policies {
   readonly #bound: BoundPolicies<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
+  readonly #observer: AdmissionObserver;
 
   constructor(parts: PluginParts) {
+    this.#observer = parts.observer;
     this.#bound = new BoundPolicies(parts, admissionPolicyKind, admissionPolicyBindingKind);
   }
 
   async validate(attributes: ReviewedAttributes): Promise<void> {
+    const { clock } = this.#observer;
+    const annotations = new Map<string, Set<string>>();
+    const failures: object[] = [];
     let denied: ApiError | undefined;
     for (const bound of await this.#bound.select(attributes)) {
       const { policy, binding } = bound;
       const named = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
       const { validationActions = [] } = binding.spec ?? {};
-      for (const { reason, message } of await this.#denials(attributes, bound)) {
+      const names = { policy: policy.metadata.name, binding: binding.metadata.name };
+      const publish: Publish = (name, value) => {
+        const key = `${names.policy}/${name}`;
+        annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
+      };
+      const startedMs = clock.monotonicMs();
+      const denials = await this.#denials(attributes, bound, publish);
+      const seconds = (clock.monotonicMs() - startedMs) / 1000;
+      for (const { reason, message, expressionIndex = 0 } of denials) {
+        const labels = {
+          policy: names.policy,
+          policy_binding: names.binding,
+          error_type: errorType(message),
+        };
+        for (const action of validationActions)
+          this.#observer.policy({ enforcement_action: action.toLowerCase(), ...labels }, seconds);
+        if (validationActions.includes('Audit'))
+          failures.push({ message, ...names, expressionIndex, validationActions });
         if (validationActions.includes('Warn'))
           attributes.scope.warn(`Validation failed for ${named}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.
@@ -74,12 +104,16 @@ class Policies {
           denied ??= refusal(attributes, reason, `${named} denied request: ${message}`);
       }
     }
+    const { annotate } = attributes.scope;
+    for (const [key, values] of annotations) annotate?.(key, [...values].join(', '));
+    if (failures.length > 0) annotate?.(failureAnnotation, JSON.stringify(failures));
     if (denied !== undefined) throw denied;
   }
 
   async #denials(
     attributes: ReviewedAttributes,
     bound: Bound<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
+    publish: Publish,
   ): Promise<Denial[]> {
     const { policy, as } = bound;
     const params = await this.#bound.params(attributes, bound);
@@ -93,7 +127,7 @@ class Policies {
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };
-    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }));
+    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }, publish));
   }
 }
 
@@ -101,7 +135,11 @@ class Policies {
  * Evaluates a policy with one parameter object. `values` contains all names of
  * policyExpressions except `variables`.
  */
-export function evaluatePolicy({ spec }: ValidatingAdmissionPolicy, values: Names): Denial[] {
+export function evaluatePolicy(
+  { spec }: ValidatingAdmissionPolicy,
+  values: Names,
+  publish?: Publish,
+): Denial[] {
   const { matchConditions = [], validations = [], variables = [], failurePolicy } = spec ?? {};
   const failed = ({ message }: ExpressionError): Denial[] =>
     failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message }];
@@ -110,18 +148,33 @@ export function evaluatePolicy({ spec }: ValidatingAdmissionPolicy, values: Name
     if (!meetsConditions(matchConditions, namesWithin)) return [];
     const budget = policyBudget();
     const all = namesWithin(budget);
-    return validations.flatMap((validation) => {
+    const denials = validations.flatMap((validation, expressionIndex) => {
       try {
         const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), all, budget) === true;
-        return isValid ? [] : [denial(validation, all, budget)];
+        return isValid ? [] : [{ expressionIndex, ...denial(validation, all, budget) }];
       } catch (error) {
-        return failed(errorOfOne(error));
+        return failed(errorOfOne(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
       }
     });
+    for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
+      try {
+        const value = evaluateNamed(policyExpressions, valueExpression, all, budget);
+        if (typeof value === 'string' && value.trim() !== '')
+          publish?.(key, value.trim().slice(0, annotationLengthMax));
+      } catch (error) {
+        denials.push(...failed(errorOfOne(error)));
+      }
+    }
+    return denials;
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     return failed(error);
   }
+}
+
+function errorType(message: string): string {
+  if (message.startsWith('compilation')) return 'compile_error';
+  return message.includes('out of cost budget') ? 'out_of_budget' : 'invalid_error';
 }
 
 function denial(

@@ -95,6 +95,7 @@ export interface ReviewAnswer {
   readonly allowed: boolean;
   readonly status: { readonly code?: number; readonly message?: string; readonly reason?: string };
   readonly warnings: readonly string[];
+  readonly auditAnnotations: Readonly<Record<string, unknown>>;
   /** JSON patch (RFC 6902). Undefined if nothing changes. */
   readonly patch: unknown;
 }
@@ -121,6 +122,7 @@ export function parseAnswer(text: string, uid: string): ReviewAnswer {
       ...(typeof reason === 'string' ? { reason } : {}),
     },
     warnings,
+    auditAnnotations: isObject(response.auditAnnotations) ? response.auditAnnotations : {},
     patch: patchOf(response),
   };
 }

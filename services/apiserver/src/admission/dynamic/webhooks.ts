@@ -20,7 +20,7 @@ import { fromJson } from '@kubelab/api/cel';
 import type { Authorizer } from '../../auth/authorize.js';
 import { Lookup } from '../../storage/lookup.js';
 import { postReview, type WebhookParts } from '../../webhook/post.js';
-import type { AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
+import type { AdmissionObserver, AdmissionPlugin, PluginParts, ReviewedAttributes } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
 import { shownName } from '../shown-name.js';
 import { convertObject, Equivalents } from './equivalents.js';
@@ -41,6 +41,9 @@ export const webhookExpressions = new Expressions(['object', 'oldObject', 'reque
 interface Concerned {
   readonly hook: Webhook;
   readonly as: KindInfo;
+  readonly configuration: string;
+  /** The end of the keys of its audit annotations, with the round and its position. */
+  readonly auditKey: string;
 }
 
 /** Calls the webhooks of one kind of configuration. */
@@ -50,6 +53,7 @@ class Webhooks {
   readonly #lookup: Lookup;
   readonly #kind: KindInfo;
   readonly #equivalents: Equivalents;
+  readonly #observer: AdmissionObserver;
 
   constructor(parts: PluginParts, kind: KindInfo) {
     this.#lookup = new Lookup(parts.storage);
@@ -59,6 +63,7 @@ class Webhooks {
       findService: (...of) => this.#lookup.get<Service>(serviceKind, ...of),
     };
     this.#kind = kind;
+    this.#observer = parts.observer;
     this.#equivalents = new Equivalents(parts.groupVersions);
   }
 
@@ -70,9 +75,21 @@ class Webhooks {
     if (all.length === 0) return [];
     const sorted = [...all].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
     const found: Concerned[] = [];
-    for (const hook of sorted.flatMap(({ webhooks = [] }) => webhooks)) {
+    const round = Number('again' in attributes && attributes.again === true);
+    const hooks = sorted.flatMap(({ webhooks = [], metadata }) =>
+      webhooks.map((hook) => ({ hook, configuration: metadata.name })),
+    );
+    for (const [position, { hook, configuration }] of hooks.entries()) {
       const as = await this.#concernedAs(attributes, hook);
-      if (as !== undefined) found.push({ hook, as });
+      // Kubernetes numbers all mutating webhooks, but only those validating ones that it calls.
+      const index = this.#kind === mutatingWebhookKind ? position : found.length;
+      if (as !== undefined)
+        found.push({
+          hook,
+          as,
+          configuration,
+          auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}`,
+        });
     }
     return found;
   }
@@ -105,15 +122,42 @@ class Webhooks {
   /**
    * Returns undefined if the call failed and the failurePolicy is Ignore. Throws if the request is rejected.
    */
-  async ask(attributes: ReviewedAttributes, { hook, as }: Concerned): Promise<ReviewAnswer | undefined> {
+  async ask(
+    attributes: ReviewedAttributes,
+    { hook, as, auditKey }: Concerned,
+  ): Promise<ReviewAnswer | undefined> {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
-    const answer = await this.#call(attributes, hook, as);
-    if (answer === undefined) return undefined;
+    const answer = await this.#timed(attributes, hook, this.#call(attributes, hook, as));
+    if (answer === undefined) {
+      const type = this.#kind === mutatingWebhookKind ? 'mutation' : 'validating';
+      scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
+      return undefined;
+    }
+    for (const [key, value] of Object.entries(answer.auditAnnotations))
+      if (typeof value === 'string') scope.annotate?.(`${hook.name}/${key}`, value);
     for (const text of answer.warnings) scope.warn(text);
     if (!answer.allowed) throw refusal(hook.name, answer.status);
     return answer;
+  }
+
+  async #timed(
+    { operation }: ReviewedAttributes,
+    { name }: Webhook,
+    call: Promise<ReviewAnswer | undefined>,
+  ): Promise<ReviewAnswer | undefined> {
+    const { clock, webhook } = this.#observer;
+    const type = this.#kind === mutatingWebhookKind ? 'admit' : 'validating';
+    const startedMs = clock.monotonicMs();
+    let rejected = 'true';
+    try {
+      const answer = await call;
+      rejected = String(answer?.allowed === false);
+      return answer;
+    } finally {
+      webhook({ name, type, operation, rejected }, (clock.monotonicMs() - startedMs) / 1000);
+    }
   }
 
   async #call(
@@ -203,13 +247,12 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
         const { hook, as } = concerned;
         const known = before.get(hook);
         if (again === true && (known === undefined || known === jsonText(object))) continue;
-        const answer = await hooks.ask(attributes, concerned);
-        if (answer?.patch !== undefined)
-          changed =
-            (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, {
-              patch: answer.patch,
-              name: hook.name,
-            })) || changed;
+        const patch = (await hooks.ask(attributes, concerned))?.patch;
+        const mutated =
+          patch !== undefined &&
+          (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, { patch, name: hook.name }));
+        changed ||= mutated;
+        annotateMutation(attributes, concerned, { mutated, patch });
         if ('reinvocationPolicy' in hook && hook.reinvocationPolicy === 'IfNeeded')
           seen.set(hook, jsonText(object));
       }
@@ -221,6 +264,17 @@ export function mutatingWebhooks(parts: PluginParts): AdmissionPlugin {
     },
     connect: askEach,
   };
+}
+
+function annotateMutation(
+  { scope }: ReviewedAttributes,
+  { hook, configuration, auditKey }: Concerned,
+  { mutated, patch }: { readonly mutated: boolean; readonly patch: unknown },
+): void {
+  const names = { configuration, webhook: hook.name };
+  scope.annotate?.(`mutation.${auditKey}`, jsonText({ ...names, mutated }));
+  if (patch !== undefined)
+    scope.annotate?.(`patch.${auditKey}`, jsonText({ ...names, patch, patchType: 'JSONPatch' }), 'Request');
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   labelErrors,
   type Policy,
   policyOf,
+  prefix,
 } from '../pod-security/evaluate.js';
 
 /** Maximum of existing pods that are checked when the level of a namespace becomes stricter. */
@@ -37,7 +38,7 @@ const templates: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * Applies the Pod Security Standards that a namespace's labels select. `enforce` rejects pods, and `warn`
- * adds warnings for pods and workloads. `audit` has no effect, because there is no audit log.
+ * adds warnings for pods and workloads. `audit` adds an annotation to their audit events.
  */
 export function podSecurity({ storage }: PluginParts): AdmissionPlugin {
   const lookup = new Lookup(storage);
@@ -56,8 +57,15 @@ export function podSecurity({ storage }: PluginParts): AdmissionPlugin {
       if (!isTemplate(template)) return;
       const pod = { metadata: template.metadata ?? {}, spec: template.spec };
       const labels = await labelsOf(object.metadata.namespace ?? '');
+      if (scope.annotate !== undefined) {
+        const policy = policyOf(labels, 'audit');
+        const found = await violations(lookup, policy, pod);
+        if (found.length > 0)
+          scope.annotate(`${prefix}audit-violations`, described('would violate', policy, found));
+      }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
+        scope.annotate?.(`${prefix}enforce-policy`, `${policy.level}:${policy.version}`);
         const found = await violations(lookup, policy, pod);
         if (found.length > 0)
           throw statusErrors.forbidden(kind, object.metadata.name, described('violates', policy, found));

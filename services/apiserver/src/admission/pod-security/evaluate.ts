@@ -1,4 +1,11 @@
-import { type FieldError, fieldErrors, getField, type ObjectMeta, type PodSpec } from '@kubelab/api';
+import {
+  type FieldError,
+  fieldErrors,
+  getField,
+  kubernetesVersion,
+  type ObjectMeta,
+  type PodSpec,
+} from '@kubelab/api';
 import { baselineChecks, type Check, restrictedChecks, type Violation } from './checks.js';
 
 /**
@@ -20,7 +27,7 @@ const levels: Readonly<Record<string, readonly Check[]>> = {
   baseline: baselineChecks,
   restricted: restrictedChecks,
 };
-const latestMinor = 36;
+const latestMinor = kubernetesVersion.minor;
 
 type Labels = Readonly<Record<string, string>> | undefined;
 

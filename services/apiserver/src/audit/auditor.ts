@@ -1,0 +1,181 @@
+import { isObject, type JsonObject, jsonText, microTimestamp } from '@kubelab/api';
+import type { Telemetry } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { Attributes } from '../auth/attributes.js';
+import { attributesOf } from '../auth/authorize-request.js';
+import { held, heldUpgrade } from '../endpoints/held-streams.js';
+import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
+import { type RequestInfo, requestInfo, searchOf } from '../request/request-info.js';
+import type { Annotate, UserInfo } from '../request/scope.js';
+import { type AuditConfig, type AuditRule, auditApiVersion, type Stage } from './contract.js';
+import {
+  auditIdOf,
+  requestObjectOf,
+  responseStatusOf,
+  sourceIps,
+  userPart,
+  withoutManagedFields,
+} from './event-parts.js';
+import { matchesRule } from './match.js';
+
+const userAgentLengthMax = 1024;
+
+/** Writes the audit log. It exists only if the server has a policy. */
+export class Auditor {
+  readonly #clock: World['clock'];
+  readonly #config: AuditConfig;
+  readonly #log: Telemetry['log'];
+  readonly #events;
+  readonly #errors;
+  #isFailing = false;
+
+  constructor({ clock }: World, { log, metrics }: Telemetry, config: AuditConfig) {
+    this.#clock = clock;
+    this.#config = config;
+    this.#log = log;
+    this.#events = metrics.counter('apiserver_audit_event_total', 'Events for the audit log.');
+    this.#errors = metrics.counter('apiserver_audit_error_total', 'Events that were lost.', ['plugin']);
+  }
+
+  /** Returns undefined if the policy does not select the request. */
+  begin(call: CallHead, info: RequestInfo, user: UserInfo | undefined): RequestAudit | undefined {
+    const attributes = attributesOf(call.query, info);
+    const rule = this.#config.rules.find((candidate) => matchesRule(candidate, user, attributes));
+    if (rule === undefined || rule.level === 'None') return undefined;
+    return new RequestAudit(this, rule, { call, info, user, attributes });
+  }
+
+  /** A request with invalid credentials has only this event. */
+  async unauthorized(call: CallHead): Promise<void> {
+    const status = { kind: 'Status', status: 'Failure', message: 'Unauthorized', reason: 'Unauthorized' };
+    const audit = this.begin(call, requestInfo(call.method, call.path, call.query), undefined);
+    await audit?.write('ResponseStarted', { responseStatus: responseStatusOf(401, status) });
+  }
+
+  now(): string {
+    return microTimestamp(this.#clock.nowMs());
+  }
+
+  /** Never rejects: as in Kubernetes, a request succeeds even if its event is lost. */
+  async write(event: JsonObject): Promise<void> {
+    this.#events.add({});
+    try {
+      await this.#config.sink.write(`${jsonText(event)}\n`);
+      this.#isFailing = false;
+    } catch (error) {
+      this.#errors.add({ plugin: 'log' });
+      if (!this.#isFailing) this.#log.error({ error }, 'the audit log loses events');
+      this.#isFailing = true;
+    }
+  }
+}
+
+interface AuditedRequest {
+  readonly call: CallHead;
+  readonly info: RequestInfo;
+  readonly user: UserInfo | undefined;
+  readonly attributes: Attributes;
+}
+
+/** The events of one request. */
+export class RequestAudit {
+  readonly #auditor: Auditor;
+  readonly #rule: AuditRule;
+  readonly #request: AuditedRequest;
+  readonly #receivedAt: string;
+  readonly #annotations = new Map<string, string>();
+
+  constructor(auditor: Auditor, rule: AuditRule, request: AuditedRequest) {
+    this.#auditor = auditor;
+    this.#rule = rule;
+    this.#request = request;
+    this.#receivedAt = auditor.now();
+  }
+
+  readonly annotate: Annotate = (key, value, level = 'Metadata') => {
+    if (level === 'Request' && this.#rule.level === 'Metadata') return;
+    if (!this.#annotations.has(key)) this.#annotations.set(key, value);
+  };
+
+  /**
+   * Records the response before the client gets it. `call` has the impersonated user and the body. The last
+   * event of a `long` request follows when its stream ends.
+   */
+  async answered(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
+    const outcome = this.#outcome(call, reply);
+    const { body, upgrade } = reply;
+    let last: Promise<void> | undefined;
+    const complete = () => {
+      last ??= this.write('ResponseComplete', outcome);
+    };
+    if (long) await this.write('ResponseStarted', outcome);
+    if (upgrade !== undefined) return { ...reply, upgrade: heldUpgrade(upgrade, complete) };
+    if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
+      // A client that goes away may never read the body.
+      call.signal.addEventListener('abort', complete, { once: true });
+      return { ...reply, body: held(body, () => complete) };
+    }
+    await this.write('ResponseComplete', outcome);
+    return reply;
+  }
+
+  async write(stage: Stage, outcome: JsonObject = {}): Promise<void> {
+    if (this.#rule.omitStages.includes(stage)) return;
+    const { call, info, user } = this.#request;
+    await this.#auditor.write({
+      kind: 'Event',
+      apiVersion: auditApiVersion,
+      level: this.#rule.level,
+      auditID: auditIdOf(call),
+      stage,
+      requestURI: `${call.path}${call.search ?? searchOf(call.query)}`,
+      verb: info.verb,
+      user: userPart(user),
+      sourceIPs: sourceIps(call),
+      userAgent: call.headers['user-agent']?.slice(0, userAgentLengthMax),
+      objectRef: this.#objectRef(undefined),
+      ...outcome,
+      requestReceivedTimestamp: this.#receivedAt,
+      stageTimestamp: stage === 'RequestReceived' ? this.#receivedAt : this.#auditor.now(),
+      annotations: this.#annotations.size === 0 ? undefined : Object.fromEntries(this.#annotations),
+    });
+  }
+
+  #outcome(call: ApiCall, { code, value }: ApiReply): JsonObject {
+    const { info, user } = this.#request;
+    const { level, omitManagedFields } = this.#rule;
+    const shown = (object: unknown) => (omitManagedFields ? withoutManagedFields(object) : object);
+    const request = requestObjectOf(call, info);
+    const showsResponse = level === 'RequestResponse' && info.resource;
+    // Only deletions and subresources answer a success with a Status.
+    const mayBeStatus = code >= 300 || info.verb === 'delete' || (info.resource && info.subresource !== '');
+    const response = showsResponse || mayBeStatus ? value?.() : undefined;
+    if (showsResponse && value !== undefined && response === undefined)
+      this.annotate('audit.k8s.io/truncated', 'true');
+    return {
+      impersonatedUser: call.user === user ? undefined : userPart(call.user),
+      objectRef: this.#objectRef(call.method === 'PATCH' ? undefined : request),
+      responseStatus: responseStatusOf(code, response),
+      requestObject: level === 'Metadata' ? undefined : shown(request),
+      responseObject: showsResponse ? shown(response) : undefined,
+    };
+  }
+
+  /** The object in the request completes the parts that the URL lacks. */
+  #objectRef(sent: unknown): JsonObject | undefined {
+    const { info, attributes } = this.#request;
+    if (!info.resource || 'path' in attributes) return undefined;
+    const metadata = isObject(sent) && isObject(sent.metadata) ? sent.metadata : {};
+    const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
+    return {
+      resource: attributes.resource,
+      namespace: text(attributes.namespace),
+      name: text(attributes.name || metadata.name),
+      uid: text(metadata.uid),
+      apiGroup: text(info.group),
+      apiVersion: info.version,
+      resourceVersion: text(metadata.resourceVersion),
+      subresource: text(info.subresource),
+    };
+  }
+}

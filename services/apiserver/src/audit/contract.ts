@@ -1,0 +1,36 @@
+/** The types of audit.k8s.io/v1 (https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/). */
+
+export const auditApiVersion = 'audit.k8s.io/v1';
+export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
+export const stages = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
+export type Stage = (typeof stages)[number];
+
+export interface GroupResources {
+  readonly group: string;
+  readonly resources: readonly string[];
+  readonly resourceNames: readonly string[];
+}
+
+/** A rule of a Policy, which includes the Policy's own settings. An empty list matches every request. */
+export interface AuditRule {
+  readonly level: (typeof levels)[number];
+  readonly users: readonly string[];
+  readonly userGroups: readonly string[];
+  readonly verbs: readonly string[];
+  readonly resources: readonly GroupResources[];
+  readonly namespaces: readonly string[];
+  readonly nonResourceURLs: readonly string[];
+  readonly omitStages: readonly Stage[];
+  readonly omitManagedFields: boolean;
+}
+
+export interface AuditSink {
+  /** Lines keep their order. Resolves when readers can see the line, and rejects if it is lost. */
+  write(line: string): Promise<void>;
+}
+
+export interface AuditConfig {
+  /** The first rule that matches a request decides. */
+  readonly rules: readonly AuditRule[];
+  readonly sink: AuditSink;
+}

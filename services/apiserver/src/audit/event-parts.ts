@@ -1,0 +1,76 @@
+import {
+  ApiError,
+  applyDefaults,
+  decodeObject,
+  isObject,
+  type JsonObject,
+  normalizeObject,
+  parseIp,
+} from '@kubelab/api';
+import { parseBody } from '../endpoints/negotiate.js';
+import type { ApiCall, CallHead } from '../request/contract.js';
+import type { RequestInfo } from '../request/request-info.js';
+import type { UserInfo } from '../request/scope.js';
+import { servedForm } from '../storage/stored-object.js';
+
+/** The client's own Audit-ID, or else a UUID of the first half of the trace's id and of the request's span. */
+export function auditIdOf({ headers, trace }: CallHead): string {
+  const sent = headers['audit-id'];
+  if (sent !== undefined && sent !== '') return sent;
+  return `${trace.slice(3, 11)}-${trace.slice(11, 15)}-${trace.slice(15, 19)}-${trace.slice(36, 40)}-${trace.slice(40, 52)}`;
+}
+
+export function userPart(user: UserInfo | undefined): JsonObject {
+  return { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra };
+}
+
+/** The addresses that proxies claim, and then that of the connection. Only the last one can be trusted. */
+export function sourceIps({ headers, remoteHost }: CallHead): string[] {
+  const claimed = [...(headers['x-forwarded-for']?.split(',') ?? []), headers['x-real-ip'] ?? ''];
+  const ips = [...new Set(claimed.map((text) => text.trim()))].filter((text) => parseIp(text) !== undefined);
+  const own = remoteHost?.replace(/^::ffff:/, '');
+  return own === undefined || ips.at(-1) === own ? ips : [...ips, own];
+}
+
+/** Returns a patch as it was sent, and an object with its defaults. Undefined if the body is not valid. */
+export function requestObjectOf(call: ApiCall, info: RequestInfo): unknown {
+  if (!info.resource || call.body.byteLength === 0) return undefined;
+  try {
+    const { value } = parseBody(call);
+    if (call.method === 'PATCH' || !isObject(value)) return value;
+    if (call.method === 'DELETE')
+      return { ...value, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' };
+    const { kind, subresource } = info;
+    if (kind === undefined || (subresource !== '' && subresource !== 'status')) return value;
+    const { object } = decodeObject(kind, value);
+    applyDefaults(kind, object);
+    normalizeObject(kind, object);
+    return servedForm(kind, object);
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}
+
+export function responseStatusOf(code: number, response: unknown): JsonObject {
+  const { status, message, reason, details } =
+    isObject(response) && response.kind === 'Status' ? response : noFields;
+  return { metadata: {}, status, message, reason, details, code };
+}
+
+const noFields: JsonObject = {};
+
+/** Returns a copy of an object, a list or a table. */
+export function withoutManagedFields(value: unknown): unknown {
+  if (!isObject(value) || !isObject(value.metadata)) return value;
+  const { items, rows } = value;
+  return {
+    ...value,
+    metadata: { ...value.metadata, managedFields: undefined },
+    items: Array.isArray(items) ? items.map(withoutManagedFields) : items,
+    rows:
+      value.kind === 'Table' && Array.isArray(rows)
+        ? rows.map((row) => ({ ...row, object: withoutManagedFields(row?.object) }))
+        : rows,
+  };
+}

@@ -1,0 +1,87 @@
+import type { World } from '@kubelab/world';
+import type { AuditSink } from './contract.js';
+
+/** While the disk hangs, further events are lost. */
+const waitingBytesMax = 64 * 2 ** 20;
+
+export interface Rotation {
+  readonly bytesMax: number;
+  /** Limits for the rotated files. 0: no limit. */
+  readonly backupsMax: number;
+  readonly ageMsMax: number;
+}
+
+/**
+ * Appends to a file. A full `audit.log` is renamed to `audit-2026-01-31T12-00-00.000.log`, as kube-apiserver
+ * does. The file is opened for each batch of lines, so users may move, empty or delete it at any time.
+ */
+export class AuditLogFile implements AuditSink {
+  readonly #world: Pick<World, 'disk' | 'clock'>;
+  readonly #path: string;
+  readonly #name: { readonly folder: string; readonly stem: string; readonly extension: string };
+  readonly #rotation: Rotation;
+  #waiting: Uint8Array[] = [];
+  #waitingBytes = 0;
+  #written: Promise<void> = Promise.resolve();
+  #rotatedMs = 0;
+
+  constructor(world: Pick<World, 'disk' | 'clock'>, path: string, rotation: Rotation) {
+    this.#world = world;
+    this.#path = path;
+    this.#rotation = rotation;
+    const [, folder = './', stem = '', extension = ''] = /^(.*[/\\])?(.*?)(\.[^.]*)?$/s.exec(path) ?? [];
+    this.#name = { folder, stem, extension };
+  }
+
+  /** Rejects with DiskError if the file cannot be written. */
+  async prepare(): Promise<void> {
+    await this.#world.disk.makeDirectory(this.#name.folder);
+    await this.#append();
+  }
+
+  write(line: string): Promise<void> {
+    if (this.#waitingBytes > waitingBytesMax) return Promise.reject(new Error('the disk is too slow'));
+    const bytes = Buffer.from(line);
+    const append = () => this.#append();
+    if (this.#waiting.length === 0) this.#written = this.#written.then(append, append);
+    this.#waiting.push(bytes);
+    this.#waitingBytes += bytes.byteLength;
+    return this.#written;
+  }
+
+  async #append(): Promise<void> {
+    const batch = Buffer.concat(this.#waiting);
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    while (!(await this.#appendIfFits(batch))) await this.#rotate();
+  }
+
+  async #appendIfFits(batch: Uint8Array): Promise<boolean> {
+    const file = await this.#world.disk.open(this.#path, { create: true });
+    try {
+      const size = await file.size();
+      if (size > 0 && size + batch.byteLength > this.#rotation.bytesMax) return false;
+      if (batch.byteLength > 0) await file.write(size, [batch]);
+      return true;
+    } finally {
+      await file.close();
+    }
+  }
+
+  async #rotate(): Promise<void> {
+    const { disk, clock } = this.#world;
+    const { folder, stem, extension } = this.#name;
+    const { backupsMax, ageMsMax } = this.#rotation;
+    const nameAt = (ms: number) =>
+      `${stem}-${new Date(Math.max(0, ms)).toISOString().slice(0, -1).replaceAll(':', '-')}${extension}`;
+    this.#rotatedMs = Math.max(clock.nowMs(), this.#rotatedMs + 1);
+    await disk.rename(this.#path, `${folder}${nameAt(this.#rotatedMs)}`);
+    const isBackup = (name: string) =>
+      name.replace(/-\d{4}-\d\d-\d\dT[\d-]{8}\.\d{3}/, '/') === `${stem}/${extension}`;
+    const newestFirst = (await disk.list(folder)).filter(isBackup).reverse();
+    for (const [at, name] of newestFirst.entries()) {
+      const isExpired = ageMsMax > 0 && name < nameAt(this.#rotatedMs - ageMsMax);
+      if (isExpired || (backupsMax > 0 && at >= backupsMax)) await disk.remove(`${folder}${name}`);
+    }
+  }
+}

@@ -1,0 +1,119 @@
+import { type YamlNode, yamlNodes } from '@kubelab/api';
+import type { Disk } from '@kubelab/world';
+import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
+import { type AuditRule, auditApiVersion, type GroupResources, levels, stages } from './contract.js';
+
+const rulesMax = 1_000;
+const shared = ['omitStages', 'omitManagedFields'];
+const selectors = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'nonResourceURLs'];
+
+/** Rejects with DiskError or UserFileError. */
+export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRule[]> {
+  return parseUserFile(path, await disk.readFile(path), rulesIn);
+}
+
+/** `source` names the flag or variable with the text in a UserFileError. */
+export function parseAuditPolicy(source: string, text: string): AuditRule[] {
+  return parseUserFile(source, new TextEncoder().encode(text), rulesIn);
+}
+
+function rulesIn(text: string): AuditRule[] {
+  const [root] = yamlNodes(text, { firstOnly: true });
+  if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
+  const policy = new Fields(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
+  policy.oneOf('apiVersion', [auditApiVersion]);
+  policy.oneOf('kind', ['Policy']);
+  const rules = policy.list('rules');
+  if (rules.length === 0 || rules.length > rulesMax)
+    throw mistake(root, `a Policy has 1 to ${rulesMax} rules, not ${rules.length}`);
+  return rules.map((rule) => ruleOf(rule, policy));
+}
+
+function ruleOf(node: YamlNode, policy: Fields): AuditRule {
+  const rule = new Fields(node, 'a rule', ['level', ...selectors, ...shared]);
+  const resources = rule.list('resources').map(resourcesOf);
+  const namespaces = rule.texts('namespaces');
+  const nonResourceURLs = rule.texts('nonResourceURLs');
+  if (nonResourceURLs.length > 0 && resources.length + namespaces.length > 0)
+    throw mistake(node, 'a rule with nonResourceURLs cannot have resources or namespaces');
+  if (!nonResourceURLs.every((url) => /^(\*|\/[^*]*\*?)$/.test(url)))
+    throw mistake(node, 'nonResourceURLs begin with /, and may have a * only at their end');
+  return {
+    level: rule.oneOf('level', levels),
+    users: rule.texts('users'),
+    userGroups: rule.texts('userGroups'),
+    verbs: rule.texts('verbs'),
+    resources,
+    namespaces,
+    nonResourceURLs,
+    omitStages: [...policy.list('omitStages'), ...rule.list('omitStages')].map((stage) =>
+      oneOf(stage, 'a stage', stages),
+    ),
+    omitManagedFields: rule.boolean('omitManagedFields') ?? policy.boolean('omitManagedFields') ?? false,
+  };
+}
+
+function resourcesOf(node: YamlNode): GroupResources {
+  const fields = new Fields(node, 'an item of resources', ['group', 'resources', 'resourceNames']);
+  const group = fields.text('group');
+  const resources = fields.texts('resources');
+  const resourceNames = fields.texts('resourceNames');
+  if (!/^[a-z\d.-]*$/.test(group))
+    throw mistake(node, 'group must be the name of an API group, without a version');
+  if (resourceNames.length > 0 && resources.length === 0) throw mistake(node, 'resourceNames need resources');
+  return { group, resources, resourceNames };
+}
+
+/** The fields of a map. Unknown ones are refused, because a misspelled selector would select everything. */
+class Fields {
+  readonly #node: YamlNode;
+  readonly #values = new Map<string, YamlNode>();
+
+  constructor(node: YamlNode, what: string, known: readonly string[]) {
+    if (node.is !== 'map') throw mistake(node, `${what} must be a map of YAML`);
+    this.#node = node;
+    for (const [name, field] of node.fields) {
+      if (!known.includes(name))
+        throw mistake(field, `${what} has no field ${JSON.stringify(name)}; it has ${known.join(', ')}`);
+      if (field.node.is !== 'scalar' || field.node.value !== null) this.#values.set(name, field.node);
+    }
+  }
+
+  oneOf<T>(name: string, allowed: readonly T[]): T {
+    return oneOf(this.#values.get(name) ?? this.#node, name, allowed);
+  }
+
+  boolean(name: string): boolean | undefined {
+    return this.#values.has(name) ? this.oneOf(name, [true, false]) : undefined;
+  }
+
+  list(name: string): readonly YamlNode[] {
+    const node = this.#values.get(name);
+    if (node !== undefined && node.is !== 'list') throw mistake(node, `${name} must be a list`);
+    return node?.items ?? [];
+  }
+
+  text(name: string): string {
+    const node = this.#values.get(name);
+    return node === undefined ? '' : textOf(node, name);
+  }
+
+  texts(name: string): string[] {
+    return this.list(name).map((item) => textOf(item, `an item of ${name}`));
+  }
+}
+
+function textOf(node: YamlNode, what: string): string {
+  if (node.is === 'scalar' && typeof node.value === 'string') return node.value;
+  throw mistake(node, `${what} must be a text`);
+}
+
+function oneOf<T>(node: YamlNode, what: string, allowed: readonly T[]): T {
+  const found = allowed.find((value) => node.is === 'scalar' && node.value === value);
+  if (found === undefined) throw mistake(node, `${what} must be ${allowed.join(' or ')}`);
+  return found;
+}
+
+function mistake({ line }: { readonly line: number }, reason: string): UserFileError {
+  return new UserFileError({ line }, reason);
+}

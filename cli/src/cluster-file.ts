@@ -83,6 +83,8 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...(typeof parsed.advertiseAddress === 'string' ? { advertiseAddress: parsed.advertiseAddress } : {}),
     ...(typeof parsed.historyMiB === 'number' ? { historyMiB: parsed.historyMiB } : {}),
     ...(typeof parsed.historyHours === 'number' ? { historyHours: parsed.historyHours } : {}),
+    ...(parsed.timings === 'kubernetes' ? { timings: parsed.timings } : {}),
+    ...(typeof parsed.auditPolicyFile === 'string' ? { auditPolicyFile: parsed.auditPolicyFile } : {}),
     ...(typeof parsed.electOnDisconnect === 'boolean' ? { electOnDisconnect: parsed.electOnDisconnect } : {}),
     ...(proxyMode === undefined ? {} : { proxyMode }),
     ...(ociRuntime === undefined ? {} : { ociRuntime }),

@@ -1,5 +1,5 @@
 import { defaultNodePorts, type Shape } from '@kubelab/topology';
-import type { Address } from '@kubelab/world';
+import type { Address, TimingsName } from '@kubelab/world';
 import type { IpFamilies } from './ip-families.js';
 import type { Placement } from './placement.js';
 
@@ -48,6 +48,9 @@ export interface ClusterOptions {
   readonly historyHours?: number | undefined;
   /** Whether the store elects as soon as its leader's process has ended (docs/raft.md). Default: true. */
   readonly electOnDisconnect?: boolean | undefined;
+  readonly timings?: TimingsName | undefined;
+  /** The absolute path of an audit Policy. */
+  readonly auditPolicyFile?: string | undefined;
   /**
    * A Unix socket that connects kubelets and DNS servers with other machines
    * (rootless/contract.ts). Not stored.

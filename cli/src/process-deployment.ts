@@ -54,6 +54,8 @@ function settings(options: ClusterOptions): Settings {
     historyMiB: options.historyMiB?.toString(),
     historyHours: options.historyHours?.toString(),
     electOnDisconnect: options.electOnDisconnect?.toString(),
+    timings: options.timings,
+    auditPolicyFile: options.auditPolicyFile,
     hollowNodes: String(options.hollowNodes),
     egressSocket: options.egressSocket,
     volumeDirectory: `${options.dataDirectory}/volumes`,

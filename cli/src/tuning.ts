@@ -1,4 +1,5 @@
 import { historyHours, historyMiB } from '@kubelab/history/limits';
+import { type TimingsName, timingsNames } from '@kubelab/world';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { ClusterOptions } from './cluster-options.js';
 import { numberWithin, trueOrFalse } from './option-values.js';
@@ -33,7 +34,25 @@ const tunings = [
     usual: true,
     parse: trueOrFalse,
   },
+  {
+    setting: 'timings',
+    option: '--timings',
+    value: '<kubelab|kubernetes>',
+    variable: 'KUBELAB_TIMINGS',
+    about: "with kubernetes, failures take as long as with Kubernetes' and etcd's own time-outs",
+    usual: 'kubelab',
+    parse: timingsName,
+  },
 ] as const;
+
+function timingsName(text: string): TimingsName {
+  const name = timingsNames.find((known) => known === text);
+  if (name === undefined) throw new InvalidArgumentError(`${timingsNames.join(' or ')} is needed.`);
+  return name;
+}
+
+/** It holds the text of an audit Policy, because the apiservers' containers see no files of the user. */
+const auditVariable = 'KUBELAB_AUDIT_POLICY';
 
 type Tuning = Pick<ClusterOptions, (typeof tunings)[number]['setting']>;
 
@@ -42,11 +61,12 @@ export interface TuningFlags {
   readonly historyMib?: number;
   readonly historyHours?: number;
   readonly electOnDisconnect?: boolean;
+  readonly timings?: TimingsName;
 }
 
 export function addTuningOptions(command: Command): void {
   for (const { option, value, about, usual, parse } of tunings)
-    command.option<number | boolean>(`${option} ${value}`, `${about} (default: ${usual})`, parse);
+    command.option<number | boolean | string>(`${option} ${value}`, `${about} (default: ${usual})`, parse);
 }
 
 /** Returns the settings of this start: from the flags, otherwise from the last start. */
@@ -55,6 +75,7 @@ export function chooseTuning(flags: TuningFlags, before: Tuning | undefined): Tu
     historyMiB: flags.historyMib ?? before?.historyMiB,
     historyHours: flags.historyHours ?? before?.historyHours,
     electOnDisconnect: flags.electOnDisconnect ?? before?.electOnDisconnect,
+    timings: flags.timings ?? before?.timings,
   };
 }
 
@@ -65,14 +86,16 @@ export function tuningArguments(tuning: Tuning): string[] {
   );
 }
 
+const variables = [...tunings, { setting: 'auditPolicy', variable: auditVariable, usual: '' }];
+
 /** The Settings of packages/topology, as expressions that Docker replaces. */
 export const tuningExpressions = Object.fromEntries(
-  tunings.map(({ setting, variable, usual }) => [setting, `\${${variable}:-${usual}}`]),
+  variables.map(({ setting, variable, usual }) => [setting, `\${${variable}:-${usual}}`]),
 );
 
 /** The environment with which set-up checks the variables, before a component fails because of them. */
 export const tuningEnvironment = Object.fromEntries(
-  tunings.map(({ variable }) => [variable, `\${${variable}:-}`]),
+  variables.map(({ variable }) => [variable, `\${${variable}:-}`]),
 );
 
 /** Throws UsageError with the name of a variable that has a wrong value. An empty one means the default. */
@@ -86,4 +109,12 @@ export function requireUsableVariables(env: Readonly<Record<string, string | und
       throw new UsageError(`${variable} is '${text}', but ${error.message}`, 2);
     }
   }
+}
+
+/** Rejects with UserFileError if the variable has an invalid Policy. */
+export async function requireUsableAuditVariable(
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<void> {
+  const text = env[auditVariable] ?? '';
+  if (text !== '') (await import('@kubelab/apiserver/audit-policy')).parseAuditPolicy(auditVariable, text);
 }

@@ -9,6 +9,7 @@ import { type ClusterOptions, components, shapeOf } from '../src/topology.js';
 import {
   addTuningOptions,
   chooseTuning,
+  requireUsableAuditVariable,
   requireUsableVariables,
   type TuningFlags,
   tuningArguments,
@@ -68,4 +69,24 @@ t.test('docker compose and Swarm have a variable for each', async (t) => {
     t.match(text, `--max-age=\${KUBELAB_HISTORY_HOURS:-168}`);
     t.match(text, `--elect-on-disconnect=\${KUBELAB_ELECT_ON_DISCONNECT:-true}`);
   }
+});
+
+t.test('timings and an audit policy reach the components', async (t) => {
+  const cluster = {
+    ...plain,
+    ...chooseTuning(flagsOf('--timings=kubernetes'), undefined),
+    auditPolicyFile: '/p.yaml',
+  };
+  for (const name of ['etcd-raft-0', 'apiserver-1', 'controller-manager-0', 'scheduler-0', 'node-1', 'dns-0'])
+    t.match(argsOf(cluster, name), '--timings kubernetes', name);
+  t.match(
+    argsOf(cluster, 'apiserver-1'),
+    '--audit-policy-file /p.yaml --audit-log-path /data/apiserver-1/audit.log',
+  );
+  t.notMatch(argsOf(plain, 'apiserver-1'), '--audit');
+  t.throws(() => flagsOf('--timings=slow'), /kubelab or kubernetes/);
+  await t.rejects(
+    requireUsableAuditVariable({ KUBELAB_AUDIT_POLICY: 'p.yaml' }),
+    /KUBELAB_AUDIT_POLICY, line 1: the Policy must be a map/,
+  );
 });

@@ -1,6 +1,6 @@
 import { type Node, nodeKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import { createSimulation, type Simulation } from '@kubelab/world';
+import { createSimulation, type Simulation, type TimingsName } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { SimulatedCluster } from '../src/kubernetes/hosts.js';
 
@@ -20,10 +20,11 @@ class Scene {
   readonly cluster: SimulatedCluster;
   readonly #client: Client;
 
-  private constructor(t: Test) {
+  private constructor(t: Test, timings?: TimingsName) {
     this.simulation = createSimulation({ seed: 7 });
     this.cluster = new SimulatedCluster(this.simulation, {
       settings: { members: 1, nodes: 3, store, faultEveryMsMax: 1 },
+      timings,
       withLogs: false,
       recorder: undefined,
       note: () => undefined,
@@ -33,8 +34,8 @@ class Scene {
     this.#client = this.cluster.person('person').client;
   }
 
-  static async start(t: Test): Promise<Scene> {
-    const scene = new Scene(t);
+  static async start(t: Test, timings?: TimingsName): Promise<Scene> {
+    const scene = new Scene(t, timings);
     await scene.calm();
     return scene;
   }
@@ -164,4 +165,15 @@ t.test('an ended leader is replaced at once, a silent one within 20 s', async (t
   scene.simulation.resume(second);
   await scene.pass(5);
   t.not(scene.cluster.role(second), 'active', 'it gives way when it goes on');
+});
+
+t.test("with Kubernetes' timings, a process that has ended is missed as late as a silent one", async (t) => {
+  const slow = await Scene.start(t, 'kubernetes');
+  slow.cluster.crash(slow.active);
+  const takeover = await slow.secondsUntil('the standby leads', () => slow.active !== '');
+  t.ok(takeover >= 13 && takeover <= 18, `the standby leads after ${takeover} s`);
+  await slow.pass(15);
+  slow.cluster.crash('node-1');
+  await slow.loseNobody(t, 28);
+  await t.resolves(slow.secondsUntil('node-1 is lost', async () => (await slow.lost()).length > 0));
 });

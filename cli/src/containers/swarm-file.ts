@@ -14,6 +14,8 @@ const head = `# A kubelab cluster as a Swarm stack on three machines, any one of
 #   KUBELAB_HISTORY_MIB      the size of the history on the disk (1024)
 #   KUBELAB_HISTORY_HOURS    the age at which its records are removed (168)
 #   KUBELAB_ELECT_ON_DISCONNECT   with "false", a killed leader is only missed after the election timeout, as in etcd (true)
+#   KUBELAB_TIMINGS               with "kubernetes", all components use Kubernetes' and etcd's time-outs (kubelab)
+#   KUBELAB_AUDIT_POLICY          the text of an audit Policy (none)
 #
 # Swarm publishes a port on EVERY network of a machine. docs/swarm.md says how to close them.
 

@@ -18,7 +18,10 @@ const optionFields = [
   'historyMib',
   'historyHours',
   'electOnDisconnect',
+  'timings',
+  'auditPolicyFile',
 ];
+const pathOptions = ['schedulerConfig', 'auditPolicyFile'];
 const header = { apiVersion: 'kubelab.dev/v1', kind: 'Cluster' };
 
 /** The file of `up --config` (docs/reshape.md). */
@@ -62,7 +65,11 @@ export function parseClusterConfig(text: string, folder: string): ClusterConfig 
     .filter(([name]) => optionFields.includes(name))
     .map(([name, { node, line }]) => {
       const value = textOf(node, name);
-      return { name, line, text: name === 'schedulerConfig' ? resolve(folder, value) : value };
+      return {
+        name,
+        line,
+        text: pathOptions.includes(name) && value !== 'none' ? resolve(folder, value) : value,
+      };
     });
   return { instances, without, options };
 }

@@ -39,7 +39,14 @@ export async function requireUsableOptions(world: World, cluster: ClusterOptions
   const { schedulerConfig } = cluster;
   if (schedulerConfig !== undefined && !(await world.disk.exists(schedulerConfig)))
     throw new UsageError(`--scheduler-config: there is no file ${schedulerConfig}`, 2);
+  if (cluster.auditPolicyFile !== undefined) await requireAuditPolicy(world, cluster.auditPolicyFile);
   await requireWritable(world, cluster.dataDirectory);
+}
+
+async function requireAuditPolicy({ disk }: World, path: string): Promise<void> {
+  if (!(await disk.exists(path)))
+    throw new UsageError(`--audit-policy-file: there is no file ${path}; 'none' turns the audit log off`, 2);
+  await (await import('@kubelab/apiserver/audit-policy')).readAuditPolicy(disk, path);
 }
 
 /** Checks the options that need something of the runtime. Throws a one-line error. */

@@ -1,27 +1,19 @@
 import { ApiError, type Lease, leaseKind, microTimestamp } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
-import { type Address, ObservedTime, type World } from '@kubelab/world';
+import { type Address, ObservedTime, timingsOf, type World } from '@kubelab/world';
 import { type Client, isConflict, isNotFound, type KindClient } from './client.js';
 import { recordLeaseLost, recordTakeover } from './lease-steps.js';
 import type { ProcessWatch, WatchableProcess } from './process-watch.js';
 
 /**
- * A paused or disconnected holder is replaced at most leaseDurationMs plus lookPeriodMs after its last
- * renewal. A holder whose process has ended is replaced at once. The first three values are Kubernetes'.
+ * A paused or disconnected holder is replaced at most leaseDurationMs plus leaseLookMs after its last
+ * renewal. A holder whose process has ended is replaced at once. These values are Kubernetes'.
  */
 export const electionTimes = {
   leaseDurationMs: 15_000,
   renewDeadlineMs: 10_000,
   /** Pause after a failed attempt. */
   retryPeriodMs: 2_000,
-  /**
-   * Interval at which the holder renews its lease. Kubernetes renews it every retryPeriodMs. Each
-   * renewal is a write that all members of the store sync to disk, and two failed ones still
-   * leave time before the deadline.
-   */
-  renewPeriodMs: 5_000,
-  /** Interval at which others read the lease. */
-  lookPeriodMs: 4_000,
 } as const;
 /** The times while `ElectionOptions.isUrgent` holds. Others look four times per duration. */
 const urgentTimes = { leaseDurationMs: 3_000, renewPeriodMs: 1_000 } as const;
@@ -115,8 +107,8 @@ export class LeaderElector {
     this.#options = options;
     this.#leases = options.client.for<Lease>(leaseKind);
     // One observation takes a request and the following pause.
-    const { lookPeriodMs, retryPeriodMs } = electionTimes;
-    this.#time = new ObservedTime(options.world.clock, lookPeriodMs + retryPeriodMs);
+    const { world } = options;
+    this.#time = new ObservedTime(world.clock, timingsOf(world).leaseLookMs + electionTimes.retryPeriodMs);
   }
 
   get isLeader(): boolean {
@@ -172,7 +164,9 @@ export class LeaderElector {
   }
 
   #ownTimes(): { readonly leaseDurationMs: number; readonly renewPeriodMs: number } {
-    return this.#options.isUrgent?.() === true ? urgentTimes : electionTimes;
+    const { shortensLeases, leaseRenewMs } = timingsOf(this.#options.world);
+    if (shortensLeases && this.#options.isUrgent?.() === true) return urgentTimes;
+    return { leaseDurationMs: electionTimes.leaseDurationMs, renewPeriodMs: leaseRenewMs };
   }
 
   /**
@@ -180,14 +174,14 @@ export class LeaderElector {
    * nothing changes until it can expire.
    */
   #pauseMs(): number {
-    const { lookPeriodMs, retryPeriodMs } = electionTimes;
+    const { retryPeriodMs } = electionTimes;
     if (this.#lease === undefined) {
       this.#firstPauseMs = Math.min(retryPeriodMs, this.#firstPauseMs + firstPauseStepMs);
       return this.#firstPauseMs;
     }
     const leftMs = this.#heldByAnother() ? this.#leftMs() : 0;
     const isShort = this.#lastsMs() <= urgentTimes.leaseDurationMs;
-    const lookMs = isShort ? urgentTimes.leaseDurationMs / 4 : lookPeriodMs;
+    const lookMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
     return leftMs > 0 ? Math.min(lookMs, leftMs + 1) : retryPeriodMs;
   }
 
@@ -311,6 +305,7 @@ export class LeaderElector {
   }
 
   #watchHolder(lease: Lease | undefined): void {
+    if (!timingsOf(this.#options.world).noticesEndedProcesses) return;
     const address = lease && annotationOfHolder(lease, holderAddress);
     if (this.#holder?.address === address) return;
     this.#holder?.watch.close();

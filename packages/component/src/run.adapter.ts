@@ -12,7 +12,7 @@ import {
   type Telemetry,
 } from '@kubelab/telemetry';
 import { createLinks, type WireService } from '@kubelab/wire';
-import { createRealWorld, type World } from '@kubelab/world';
+import { createRealWorld, type TimingsName, timingsNames, type World } from '@kubelab/world';
 import { chunkCollector } from './chunk-collection.js';
 import { withKubeconfigDefaults } from './client-flags.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
@@ -45,6 +45,11 @@ export const commonFlags = {
       'JSON file with the flags that name other components; it replaces their values, and is followed',
     default: '',
   },
+  timings: {
+    kind: 'string',
+    description: `whose time-outs to use: ${timingsNames.join(' or ')}`,
+    default: 'kubelab',
+  },
   'log-level': { kind: 'string', description: `one of ${logLevels.join(', ')}`, default: 'info' },
   'log-file': {
     kind: 'path',
@@ -75,6 +80,8 @@ export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>
   /** One line for --help. */
   readonly about: string;
   readonly flags: S;
+  /** Arguments that `--timings kubernetes` implies. The command line overrides them. */
+  readonly kubernetesTimings?: readonly string[];
   /** The component's own part of the example command line. */
   readonly example: string;
   readonly start: (world: World, config: ComponentConfig, flags: Flags<S>) => Promise<RunningComponent>;
@@ -100,7 +107,8 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   try {
     const common = parseFlags(commonFlags, ownArgs(args, specs, commonFlags));
     const path = common['peers-file'];
-    const own = ownArgs(args, specs, definition.flags);
+    const implied = readTimings(common.timings) === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
+    const own = [...implied, ...ownArgs(args, specs, definition.flags)];
     const fromFile = () => (path === '' ? undefined : readPeersFile(path, Object.keys(definition.flags)));
     const readFlags = () => parseFlags(definition.flags, own, fromFile());
     await run(definition, common, readFlags);
@@ -109,6 +117,12 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     process.stderr.write(`${definition.component}: ${error.message} (see --help)\n`);
     process.exit(2);
   }
+}
+
+function readTimings(text: string): TimingsName {
+  const name = timingsNames.find((known) => known === text);
+  if (name === undefined) throw new FlagError(`--timings is ${timingsNames.join(' or ')}, not '${text}'`);
+  return name;
 }
 
 /** Selects the arguments of the flags in `wanted`, and checks that all flags are known. */
@@ -169,6 +183,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   const links = createLinks();
   // Logs, spans and messages use the real clock, because people compare those of several components.
   const faulty = faultyWorld(world);
+  const ownWorld = { timings: readTimings(common.timings), ...faulty.world };
   let running: RunningComponent | undefined;
   let health: HealthFiles | undefined;
   try {
@@ -209,7 +224,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
     running = await withLifeSteps(world, telemetry, () =>
-      definition.start(faulty.world, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
+      definition.start(ownWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
     );
   } catch (error) {
     cannotStart(definition.component, common.name, telemetry, error, level === 'debug');

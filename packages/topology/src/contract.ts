@@ -220,6 +220,11 @@ export interface Settings {
   readonly historyHours?: string | undefined;
   /** `true` or `false`: whether the store elects as soon as its leader's process has ended. */
   readonly electOnDisconnect?: string | undefined;
+  /** `kubelab` or `kubernetes`: whose time-outs the components use. */
+  readonly timings?: string | undefined;
+  /** The audit Policy: a file for processes, and a text for containers. */
+  readonly auditPolicyFile?: string | undefined;
+  readonly auditPolicy?: string | undefined;
 }
 
 export interface ProcessSettings {

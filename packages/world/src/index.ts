@@ -20,6 +20,7 @@ export type { DiskFaults } from './simulated/disk.js';
 export type { Flight, WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
 export { findScript, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
+export { timingsOf } from './timings.js';
 export {
   lineAt,
   parseJsonText,

@@ -14,7 +14,12 @@ export interface World {
   readonly network: Network;
   readonly disk: Disk;
   readonly processes: Processes;
+  /** Selects the components' time-outs (timings.ts). Default: `kubelab`. */
+  readonly timings?: TimingsName | undefined;
 }
+
+export const timingsNames = ['kubelab', 'kubernetes'] as const;
+export type TimingsName = (typeof timingsNames)[number];
 
 export interface Clock {
   /** Wall time in milliseconds since the epoch. It may jump: use it for timestamps, never for intervals. */

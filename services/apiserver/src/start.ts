@@ -3,6 +3,7 @@ import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { serveWire, type WireContext } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import { Admission } from './admission/admission.js';
 import type { AdmissionOptions } from './admission/contract.js';
 import { ApiServices } from './aggregation/api-services.js';
@@ -26,6 +27,7 @@ import { Bootstrap, type ExtraObjects } from './registry/bootstrap.js';
 import { compactionIntervalMsDefault } from './registry/compactor.js';
 import { checkedPolicies } from './registry/policy-status.js';
 import { Registry } from './registry/registry.js';
+import { repairedAddresses } from './registry/strategies/ip-addresses.js';
 import type { NodePortPolicy } from './registry/strategies/node-ports.js';
 import { ServiceAllocator } from './registry/strategies/service.js';
 import { ChangeTraces, tracedChangesPerSecondDefault } from './request/change-traces.js';
@@ -86,6 +88,8 @@ export interface ApiserverConfig extends ComponentConfig {
   /** Its store takes no writes. It creates no objects, and is no endpoint of the Service `kubernetes`. */
   readonly isReader?: boolean;
 }
+
+const stopMarginMs = 3_000;
 
 const version = {
   major: '1',
@@ -159,7 +163,7 @@ function objectParts(
   const admission = new Admission(storage, options, gates.admission);
   const registry = new Registry(storage, admission, strategies({ services }));
   const custom = new CustomResources(world, registry, log, { callWebhook, timeRules: gates.timeRules });
-  const checks = [danglingSchemas, checkedPolicies].map((make) =>
+  const checks = [danglingSchemas, checkedPolicies, repairedAddresses].map((make) =>
     make({ world, storage, log }, registry, options),
   );
   return { registry, custom, checks };
@@ -197,9 +201,8 @@ export async function serveApiserver(
 ): Promise<RunningApiserver> {
   const { telemetry, tls, name, secureTls = tls, frontProxy = tls } = config;
   const context: WireContext = { world, telemetry, links: config.links };
-  const { log } = telemetry;
   const { metrics, storage, flow } = measuredStorage(world, config, store);
-  const services = new ServiceAllocator(world, store, config.serviceCidr, config.nodePorts);
+  const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
   const gates = new GateMetrics(world, metrics);
   const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? ownTokenConfig());
@@ -227,7 +230,7 @@ export async function serveApiserver(
     apiMetrics: new ApiMetrics(metrics),
     usage: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
-    log,
+    log: telemetry.log,
     version,
     health: healthChecks({
       etcd: storeAnswers,
@@ -250,7 +253,7 @@ export async function serveApiserver(
     name,
     messages: telemetry.messages,
     authenticate: identify,
-    log,
+    log: telemetry.log,
     handler,
   });
   const served = [wireService(front, handler, identify), config.debug, faults.service()];
@@ -277,6 +280,7 @@ export async function serveApiserver(
     role: () => 'serving',
     ready,
     failed: bootstrap.refused,
+    stopGraceMs: timingsOf(world).requestFinishMs + stopMarginMs,
     stop: () => {
       stopped ??= stop();
       return stopped;

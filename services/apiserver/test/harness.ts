@@ -69,7 +69,10 @@ export async function startServer(
   name = 'apiserver-0',
   sharedTokens?: TokenConfig,
   more: Partial<
-    Pick<ApiserverConfig, 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry'>
+    Pick<
+      ApiserverConfig,
+      'audit' | 'callWebhook' | 'compactionIntervalMs' | 'serviceCidr' | 'nodePorts' | 'telemetry'
+    >
   > = {},
 ): Promise<TestServer> {
   const world = createRealWorld({ host: name });

@@ -58,6 +58,7 @@ void runComponent({
     },
     ...clientFlags,
   },
+  kubernetesTimings: ['--node-monitor-grace-period-ms=50000'],
   start: async (world, config, flags) => {
     const common = {
       ...config,

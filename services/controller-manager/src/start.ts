@@ -11,6 +11,7 @@ import type { AuthorityPem } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
 import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import { type Controller, runControllers } from './controller.js';
 import { bootstrapSigner, tokenCleaner } from './controllers/auth/bootstrap-tokens.js';
 import {
@@ -160,7 +161,8 @@ export async function startControllerManager(
     : await serveWire(context, { address: config.listen, tls, services });
   const address = server?.address ?? config.listen;
   // In another cluster, the address of a holder or a kubelet may be that of another machine's loopback.
-  const watchable = kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined;
+  const watchesPeers = kubeconfig === undefined && timingsOf(world).noticesEndedProcesses;
+  const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
   const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
   const elector = new LeaderElector({
     world,

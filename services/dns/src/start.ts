@@ -10,6 +10,7 @@ import { Client, connectApiserver, Informer, watchableProcess } from '@kubelab/c
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import type { Exchange } from './forward/contract.js';
 import { NetworkExchange } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
@@ -60,6 +61,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const objects = informedObjects(informers);
   const isSynced = () => all.every((informer) => informer.synced);
   const responder = new Responder({
+    ttlSeconds: timingsOf(world).dnsTtlSeconds,
     name,
     zone: config.clusterDomain.toLowerCase().replace(/\.$/, ''),
     random: world.random,

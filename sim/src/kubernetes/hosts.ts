@@ -31,6 +31,8 @@ interface Host {
 
 export interface ClusterOptions extends Observation {
   readonly settings: ClusterSettings;
+  /** For all components but the store. */
+  readonly timings?: World['timings'];
   /** Default: without planted bugs. */
   readonly startControllerManager?: typeof startControllerManager;
   readonly fail: (property: string, message: string) => void;
@@ -113,7 +115,7 @@ export class SimulatedCluster {
     }
     host.starts += 1;
     const { starts } = host;
-    const world = this.#simulation.world(name);
+    const world = { timings: this.#options.timings, ...this.#simulation.world(name) };
     runSimulated(world, host.component, this.#options, (parts) => host.start(world, parts)).then(
       (running) => {
         if (host.starts === starts && this.#simulation.isUp(name)) host.running = running;

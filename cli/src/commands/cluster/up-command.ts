@@ -69,6 +69,10 @@ export function addUp(
       '--advertise-address <ip>',
       "also serve the API and DNS at this address of this machine, for 'kubelab join-command' (default: none)",
     )
+    .option(
+      '--audit-policy-file <file>',
+      'an audit Policy: each apiserver writes an audit log; none turns it off',
+    )
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration for the schedulers')
     .option(
       '--dns-upstream <servers>',

@@ -35,6 +35,7 @@ export interface UpFlags extends TuningFlags, ShapeFlags {
   readonly proxyMode?: ProxyMode;
   readonly port?: number;
   readonly schedulerConfig?: string;
+  readonly auditPolicyFile?: string;
   readonly dnsUpstream?: string;
   readonly advertiseAddress?: string;
   readonly untilExitOf?: number;
@@ -65,6 +66,7 @@ export async function clusterOf(
     advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, before?.advertiseAddress),
     proxyMode: flags.proxyMode ?? before?.proxyMode,
     dataDirectory,
+    auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? before?.auditPolicyFile),
     ...chooseTuning(flags, before),
     ...chooseIpFamilies(flags, before),
   };
@@ -103,4 +105,8 @@ async function firstPort(host: CommandHost, dataDirectory: string): Promise<numb
   if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
   const { portForNewCluster } = await import('./clusters.js');
   return portForNewCluster(host);
+}
+
+function chooseAuditPolicy(host: Pick<CommandHost, 'resolvePath'>, path = 'none'): string | undefined {
+  return path === 'none' ? undefined : host.resolvePath(path);
 }

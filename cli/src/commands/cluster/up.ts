@@ -160,6 +160,7 @@ export async function upDetached(
       ...(proxyMode === undefined ? [] : ['--proxy-mode', proxyMode]),
       '--advertise-address',
       cluster.advertiseAddress ?? 'none',
+      `--audit-policy-file=${cluster.auditPolicyFile ?? 'none'}`,
       ...tuningArguments(cluster),
       ...(cluster.ociRuntime === undefined ? [] : ['--oci-runtime', cluster.ociRuntime]),
       ...(cluster.placement === undefined ? [] : ['--placement', cluster.placement]),

@@ -13,7 +13,7 @@ import { chooseRuntime, handOutRuntime, type NodeOptions } from '../../container
 import { chooseInstances, fileShapeRecord } from '../../containers/set-up-shape.js';
 import { inSwarm } from '../../containers/swarm-layout.js';
 import { apiUrl, type ClusterOptions, registryConfigOf, shapeOf } from '../../topology.js';
-import { requireUsableVariables } from '../../tuning.js';
+import { requireUsableAuditVariable, requireUsableVariables } from '../../tuning.js';
 import { giveToOwnerOf } from './owner.adapter.js';
 
 export interface ContainerOptions extends NodeOptions {
@@ -59,6 +59,7 @@ export async function setUpContainers(
   options: ContainerOptions,
 ): Promise<void> {
   requireUsableVariables(host.env);
+  await requireUsableAuditVariable(host.env);
   const runtime = await chooseRuntime(host, dataDirectory, options);
   await host.world.disk.makeDirectory(dataDirectory);
   const lock = await lockCluster(host, dataDirectory, {

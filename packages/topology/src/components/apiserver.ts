@@ -1,6 +1,17 @@
+import type { Flags, Site } from '../contract.js';
 import { addressList, describe } from '../describe.js';
 import { groups } from '../groups.js';
 import { exampleNodePort, ingressNodePorts, rangeText } from '../node-ports.js';
+
+function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory }: Site): Flags {
+  if (auditPolicy === undefined && auditPolicyFile === undefined) return {};
+  return {
+    'audit-policy': auditPolicy,
+    'audit-policy-file': auditPolicyFile,
+    'audit-log-path': `${dataDirectory}/audit.log`,
+    'audit-log-maxbackup': '2',
+  };
+}
 
 export const apiserver = describe({
   kind: 'apiserver',
@@ -27,6 +38,7 @@ export const apiserver = describe({
   flags: (site) => ({
     'secure-listen': site.listen('secure'),
     'etcd-servers': addressList(site.peers('etcd-raft')),
+    timings: site.settings.timings,
     'service-cluster-ip-range': site.network.serviceCidr,
     'preferred-node-ports': site.shape.nodePorts && rangeText(site.shape.nodePorts),
     'reserved-node-ports': site.shape.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
@@ -37,6 +49,7 @@ export const apiserver = describe({
     'requestheader-client-ca-file': site.keyFile('front-proxy-ca.crt'),
     'proxy-client-cert-file': site.keyFile('front-proxy-client.crt'),
     'proxy-client-key-file': site.keyFile('front-proxy-client.key'),
+    ...auditFlags(site),
   }),
   process: {
     semiSpaceMiB: 4,

@@ -21,6 +21,7 @@ export const cloudControllerManager = describe({
       'ingress-host': site.containerIp,
       'ingress-node-ports': site.shape.nodePorts && ingressNodePorts.join(','),
       'has-standby': site.peers('cloud-controller-manager').length > 1 || undefined,
+      timings: site.settings.timings,
       'disk-dir': site.settings.diskDirectory,
       network: site.network.mode,
       'egress-socket': site.settings.egressSocket,

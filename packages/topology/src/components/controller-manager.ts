@@ -17,6 +17,7 @@ export const controllerManager = describe({
     // The cluster's CA also signs approved certificate requests.
     'cluster-signing-cert-file': site.keyFile('ca.crt'),
     'cluster-signing-key-file': site.keyFile('ca.key'),
+    timings: site.settings.timings,
     'local-volume-dir': site.settings.volumeDirectory,
     ...programFlags(site),
   }),

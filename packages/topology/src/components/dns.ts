@@ -14,6 +14,7 @@ export const dns = describe({
     'advertise-host': site.containerIp,
     'cluster-dns': site.network.dnsService,
     peers: memberList(site.others().filter(({ kind }) => kind === 'dns')),
+    timings: site.settings.timings,
     upstream: site.settings.dnsUpstream,
     'egress-socket': site.settings.egressSocket,
   }),

@@ -20,6 +20,7 @@ export const etcdRaft = describe({
     'wait-for-members': true,
     'remote-restore': site.shape.containers === true || undefined,
     'listen-client': site.listen('client'),
+    timings: site.settings.timings,
     'elect-on-disconnect': site.settings.electOnDisconnect,
   }),
   process: {

@@ -46,6 +46,7 @@ export const kubelet = describe({
     'container-runtime-endpoint': settings.containerRuntimeEndpoint,
     'data-dir': dataDirectory,
     'image-dir': 'images',
+    timings: settings.timings,
     'disk-dir': settings.diskDirectory,
     'local-volume-dir': settings.volumeDirectory,
     // A manifest in this folder becomes a static pod of the node.

@@ -12,6 +12,7 @@ export const scheduler = describe({
   ports: { wire: { offset: 41, container: 6500 } },
   flags: (site) => ({
     apiserver: addressList(site.peers('apiserver')),
+    timings: site.settings.timings,
     config: site.settings.schedulerConfig,
     ...programFlags(site),
   }),

@@ -26,3 +26,4 @@ export const priorityLevelKind = knownKind(
   'v1',
   'PriorityLevelConfiguration',
 );
+export const ipAddressKind = knownKind('networking.k8s.io', 'v1', 'IPAddress');

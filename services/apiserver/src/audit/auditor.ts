@@ -104,9 +104,10 @@ export class RequestAudit {
   async answered(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
     const outcome = this.#outcome(call, reply);
     const { body, upgrade } = reply;
-    let last: Promise<void> | undefined;
+    let isOpen = true;
     const complete = () => {
-      last ??= this.write('ResponseComplete', outcome);
+      if (isOpen) void this.write('ResponseComplete', outcome);
+      isOpen = false;
     };
     if (long) await this.write('ResponseStarted', outcome);
     if (upgrade !== undefined) return { ...reply, upgrade: heldUpgrade(upgrade, complete) };

@@ -50,7 +50,7 @@ export const objectsForPods: Wanted = [
   ]),
 ];
 
-/** Describes `--service-cluster-ip-range` to clients. It has no effect. */
+/** Describes `--service-cluster-ip-range` to clients. The flag decides, and not this object. */
 export function defaultServiceCidr(cidrs: readonly string[]): Wanted {
   const metadata = { name: 'kubernetes' };
   return [

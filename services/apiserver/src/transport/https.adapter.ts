@@ -2,7 +2,14 @@ import { type IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
-import { type Address, NetworkError, serveHttpSafely, type Timer, type World } from '@kubelab/world';
+import {
+  type Address,
+  NetworkError,
+  serveHttpSafely,
+  type Timer,
+  timingsOf,
+  type World,
+} from '@kubelab/world';
 import type { ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
 import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
@@ -23,8 +30,6 @@ const headersTimeoutMs = 10_000;
  */
 const headerBytesMax = 2 ** 20;
 const connectionsMax = 5_000;
-/** Time in which a stopping server completes its responses. */
-const finishMs = 2_000;
 
 /**
  * Serves HTTPS for kubectl and other Kubernetes clients. Clients authenticate with a certificate or a
@@ -101,11 +106,11 @@ function closeIdle(server: Server): void {
   setImmediate(() => server.closeIdleConnections());
 }
 
-/** Waits until all clients have their responses, but at most finishMs. */
-async function finished({ timers }: World, closed: Promise<void>): Promise<void> {
+/** Waits until all clients have their responses, but at most requestFinishMs. */
+async function finished(world: World, closed: Promise<void>): Promise<void> {
   let timer: Timer | undefined;
   const late = new Promise<void>((resolve) => {
-    timer = timers.setTimeout(resolve, finishMs);
+    timer = world.timers.setTimeout(resolve, timingsOf(world).requestFinishMs);
   });
   await Promise.race([closed, late]);
   timer?.cancel();

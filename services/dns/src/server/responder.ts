@@ -14,7 +14,7 @@ import {
   writeError,
   writeResponse,
 } from '../wire/response.js';
-import { type Answer, answerOf, authority, isAboutCluster, ttlSeconds } from '../zone/answer.js';
+import { type Answer, answerOf, authority, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
 import { type Disturbance, disturbanceOf, wrongAddress } from './disturbance.js';
 
@@ -28,6 +28,8 @@ export interface ResponderOptions {
   readonly metrics: Metrics;
   /** The name of this instance. */
   readonly name: string;
+  /** The lifetime of answers about the cluster. Default: 5. */
+  readonly ttlSeconds?: number;
   readonly timers: Timers;
   readonly faults: () => readonly DnsFault[];
 }
@@ -113,14 +115,15 @@ export class Responder {
   }
 
   #answer(query: Query, transport: Transport): Buffer | Promise<Buffer> {
-    const { zone, objects, random } = this.#options;
+    const { zone, objects, random, ttlSeconds: ttl } = this.#options;
     const bytesMax = transport === 'tcp' ? tcpBytesMax : udpLimit(query);
     const write = (rcode: Rcode, response: Partial<Response> = {}) =>
       writeResponse(query, { ...empty, ...response, rcode }, bytesMax);
     if ((query.edns?.version ?? 0) > 0) return write(rcodes.badVersion);
     const known = objects();
     if (known === undefined && isAboutCluster(zone, query.question)) return write(rcodes.serverFailure);
-    const answer: Answer = known === undefined ? { kind: 'outside' } : answerOf(known, zone, query.question);
+    const answer: Answer =
+      known === undefined ? { kind: 'outside' } : withTtl(answerOf(known, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
         const answers = inChangingOrder(answer.answers, random);
@@ -129,7 +132,7 @@ export class Responder {
       case 'noData':
       case 'noName': {
         const rcode = answer.kind === 'noData' ? rcodes.noError : rcodes.nameError;
-        return write(rcode, { authorities: [authority(zone)], isAuthoritative: true });
+        return write(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
         // A foreign record that cannot be written again is a failure, too.

@@ -163,11 +163,11 @@ function serverAddresses(objects: ClusterObjects): readonly string[] {
 }
 
 /** The record in negative answers. Its minimum limits how long clients keep them (RFC 2308). */
-export function authority(zone: string): SoaAnswer {
+export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
   return {
     type: 'SOA',
     name: zone,
-    ttl: ttlSeconds,
+    ttl,
     data: {
       mname: `ns.dns.${zone}`,
       rname: `hostmaster.${zone}`,
@@ -175,7 +175,18 @@ export function authority(zone: string): SoaAnswer {
       refresh: 7_200,
       retry: 1_800,
       expire: 86_400,
-      minimum: ttlSeconds,
+      minimum: ttl,
     },
   };
+}
+
+/** Gives the records of an answer another lifetime than the usual one. */
+export function withTtl(answer: Answer, ttl = ttlSeconds): Answer {
+  if (ttl === ttlSeconds || !('answers' in answer)) return answer;
+  const changed = (record: ResourceRecord) =>
+    'ttl' in record && record.ttl === ttlSeconds ? { ...record, ttl } : record;
+  const answers = answer.answers.map(changed);
+  return answer.kind === 'records'
+    ? { ...answer, answers, additionals: answer.additionals.map(changed) }
+    : { ...answer, answers };
 }

@@ -26,7 +26,12 @@ export class ElectionTimer {
 
   constructor(core: Core) {
     this.#core = core;
-    this.#isLeaderless = core.config.leaseMs === 0;
+    this.#isLeaderless = this.#mayHurry;
+  }
+
+  get #mayHurry(): boolean {
+    const { leaseMs, electsEarly = true } = this.#core.config;
+    return leaseMs === 0 && electsEarly;
   }
 
   /** Ticks until the member starts an election; 0 or less if it is due. */
@@ -53,7 +58,7 @@ export class ElectionTimer {
    * than they would give up a leader.
    */
   leaderSilent(): void {
-    if (this.#isLeaderless || this.#core.config.leaseMs > 0) return;
+    if (this.#isLeaderless || !this.#mayHurry) return;
     this.#isLeaderless = true;
     this.#isVoting = true;
   }

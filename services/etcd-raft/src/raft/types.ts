@@ -138,6 +138,8 @@ export interface RaftConfig {
    * heartbeat. 0: every read uses ReadIndex. reads.ts describes what this assumes of clocks.
    */
   readonly leaseMs: number;
+  /** False: even a member that knows of no leader waits for a whole election timeout. Default: true. */
+  readonly electsEarly?: boolean;
   /** A learner is promoted only if it lacks at most this many entries. */
   readonly learnerReadyEntries: number;
 }

@@ -2,6 +2,7 @@ import { type ComponentConfig, type RunningComponent, withDataDirectory } from '
 import type { MemberId } from '@kubelab/store';
 import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
 import { foundingService } from '../backup/founding.js';
 import { snapshotService } from '../backup/snapshot-service.js';
@@ -119,6 +120,7 @@ export async function startMember(
   const failed = new Promise<Error>((resolve) => {
     diskFailed = resolve;
   });
+  const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).noticesEndedProcesses;
   const { node, receiver, raft, clock } = await startRaftNode(world, {
     diskFailed,
     ...timing(config),
@@ -126,7 +128,7 @@ export async function startMember(
     bootstrap: bootstrapOf(record),
     dataDirectory: config.dataDirectory,
     stateMachine: state,
-    transport: config.electOnDisconnect === false ? { ...transport, onRefused: () => undefined } : transport,
+    transport: electsOnDisconnect ? transport : { ...transport, onRefused: () => undefined },
     telemetry,
     observe: config.observe,
     nameOf: (member) => namesOf(record, state, peers)(member),

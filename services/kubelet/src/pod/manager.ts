@@ -2,6 +2,7 @@ import { type Container, type NodeRuntimeHandler, type Pod, podKind, type Servic
 import { type Client, type EventRecorder, type Informer, isNotFound, type WorkQueue } from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import type { ProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { Admission, type AdmissionParts } from './admission/admission.js';
@@ -29,7 +30,7 @@ import { isOwnWrite } from './status/written-status.js';
 import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
 import { requestVolumeSources } from './volumes/volume-sources.js';
-import { hasLiveVolumes, setUpVolumes, volumeSyncMs } from './volumes/volumes.js';
+import { hasLiveVolumes, setUpVolumes } from './volumes/volumes.js';
 
 /** Sandboxes of hollow nodes have no directory. */
 const hasDisk = (sandbox: PodSandbox | undefined): sandbox is PodSandbox => (sandbox?.directory ?? '') !== '';
@@ -293,7 +294,7 @@ export class PodManager {
     const directories = await (simulatedVolumes?.(pod, sources) ??
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi }));
     const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
-    const syncMs = isLive ? volumeSyncMs : Number.POSITIVE_INFINITY;
+    const syncMs = isLive ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, this.#tokens.refreshInMs(sandbox.uid));
     memory.mounted = { directories, dueMs, inputs };
     return memory.mounted;

@@ -1,6 +1,7 @@
 import type { Probe } from '@kubelab/api';
 import type { Span, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { ProbeClient } from './client.js';
 import { type HookTarget, type ProbeKind, probesOf } from './container.js';
@@ -87,6 +88,7 @@ async function untilSomebodyListens(
 ): Promise<ProbeResult> {
   for (let waitMs = knockMinMs; ; waitMs *= knockGrowth) {
     const result = await probeOnce(runtime, probe, target, probeClient);
+    if (!timingsOf(world).repeatsRefusedProbes) return result;
     const isNew = state.counter.verdict === undefined;
     if (result.refused !== true || !isNew || world.clock.monotonicMs() + waitMs >= state.dueMs) return result;
     await world.timers.sleep(waitMs);

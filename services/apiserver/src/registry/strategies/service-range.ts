@@ -48,7 +48,7 @@ export class ServiceRange {
 
   /** The positions from which Services get an address automatically. */
   get automatic(): { readonly first: number; readonly count: number } {
-    const first = Math.min(staticBand, this.#size - 1);
+    const first = this.#size > staticBand ? staticBand : 1;
     return { first, count: this.#size - first };
   }
 }

@@ -1,24 +1,26 @@
 import {
   type FieldError,
   fieldErrors,
-  formatIp,
   type IpFamily,
-  ipFamilyOf,
   type KubeObject,
-  parseIp,
+  parseCidr,
   type Service,
+  type ServiceCIDR,
   type ServicePort,
   serviceFamilyErrors,
   serviceKind,
   statusErrors,
 } from '@kubelab/api';
-import { type Compare, type Operation, prefixEnd, type Store } from '@kubelab/store';
+import { type Compare, type Operation, prefixEnd } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { bytesOf, internalPrefix, textOf } from '../../storage/keys.js';
-import { type Companions, guarded } from '../../storage/storage.js';
+import { together } from '../../admission/admission.js';
+import { ipAddressKind, serviceCidrKind } from '../../admission/kinds.js';
+import { bytesOf, collectionPrefix, internalPrefix, textOf } from '../../storage/keys.js';
+import { type Companions, guarded, type Storage } from '../../storage/storage.js';
+import { addressCompanions, canonicalAddress, clusterAddresses } from './ip-addresses.js';
 import { completeFamilies } from './ip-families.js';
 import { type NodePortPolicy, nodePortRangeDefault } from './node-ports.js';
-import { parseServiceRanges, type ServiceRange } from './service-range.js';
+import { parseServiceRanges, ServiceRange } from './service-range.js';
 import {
   needsHealthCheckPort,
   needsNodePorts,
@@ -27,16 +29,17 @@ import {
 } from './service-type.js';
 
 const ipPrefix = `${internalPrefix}/clusterips/`;
+const objectPrefix = textOf(collectionPrefix(ipAddressKind, undefined));
 const portPrefix = `${internalPrefix}/nodeports/`;
 
 /**
  * Allocates ClusterIPs and NodePorts. Each allocation is a key in the store. The transaction that writes the
  * Service also creates this key, so two apiservers cannot allocate the same address. The transaction that
- * deletes the Service deletes the key.
+ * deletes the Service deletes the key. Addresses also get an IPAddress, with which clients can reserve others.
  */
 export class ServiceAllocator {
   readonly #world: World;
-  readonly #store: Store;
+  readonly #storage: Storage;
   readonly #ranges: readonly ServiceRange[];
   readonly #families: readonly IpFamily[];
   readonly #nodePorts: NodePortPolicy;
@@ -44,13 +47,13 @@ export class ServiceAllocator {
   /** `ranges` has one or two CIDRs: `10.96.0.0/16,fd00::/112`. */
   constructor(
     world: World,
-    store: Store,
+    storage: Storage,
     ranges: string,
     nodePorts: NodePortPolicy = { preferred: [], reserved: [] },
   ) {
     this.#nodePorts = nodePorts;
     this.#world = world;
-    this.#store = store;
+    this.#storage = storage;
     this.#ranges = parseServiceRanges(ranges);
     this.#families = this.#ranges.map(({ family }) => family);
   }
@@ -96,7 +99,10 @@ export class ServiceAllocator {
     const compare = added.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = added.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
-    return { compare, operations: [...puts, ...deletes] };
+    return together(
+      { compare, operations: [...puts, ...deletes] },
+      addressCompanions(this.#world, before, after),
+    );
   }
 
   async #allocate(service: Service, held: ReadonlySet<string>): Promise<void> {
@@ -189,12 +195,22 @@ export class ServiceAllocator {
     const failed = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
-    const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address));
-    if (range?.serves(address) !== true) {
-      const text = `the provided IP (${address}) is not in the valid range. The range of valid IPs is`;
-      return failed(`${text} ${(range ?? this.#ranges[0])?.text}`);
-    }
-    return (await this.#taken(key)) ? failed('provided IP is already allocated') : [];
+    const serves = (range: ServiceRange) => range.serves(address);
+    if (!this.#ranges.some(serves) && !(await this.#addedRanges()).some(serves))
+      return failed('the provided network does not match the current range');
+    const isTaken =
+      (await this.#taken(key)) || (await this.#taken(`${objectPrefix}${canonicalAddress(address)}`));
+    return isTaken ? failed('provided IP is already allocated') : [];
+  }
+
+  /** The ranges of ServiceCIDRs beside the default one, for which the server's flag counts. */
+  async #addedRanges(): Promise<ServiceRange[]> {
+    const all = (await this.#storage.fresh(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
+    return all
+      .filter(({ metadata }) => metadata.name !== 'kubernetes' && metadata.deletionTimestamp === undefined)
+      .flatMap(({ spec }) => spec?.cidrs ?? [])
+      .filter((text) => parseCidr(text) !== undefined)
+      .map((text) => new ServiceRange(text));
   }
 
   async #portErrors(port: number, field: string, held: ReadonlySet<string>): Promise<FieldError[]> {
@@ -210,21 +226,35 @@ export class ServiceAllocator {
   }
 
   async #taken(key: string): Promise<boolean> {
-    return (await guarded(this.#store.range({ key: bytesOf(key), countOnly: true }))).count > 0;
+    return (await guarded(this.#storage.store.range({ key: bytesOf(key), countOnly: true }))).count > 0;
   }
 
   async #all(prefix: string): Promise<Set<string>> {
     const key = bytesOf(prefix);
-    const { kvs } = await guarded(this.#store.range({ key, rangeEnd: prefixEnd(key), keysOnly: true }));
+    const { kvs } = await guarded(
+      this.#storage.store.range({ key, rangeEnd: prefixEnd(key), keysOnly: true }),
+    );
     return new Set(kvs.map((kv) => textOf(kv.key).slice(prefix.length)));
   }
 
-  async #freeAddress(range: ServiceRange): Promise<string> {
+  /** Added ranges are used once the cluster's own range is full. */
+  async #freeAddress(own: ServiceRange): Promise<string> {
     const taken = await this.#all(ipPrefix);
-    const { first, count } = range.automatic;
-    const free = this.#pick(count, (at) => !taken.has(range.at(first + at)));
-    if (free === undefined) throw statusErrors.internal(`failed to allocate a serviceIP: range is full`);
-    return range.at(first + free);
+    const freeIn = async (range: ServiceRange): Promise<string | undefined> => {
+      const { first, count } = range.automatic;
+      for (;;) {
+        const free = count > 0 ? this.#pick(count, (at) => !taken.has(range.at(first + at))) : undefined;
+        if (free === undefined) return undefined;
+        const address = range.at(first + free);
+        if (range.serves(address) && !(await this.#taken(`${objectPrefix}${address}`))) return address;
+        taken.add(address);
+      }
+    };
+    let address = await freeIn(own);
+    for (const range of address === undefined ? await this.#addedRanges() : [])
+      if (range.family === own.family) address ??= await freeIn(range);
+    if (address === undefined) throw statusErrors.internal('failed to allocate a serviceIP: range is full');
+    return address;
   }
 
   /** Returns the first free preferred port if `prefers` is set, and otherwise a random one of the others. */
@@ -260,16 +290,12 @@ function isPreferable(ports: readonly ServicePort[], number: number): boolean {
   return ports.some(({ port, protocol = 'TCP' }) => port === number && protocol === 'TCP');
 }
 
-/** Different texts of one IPv6 address have the same key. */
-function addressKey(address: string): string {
-  const parsed = parseIp(address);
-  return `${ipPrefix}${parsed === undefined ? address : formatIp(parsed)}`;
-}
+const addressKey = (address: string) => `${ipPrefix}${canonicalAddress(address)}`;
 
 /** The keys of the addresses and ports that are allocated to a Service. */
 function claims(service: Service | undefined): Set<string> {
-  const { clusterIP = '', clusterIPs, ports, healthCheckNodePort = 0 } = service?.spec ?? {};
-  const addresses = clusterIP === '' || clusterIP === 'None' ? [] : (clusterIPs ?? [clusterIP]);
+  const { ports, healthCheckNodePort = 0 } = service?.spec ?? {};
+  const addresses = clusterAddresses(service);
   const nodePorts = (ports ?? []).flatMap((port) =>
     port.nodePort === undefined || port.nodePort === 0 ? [] : [`${portPrefix}${port.nodePort}`],
   );

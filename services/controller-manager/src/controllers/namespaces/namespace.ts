@@ -10,6 +10,7 @@ import {
   podKind,
 } from '@kubelab/api';
 import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
+import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
@@ -38,8 +39,10 @@ export const namespaceController: Controller = {
       // trigger an immediate reconciliation.
       changed: (namespace, old, trace) => {
         const isNew = old?.metadata.deletionTimestamp === undefined;
-        if (namespace.metadata.deletionTimestamp !== undefined && isNew)
-          queue.add(namespace.metadata.name, trace);
+        if (namespace.metadata.deletionTimestamp === undefined || !isNew) return;
+        const delayMs = timingsOf(context.world).namespaceDeletionDelayMs;
+        if (delayMs === 0) queue.add(namespace.metadata.name, trace);
+        else queue.addAfter(namespace.metadata.name, delayMs, trace);
       },
     });
     return (name, call) => reconcile(context, name, call);

@@ -11,13 +11,13 @@ import {
   timestamp,
 } from '@kubelab/api';
 import { type CallContext, isNotFound } from '@kubelab/client';
+import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRates } from './eviction-rates.js';
 import { NodeSilence, nodeLimits } from './node-silence.js';
 import { NodeSteps } from './node-steps.js';
 import { evictsForReadiness, taintsFor, unreachable } from './node-taints.js';
 
-const checkEveryMs = 1_000;
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 /**
@@ -29,6 +29,7 @@ export const nodeLifecycleController: Controller = {
   eventSource: 'node-controller',
   workers: 1,
   start: (context, queue) => {
+    const checkEveryMs = timingsOf(context.world).nodeCheckMs;
     const limits = nodeLimits(context.options);
     const steps = new NodeSteps(context.tracer, limits);
     const ended = (node: string) => steps.ended(node);

@@ -1,15 +1,11 @@
 import { type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
+import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
 import { isTrue, onlyCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { sweepTerminated } from './terminated-pods.js';
 
-/**
- * A deleted node whose kubelet does not register again within this time is gone for
- * good, so its pods must be removed.
- */
-const orphanGraceMs = 5_000;
 /**
  * By setting this taint, an administrator confirms that nothing runs on the node anymore and nothing
  * will start by itself (KEP-2268).
@@ -26,6 +22,7 @@ export const podGarbageCollector: Controller = {
   name: 'pod-garbage-collector',
   workers: 1,
   start: (context, queue) => {
+    const orphanGraceMs = timingsOf(context.world).orphanPodMs;
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
     const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);

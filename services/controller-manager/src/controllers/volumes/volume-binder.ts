@@ -6,6 +6,7 @@ import {
   type StorageClass,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
+import { timingsOf } from '@kubelab/world';
 import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { reconcileClaim } from './binder-claims.js';
@@ -25,6 +26,7 @@ export const volumeBinderController: Controller = {
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
     const volumesByClaim = volumes.index((volume) => [claimKeyOf(volume)]);
     const addWaiting = (isHelped: (claim: PersistentVolumeClaim) => boolean) => {
+      if (!timingsOf(context.world).bindsClaimsAtOnce) return;
       for (const claim of claims.list())
         if (claim.status?.phase !== 'Bound' && isHelped(claim)) queue.add(`claim ${keyOf(claim)}`);
     };

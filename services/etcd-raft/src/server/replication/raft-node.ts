@@ -1,6 +1,7 @@
 import type { MemberId } from '@kubelab/store';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
+import { timingsOf } from '@kubelab/world';
 import {
   type MembershipChange,
   type RaftNode,
@@ -478,6 +479,7 @@ function newRaft(world: World, options: RaftNodeOptions, { hardState, log, confi
       electionTicks,
       heartbeatTicks,
       learnerReadyEntries,
+      electsEarly: timingsOf(world).electsEarly,
       random: () => world.random.next(),
       nowMs: () => world.clock.monotonicMs(),
       // The first tick after a vote may come at once, so a voter waits one tick less than its timeout.

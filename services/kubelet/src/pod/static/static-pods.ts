@@ -1,11 +1,8 @@
 import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { type Client, type Informer, isNotFound, keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
-import { DiskError, type Timer, type World } from '@kubelab/world';
+import { DiskError, type Timer, timingsOf, type World } from '@kubelab/world';
 import { StaticPodFolder } from './static-pod-folder.js';
-
-/** Kubernetes' fileCheckFrequency is 20 s. It is shorter here so that users can watch the effect. */
-const checkEveryMs = 2_000;
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
@@ -43,7 +40,8 @@ export class StaticPods {
   start(): void {
     if (this.#options.directory === undefined) return;
     void this.#check();
-    this.#timer = this.#options.world.timers.setInterval(() => void this.#check(), checkEveryMs);
+    const { world } = this.#options;
+    this.#timer = world.timers.setInterval(() => void this.#check(), timingsOf(world).staticPodCheckMs);
   }
 
   stop(): void {

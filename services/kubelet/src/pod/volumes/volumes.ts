@@ -28,12 +28,6 @@ import {
   volumeOwnerOf,
 } from './volume-owner.adapter.js';
 
-/**
- * The longest time for which files of a running pod may lag behind their ConfigMaps,
- * Secrets and the pod's own fields.
- */
-export const volumeSyncMs = 10_000;
-
 export const claimKind = kindNamed('PersistentVolumeClaim');
 export const persistentVolumeKind = kindNamed('PersistentVolume');
 

@@ -1,0 +1,51 @@
+import type { World } from './world.js';
+
+/** kubelab's own times let users see the effect of a failure within seconds. */
+const kubelab = {
+  /** Peers act on a refused connection. Otherwise they wait for the election timeout or for the Lease. */
+  noticesEndedProcesses: true,
+  /** A member without a leader asks for pre-votes before its election timeout. */
+  electsEarly: true,
+  /** Each renewal is a write that the store syncs to disk. Two failed ones still leave time to retry. */
+  leaseRenewMs: 5_000,
+  leaseLookMs: 4_000,
+  /** The leader takes a short Lease while it serves Ingresses. */
+  shortensLeases: true,
+  nodeCheckMs: 1_000,
+  /** Pods of a deleted Node stay this long. */
+  orphanPodMs: 5_000,
+  namespaceDeletionDelayMs: 0,
+  /** A waiting claim is tried as soon as a volume or class appears, and not only in intervals. */
+  bindsClaimsAtOnce: true,
+  /** Time in which a stopping apiserver completes its responses. */
+  requestFinishMs: 2_000,
+  /** Interval of updates of mounted ConfigMaps and Secrets. */
+  volumeSyncMs: 10_000,
+  staticPodCheckMs: 2_000,
+  /** A container's first probe is repeated within its period while it is refused. */
+  repeatsRefusedProbes: true,
+  dnsTtlSeconds: 5,
+};
+
+/** The defaults of Kubernetes 1.34, etcd and kubeadm's CoreDNS. */
+const kubernetes: typeof kubelab = {
+  noticesEndedProcesses: false,
+  electsEarly: false,
+  leaseRenewMs: 2_000,
+  leaseLookMs: 2_000,
+  shortensLeases: false,
+  nodeCheckMs: 5_000,
+  orphanPodMs: 40_000,
+  namespaceDeletionDelayMs: 5_000,
+  bindsClaimsAtOnce: false,
+  requestFinishMs: 60_000,
+  volumeSyncMs: 60_000,
+  staticPodCheckMs: 20_000,
+  repeatsRefusedProbes: false,
+  dnsTtlSeconds: 30,
+};
+
+/** The times that `--timings` selects, apart from those with flags (docs/failure-detection.md). */
+export function timingsOf({ timings }: Pick<World, 'timings'>): Readonly<typeof kubelab> {
+  return timings === 'kubernetes' ? kubernetes : kubelab;
+}

@@ -1,0 +1,84 @@
+import { formatIp, type IPAddress, ipFamilyOf, parseIp, type Service, serviceKind } from '@kubelab/api';
+import type { Compare, Operation } from '@kubelab/store';
+import type { World } from '@kubelab/world';
+import { ipAddressKind } from '../../admission/kinds.js';
+import { serverScope } from '../../request/scope.js';
+import { objectKey, objectKeyText } from '../../storage/keys.js';
+import { type Companions, guarded } from '../../storage/storage.js';
+import { encodeStored } from '../../storage/stored-object.js';
+import { CheckOnChange, type CheckParts } from '../check-on-change.js';
+import { assignIdentity } from '../identity.js';
+import { trackCreate } from '../track-create.js';
+
+/** Different texts of one IPv6 address have the same result. */
+export function canonicalAddress(address: string): string {
+  const parsed = parseIp(address);
+  return parsed === undefined ? address : formatIp(parsed);
+}
+
+export function clusterAddresses(service: Service | undefined): string[] {
+  const { clusterIP = '', clusterIPs = [clusterIP] } = service?.spec ?? {};
+  return clusterIP === '' || clusterIP === 'None' ? [] : clusterIPs.map(canonicalAddress);
+}
+
+const keyOf = (address: string) => objectKey(ipAddressKind, '', address);
+const isAbsent = (address: string): Compare => ({
+  key: keyOf(address),
+  target: 'version',
+  result: 'equal',
+  number: 0,
+});
+
+/** Creates and deletes the IPAddress objects of a Service in the transaction that writes it (KEP-1880). */
+export function addressCompanions(
+  world: World,
+  before: Service | undefined,
+  after: Service | undefined,
+): Companions {
+  const [old, now] = [clusterAddresses(before), clusterAddresses(after)];
+  const added = now.filter((address) => !old.includes(address));
+  const puts = after === undefined ? [] : added.map((address) => creation(world, after, address));
+  const deletes = old
+    .filter((address) => !now.includes(address))
+    .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
+  return { compare: added.map(isAbsent), operations: [...puts, ...deletes] };
+}
+
+function creation(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
+  const labels = {
+    'ipaddress.kubernetes.io/ip-family': ipFamilyOf(address) ?? '',
+    'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io',
+  };
+  const object: IPAddress = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'IPAddress',
+    metadata: { name: address, labels },
+    spec: { parentRef: { resource: 'services', namespace, name } },
+  };
+  trackCreate(serverScope(world), ipAddressKind, object);
+  assignIdentity(world, ipAddressKind, object);
+  return { type: 'put', key: keyOf(address), value: encodeStored(ipAddressKind, object) };
+}
+
+/** Creates the IPAddresses that a client has deleted, and those for the Services of earlier releases. */
+export function repairedAddresses(parts: CheckParts): CheckOnChange {
+  const { world, storage } = parts;
+  const run = async () => {
+    for (const { object, key, revision } of [...storage.cache(serviceKind).all()]) {
+      const service: Service = object;
+      for (const address of clusterAddresses(service)) {
+        if (storage.cache(ipAddressKind).get(objectKeyText(ipAddressKind, '', address)) !== undefined)
+          continue;
+        const isUnchanged: Compare = {
+          key: Buffer.from(key),
+          target: 'modRevision',
+          result: 'equal',
+          number: revision,
+        };
+        const success = [creation(world, service, address)];
+        await guarded(storage.store.txn({ compare: [isUnchanged, isAbsent(address)], success, failure: [] }));
+      }
+    }
+  };
+  return new CheckOnChange(parts, { name: 'ipaddresses', kinds: [serviceKind, ipAddressKind], run });
+}

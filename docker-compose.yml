@@ -55,6 +55,8 @@ services:
       KUBELAB_HISTORY_MIB: ${KUBELAB_HISTORY_MIB:-}
       KUBELAB_HISTORY_HOURS: ${KUBELAB_HISTORY_HOURS:-}
       KUBELAB_ELECT_ON_DISCONNECT: ${KUBELAB_ELECT_ON_DISCONNECT:-}
+      KUBELAB_TIMINGS: ${KUBELAB_TIMINGS:-}
+      KUBELAB_AUDIT_POLICY: ${KUBELAB_AUDIT_POLICY:-}
       KUBELAB_FILE_SHAPE: '{"nodes":2,"members":3,"nodePorts":"30080-30099"}'
     command:
       - dist/kubelab.mjs
@@ -189,6 +191,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
       <<: *health
@@ -216,6 +219,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
       <<: *health
@@ -243,6 +247,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     healthcheck:
       <<: *health
@@ -268,6 +273,7 @@ services:
       - --key-file=/pki/apiserver-0.key
       - --peers-file=/pki/apiserver-0.peers.json
       - --secure-listen=0.0.0.0:6443
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
@@ -277,6 +283,9 @@ services:
       - --requestheader-client-ca-file=/pki/front-proxy-ca.crt
       - --proxy-client-cert-file=/pki/front-proxy-client.crt
       - --proxy-client-key-file=/pki/front-proxy-client.key
+      - --audit-policy=${KUBELAB_AUDIT_POLICY:-}
+      - --audit-log-path=/data/audit.log
+      - --audit-log-maxbackup=2
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, apiserver-0]
@@ -300,6 +309,7 @@ services:
       - --key-file=/pki/apiserver-1.key
       - --peers-file=/pki/apiserver-1.peers.json
       - --secure-listen=0.0.0.0:6443
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
       - --preferred-node-ports=30080-30099
       - --reserved-node-ports=30080,31080,31443
@@ -309,6 +319,9 @@ services:
       - --requestheader-client-ca-file=/pki/front-proxy-ca.crt
       - --proxy-client-cert-file=/pki/front-proxy-client.crt
       - --proxy-client-key-file=/pki/front-proxy-client.key
+      - --audit-policy=${KUBELAB_AUDIT_POLICY:-}
+      - --audit-log-path=/data/audit.log
+      - --audit-log-maxbackup=2
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, apiserver-1]
@@ -358,6 +371,7 @@ services:
       - --service-account-private-key-file=/pki/sa.key
       - --cluster-signing-cert-file=/pki/ca.crt
       - --cluster-signing-key-file=/pki/ca.key
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
     healthcheck:
       <<: *health
@@ -382,6 +396,7 @@ services:
       - --service-account-private-key-file=/pki/sa.key
       - --cluster-signing-cert-file=/pki/ca.crt
       - --cluster-signing-key-file=/pki/ca.key
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
     healthcheck:
       <<: *health
@@ -404,6 +419,7 @@ services:
       - --cert-file=/pki/scheduler-0.crt
       - --key-file=/pki/scheduler-0.key
       - --peers-file=/pki/scheduler-0.peers.json
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-0]
@@ -424,6 +440,7 @@ services:
       - --cert-file=/pki/scheduler-1.crt
       - --key-file=/pki/scheduler-1.key
       - --peers-file=/pki/scheduler-1.peers.json
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     healthcheck:
       <<: *health
       test: [CMD, deploy/healthy.sh, scheduler-1]
@@ -477,6 +494,7 @@ services:
       - --dns-listen=0.0.0.0:10053
       - --advertise-host=${KUBELAB_NET:-172.30.64}.80
       - --cluster-dns=10.96.0.10
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --upstream=${KUBELAB_DNS_UPSTREAM:-}
     healthcheck:
       <<: *health
@@ -501,6 +519,7 @@ services:
       - --dns-listen=0.0.0.0:10053
       - --advertise-host=${KUBELAB_NET:-172.30.64}.81
       - --cluster-dns=10.96.0.10
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --upstream=${KUBELAB_DNS_UPSTREAM:-}
     healthcheck:
       <<: *health
@@ -625,6 +644,7 @@ services:
       - --load-balancer-cidr=10.97.0.0/16
       - --ingress-host=${KUBELAB_NET:-172.30.64}.101
       - --ingress-node-ports=31080,31443
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --disk-dir=/disks
       - --network=interface
     healthcheck:
@@ -667,6 +687,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --disk-dir=/disks
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
@@ -771,6 +792,7 @@ services:
       - --load-balancer-cidr=10.97.0.0/16
       - --ingress-host=${KUBELAB_NET:-172.30.64}.102
       - --ingress-node-ports=31080,31443
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --disk-dir=/disks
       - --network=interface
     healthcheck:
@@ -812,6 +834,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --disk-dir=/disks
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests

@@ -9,6 +9,8 @@
 #   KUBELAB_HISTORY_MIB      the size of the history on the disk (1024)
 #   KUBELAB_HISTORY_HOURS    the age at which its records are removed (168)
 #   KUBELAB_ELECT_ON_DISCONNECT   with "false", a killed leader is only missed after the election timeout, as in etcd (true)
+#   KUBELAB_TIMINGS               with "kubernetes", all components use Kubernetes' and etcd's time-outs (kubelab)
+#   KUBELAB_AUDIT_POLICY          the text of an audit Policy (none)
 #
 # Swarm publishes a port on EVERY network of a machine. docs/swarm.md says how to close them.
 
@@ -63,6 +65,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
@@ -90,6 +93,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
@@ -117,6 +121,7 @@ services:
       - --wait-for-members
       - --remote-restore
       - --listen-client=0.0.0.0:2379
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --elect-on-disconnect=${KUBELAB_ELECT_ON_DISCONNECT:-true}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
@@ -143,6 +148,7 @@ services:
       - --key-file=/pki/apiserver-0.key
       - --secure-listen=0.0.0.0:6443
       - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
       - --advertise-address=OWN_IP:6443
       - --service-account-signing-key-file=/pki/sa.key
@@ -150,6 +156,9 @@ services:
       - --requestheader-client-ca-file=/pki/front-proxy-ca.crt
       - --proxy-client-cert-file=/pki/front-proxy-client.crt
       - --proxy-client-key-file=/pki/front-proxy-client.key
+      - --audit-policy=${KUBELAB_AUDIT_POLICY:-}
+      - --audit-log-path=/data/audit.log
+      - --audit-log-maxbackup=2
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-apiserver-0.crt, target: /pki/apiserver-0.crt}
@@ -178,6 +187,7 @@ services:
       - --key-file=/pki/apiserver-1.key
       - --secure-listen=0.0.0.0:6443
       - --etcd-servers=etcd-raft-0:2380,etcd-raft-1:2380,etcd-raft-2:2380
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --service-cluster-ip-range=10.96.0.0/16
       - --advertise-address=OWN_IP:6443
       - --service-account-signing-key-file=/pki/sa.key
@@ -185,6 +195,9 @@ services:
       - --requestheader-client-ca-file=/pki/front-proxy-ca.crt
       - --proxy-client-cert-file=/pki/front-proxy-client.crt
       - --proxy-client-key-file=/pki/front-proxy-client.key
+      - --audit-policy=${KUBELAB_AUDIT_POLICY:-}
+      - --audit-log-path=/data/audit.log
+      - --audit-log-maxbackup=2
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-apiserver-1.crt, target: /pki/apiserver-1.crt}
@@ -280,6 +293,7 @@ services:
       - --key-file=/pki/controller-manager-0.key
       - --apiserver=apiserver-0:6444,apiserver-1:6444
       - --service-account-private-key-file=/pki/sa.key
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
@@ -304,6 +318,7 @@ services:
       - --key-file=/pki/controller-manager-1.key
       - --apiserver=apiserver-0:6444,apiserver-1:6444
       - --service-account-private-key-file=/pki/sa.key
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
@@ -328,6 +343,7 @@ services:
       - --cert-file=/pki/scheduler-0.crt
       - --key-file=/pki/scheduler-0.key
       - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-scheduler-0.crt, target: /pki/scheduler-0.crt}
@@ -349,6 +365,7 @@ services:
       - --cert-file=/pki/scheduler-1.crt
       - --key-file=/pki/scheduler-1.key
       - --apiserver=apiserver-0:6444,apiserver-1:6444
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-scheduler-1.crt, target: /pki/scheduler-1.crt}
@@ -376,6 +393,7 @@ services:
       - --advertise-host=OWN_IP
       - --cluster-dns=10.96.0.10
       - --peers=dns-1=dns-1:6500
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-dns-0.crt, target: /pki/dns-0.crt}
@@ -402,6 +420,7 @@ services:
       - --advertise-host=OWN_IP
       - --cluster-dns=10.96.0.10
       - --peers=dns-0=dns-0:6500
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
     secrets:
       - {source: kubelab-ca.crt, target: /pki/ca.crt}
       - {source: kubelab-dns-1.crt, target: /pki/dns-1.crt}
@@ -527,6 +546,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
       - --
@@ -541,6 +561,7 @@ services:
       - --nodes=node-1,node-2,node-3
       - --ingress-host=OWN_IP
       - --has-standby
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --network=interface
       - --
       - dist/kube-proxy.mjs
@@ -602,6 +623,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
       - --
@@ -616,6 +638,7 @@ services:
       - --nodes=node-1,node-2,node-3
       - --ingress-host=OWN_IP
       - --has-standby
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --network=interface
       - --
       - dist/kube-proxy.mjs
@@ -677,6 +700,7 @@ services:
       - --cluster-dns=10.96.0.10
       - --data-dir=/data
       - --image-dir=images
+      - --timings=${KUBELAB_TIMINGS:-kubelab}
       - --local-volume-dir=/data/volumes
       - --pod-manifest-path=/data/manifests
       - --

@@ -2,6 +2,7 @@ import {
   addressInCidr,
   type Cidr,
   containsIp,
+  type IPAddress,
   parseCidr,
   parseIp,
   type Service,
@@ -38,6 +39,10 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
   const balancers = cidrsIn(network.loadBalancerCidr);
   const taken = new Set<string>();
   let count = 0;
+  // The apiserver creates those of the moved addresses.
+  editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
+    spec?.parentRef?.resource === 'services' && !isIn(ranges, metadata.name) ? 'delete' : undefined,
+  );
   editObjects<Service>(keys, 'core/services/', (service) => {
     const { metadata, spec } = service;
     if (spec === undefined || parseIp(spec.clusterIP ?? '') === undefined) return undefined;

@@ -24,9 +24,12 @@ export function editObjects<T extends KubeObject>(
   for (const { key, value } of keys.list(`/registry/${prefix}`)) {
     const object = objectIn<T>(value);
     if (object === undefined) continue;
+    // A line feed marks the values that the apiserver need not upgrade.
+    const end = value.at(-1) === 0x0a ? '\n' : '';
     const before = JSON.stringify(object);
     if (edit(object) === 'delete') keys.delete(decoder.decode(key));
-    else if (JSON.stringify(object) !== before) keys.put(decoder.decode(key), JSON.stringify(object));
+    else if (JSON.stringify(object) !== before)
+      keys.put(decoder.decode(key), `${JSON.stringify(object)}${end}`);
   }
 }
 

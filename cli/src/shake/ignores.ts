@@ -29,6 +29,7 @@ export function parseIgnore(text: string): Ignore | undefined {
 /** Bookkeeping, and choices of the cluster that two runs can share by chance. */
 export const builtInIgnores: readonly Ignore[] = [
   'events',
+  'ipaddresses.networking.k8s.io',
   '*:.metadata.managedFields',
   '*:.metadata.resourceVersion',
   '*:.metadata.generation',

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import { UsageError } from '../output.js';
 import { counted } from './claims.js';
-import { editObjects, type Keys } from './stored-objects.js';
+import { editObjects, type Keys, objectsIn } from './stored-objects.js';
 import type { Target } from './target.js';
 
 const allocations = '/kubelab/clusterips/';
@@ -37,11 +37,15 @@ function moved(ranges: readonly Cidr[], text: string): string | undefined {
 export function adaptServices(keys: Keys, { network }: Target): string[] {
   const ranges = cidrsIn(network.serviceCidr);
   const balancers = cidrsIn(network.loadBalancerCidr);
+  const added = objectsIn<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/')
+    .filter(({ metadata }) => metadata.name !== 'kubernetes')
+    .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(cidrsIn));
+  const stays = (address: string) => isIn([...ranges, ...added], address);
   const taken = new Set<string>();
   let count = 0;
   // The apiserver creates those of the moved addresses.
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
-    spec?.parentRef?.resource === 'services' && !isIn(ranges, metadata.name) ? 'delete' : undefined,
+    spec?.parentRef?.resource === 'services' && !stays(metadata.name) ? 'delete' : undefined,
   );
   editObjects<Service>(keys, 'core/services/', (service) => {
     const { metadata, spec } = service;
@@ -49,7 +53,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
     const name = `${metadata.namespace}/${metadata.name}`;
     const before = spec.clusterIPs ?? [spec.clusterIP ?? ''];
     const after = before.map((address) => {
-      const next = moved(ranges, address);
+      const next = stays(address) ? address : moved(ranges, address);
       if (next === undefined)
         throw new UsageError(
           `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster of 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
@@ -59,7 +63,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
       taken.add(next);
       return next;
     });
-    if (before.every((address) => isIn(ranges, address))) return undefined;
+    if (before.every(stays)) return undefined;
     count += 1;
     for (const address of before) keys.delete(`${allocations}${address}`);
     for (const address of after) keys.put(`${allocations}${address}`, name);

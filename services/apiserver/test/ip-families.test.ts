@@ -58,7 +58,7 @@ const dualStack: readonly Row[] = [
   ],
   [
     { selector, clusterIP: 'fd00:97::5' },
-    'spec.clusterIPs: Invalid value: ["fd00:97::5"]: failed to allocate IP fd00:97::5: the provided IP (fd00:97::5) is not in the valid range. The range of valid IPs is fd00:96::/112',
+    'spec.clusterIPs: Invalid value: ["fd00:97::5"]: failed to allocate IP fd00:97::5: the provided network does not match the current range',
   ],
   // The address of the Service that is created above, written differently.
   [

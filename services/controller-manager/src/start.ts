@@ -41,6 +41,7 @@ import { autoscalerController } from './controllers/scaling/autoscaler.js';
 import { disruptionController } from './controllers/scaling/disruption.js';
 import { endpointsController } from './controllers/services/endpoints.js';
 import { endpointSliceMirroringController } from './controllers/services/mirroring.js';
+import { serviceCidrController } from './controllers/services/service-cidr.js';
 import { statefulSetController } from './controllers/statefulset.js';
 import { attachDetachController } from './controllers/volumes/attach-detach.js';
 import {
@@ -70,6 +71,7 @@ export const controllers: readonly Controller[] = [
   endpointsController,
   endpointSliceController,
   endpointSliceMirroringController,
+  serviceCidrController,
   volumeBinderController,
   attachDetachController,
   claimProtection,

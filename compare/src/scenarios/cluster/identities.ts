@@ -107,8 +107,9 @@ export const identityScenarios: readonly Scenario[] = [
               )
             )?.status?.certificate,
         );
+      // The administrators of the two sides are in different groups.
       await session.snapshot('decided', {
-        random: ['CertificateSigningRequest.status.certificate', 'CertificateSigningRequest.spec.extra'],
+        random: ['CertificateSigningRequest.spec.groups'],
       });
     },
   },

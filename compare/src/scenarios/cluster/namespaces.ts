@@ -58,14 +58,21 @@ export const namespaceScenarios: readonly Scenario[] = [
   },
   {
     name: 'namespace-pods-first',
+    slow: true,
     covers: ['namespace'],
     async run(session) {
-      await schedule(session, pod('web', { terminationGracePeriodSeconds: 2 }));
+      await schedule(session, pod('web', { terminationGracePeriodSeconds: 12 }));
       await session.create(manifest('v1', 'ConfigMap', 'settings'));
       await session.kubelet.holdTermination(true);
       await session.delete(`namespaces/${session.namespace}`);
       await untilConditions(session);
       await session.snapshot('a pod remains');
+      await session.until('it is overdue', async () =>
+        JSON.stringify(await session.get(`namespaces/${session.namespace}`)).includes(
+          'ContentDeletionFailed',
+        ),
+      );
+      await session.snapshot('it is stuck');
       await session.kubelet.holdTermination(false);
       await untilGone(session, `namespaces/${session.namespace}`);
     },
@@ -199,6 +206,41 @@ export const namespaceScenarios: readonly Scenario[] = [
       await session.create(bolt('b'));
       await session.delete(`bolts.${group}/a`);
       await untilUsed('0');
+    },
+  },
+  {
+    name: 'quota-devices',
+    covers: ['resourcequota'],
+    async run(session) {
+      const claim = (name: string, request: object) =>
+        manifest('resource.k8s.io/v1', 'ResourceClaim', name, {
+          spec: { devices: { requests: [{ name, ...request }] } },
+        });
+      const gpus = (count: number) => ({ deviceClassName: 'gpu', count });
+      await prepare(session, claim('exact', { exactly: gpus(2) }));
+      await prepare(session, quota('devices', { 'gpu.deviceclass.resource.k8s.io/devices': 6 }));
+      await session.create(
+        claim('either', {
+          firstAvailable: [
+            { name: 'a', ...gpus(1) },
+            { name: 'b', ...gpus(3) },
+          ],
+        }),
+        claim('all', { exactly: { deviceClassName: 'gpu', allocationMode: 'All' } }),
+      );
+      await session.snapshot('counted');
+    },
+  },
+  {
+    name: 'quota-endpoints',
+    covers: ['resourcequota', 'endpoints', 'endpointslice'],
+    async run(session) {
+      await prepare(
+        session,
+        quota('none', { 'count/endpoints': 0, 'count/endpointslices.discovery.k8s.io': 0 }),
+      );
+      await session.create(service('web'));
+      await session.snapshot('refused');
     },
   },
 ];

@@ -1,7 +1,7 @@
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { ofApp, pod, service } from './objects.js';
-import { schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { manifest, ofApp, pod, requesting, service } from './objects.js';
+import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
 
@@ -131,6 +131,30 @@ export const nodeScenarios: readonly Scenario[] = [
       await untilPhase(session, 'pods/web', 'Failed');
       await session.snapshot('failed');
       await session.patch('pods/web', { metadata: { finalizers: null } });
+    },
+  },
+  {
+    name: 'node-without-status',
+    covers: ['node-lifecycle', 'ttl'],
+    alone: true,
+    async run(session) {
+      await prepare(session, manifest('v1', 'Node', 'a'));
+      await schedule(session, pod('web'));
+      await session.snapshot('registered');
+      await session.kubectl('get nodes');
+    },
+  },
+  {
+    name: 'node-drain',
+    covers: ['node-lifecycle'],
+    alone: true,
+    async run(session) {
+      await session.kubelet.addNode('a');
+      await schedule(session, pod('web', requesting({ cpu: '100m' })));
+      await session.kubectl('drain a');
+      await session.kubectl('drain a --force');
+      await session.snapshot('drained');
+      await session.kubectl('get nodes --show-labels');
     },
   },
 ];

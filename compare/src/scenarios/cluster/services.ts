@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { container, inZone, manifest, ofApp, pod, service } from './objects.js';
-import { prepare, remove, schedule } from './steps.js';
+import { prepare, remove, schedule, untilGone } from './steps.js';
 
 const serving = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   pod(
@@ -176,6 +176,62 @@ export const serviceScenarios: readonly Scenario[] = [
       await remove(session, 'pods/c');
       await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
       await session.snapshot('disabled', repeats);
+    },
+  },
+  {
+    name: 'endpoints-port-order',
+    covers: ['endpoints', 'endpointslice'],
+    async run(session) {
+      await schedule(session, pod(ofApp('a')));
+      const ports = Object.entries({
+        http: 80,
+        https: 443,
+        admin: 90,
+        metrics: 9090,
+        sql: 5432,
+        grpc: 8000,
+      }).map(([name, port]) => ({ name, port }));
+      await session.create(
+        service('web', {
+          ports: [
+            ...ports,
+            { name: 'dns', port: 53, protocol: 'UDP' },
+            { name: 'h2', port: 81, appProtocol: 'h2c' },
+          ],
+        }),
+      );
+      await session.snapshot('many ports');
+    },
+  },
+  {
+    name: 'endpoints-without-node',
+    covers: ['endpointslice'],
+    async run(session) {
+      await session.create(pod(ofApp('a'), { nodeName: 'nowhere' }));
+      await session.kubelet.setPod('a', 'ready');
+      await session.create(service('web'));
+      await session.snapshot('skipped');
+    },
+  },
+  {
+    name: 'service-cidr-protection',
+    covers: ['service-cidr'],
+    alone: true,
+    slow: true,
+    async run(session) {
+      const target = `servicecidrs/${session.namespace}`;
+      await prepare(
+        session,
+        manifest('networking.k8s.io/v1', 'ServiceCIDR', session.namespace, {
+          spec: { cidrs: ['10.97.0.0/24'] },
+        }),
+      );
+      await session.create(service('web', { clusterIP: '10.97.0.9', selector: undefined }));
+      await session.snapshot('ready');
+      await session.delete(target);
+      await session.snapshot('in use');
+      await session.delete('services/web');
+      await untilGone(session, target);
     },
   },
 ];

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { manifest, mounting, pod, sized, storageOf, withLabel } from './objects.js';
+import { hostLabel, manifest, mounting, pod, sized, storageOf, withLabel } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /** The binder repeats its Events every 15 s, counted from its start. */
@@ -93,6 +93,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await prepare(session, claim('data'));
+      await untilPhase(session, dataClaim, 'Bound');
       await schedule(session, pod('web', mounting('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
@@ -233,6 +234,48 @@ export const volumeScenarios: readonly Scenario[] = [
       await remove(session, 'pods/first');
       await session.until('another attachment', () => attachmentOn('b'));
       await session.snapshot('moved');
+    },
+  },
+  {
+    name: 'late-default-class',
+    covers: ['persistentvolume-binder'],
+    alone: true,
+    slow: true,
+    async run(session) {
+      const { claim, storageClass } = storageOf(session.namespace);
+      await prepare(
+        session,
+        claim('data', { storageClassName: undefined }),
+        claim('classless', { storageClassName: '' }),
+      );
+      const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+      await session.create(storageClass({ metadata: { name: session.namespace, annotations } }));
+      await untilEvent(session, 'ExternalProvisioning');
+      await session.snapshot('has the class', repeats);
+    },
+  },
+  {
+    name: 'host-volumes',
+    covers: ['persistentvolume-binder', 'persistentvolume-expander'],
+    async run(session) {
+      const { claim, volume, storageClass } = storageOf(session.namespace);
+      const source = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
+      const nodeAffinity = { required: { nodeSelectorTerms: [withLabel(hostLabel, 'node-0')] } };
+      await prepare(
+        session,
+        storageClass({ allowVolumeExpansion: true, provisioner: 'kubernetes.io/no-provisioner' }),
+        volume('data', { ...source, hostPath: { path: '/nonexistent/data' } }),
+        volume('local', { ...source, local: { path: '/nonexistent/local' }, nodeAffinity }),
+      );
+      await prepare(
+        session,
+        ...['data', 'local'].map((name) => claim(name, { volumeName: `${session.namespace}-${name}` })),
+      );
+      for (const name of ['data', 'local'])
+        await session.patch(`persistentvolumeclaims/${name}`, { spec: sized('2Gi') });
+      await session.snapshot('nobody expands them');
+      await session.kubectl('delete pvc --all');
+      await session.snapshot('nobody deletes them');
     },
   },
 ];

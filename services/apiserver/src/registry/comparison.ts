@@ -1,4 +1,11 @@
-import { deepEqual, deploymentKind, isObject, type KindInfo, type KubeObject } from '@kubelab/api';
+import {
+  deepEqual,
+  deploymentKind,
+  endpointSliceKind,
+  isObject,
+  type KindInfo,
+  type KubeObject,
+} from '@kubelab/api';
 import { traceAnnotation } from './trace-annotation.js';
 
 /** Takes equal parts from `old`, so that the following comparisons need not look into them again. */
@@ -32,7 +39,7 @@ export function isNewGeneration(
     // A Deployment's controller copies its annotations to the ReplicaSet.
     if (kind === deploymentKind && subresource === '')
       return [rest, { ...metadata.annotations, [traceAnnotation]: undefined }];
-    return rest;
+    return kind === endpointSliceKind ? [rest, { ...metadata.labels }] : rest;
   };
   return !deepEqual(desiredState(next), desiredState(old));
 }

@@ -1,4 +1,4 @@
-import { isObject } from '@kubelab/api';
+import { isObject, type KubeObject, timestamp } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 /** The signer relies on the requester's identity, so the server writes it, and the spec is immutable. */
@@ -14,7 +14,18 @@ export const certificateStrategy: Strategy = {
       ...(extra === undefined ? {} : { extra }),
     };
   },
-  prepareUpdate: (object, old) => {
+  prepareUpdate: (object, old, subresource, nowMs) => {
     object.spec = old.spec;
+    for (const condition of subresource === '' ? [] : conditionsOf(object)) {
+      const before = conditionsOf(old).find(
+        ({ type, status }) => type === condition.type && status === condition.status,
+      );
+      condition.lastUpdateTime ??= timestamp(nowMs);
+      condition.lastTransitionTime ??= before?.lastTransitionTime ?? timestamp(nowMs);
+    }
   },
 };
+
+function conditionsOf({ status }: KubeObject) {
+  return isObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isObject) : [];
+}

@@ -11,6 +11,14 @@ export interface NamespaceContent {
   readonly failures: Error[];
 }
 
+/** Kubernetes reports pods that have outlived their grace period as a failure, and does not count them. */
+export function stuckPods(namespace: string): NamespaceContent {
+  const failure = new Error(
+    `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
+  );
+  return { kinds: new Map(), finalizers: new Map(), failures: [failure] };
+}
+
 /** The conditions without problems, with Kubernetes' texts. */
 const whenWell: readonly (readonly [type: string, reason: string, message: string])[] = [
   ['NamespaceDeletionDiscoveryFailure', 'ResourcesDiscovered', 'All resources successfully discovered'],

@@ -7,6 +7,7 @@ import {
   kinds,
   type Namespace,
   namespaceKind,
+  type Pod,
   podKind,
 } from '@kubelab/api';
 import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
@@ -14,7 +15,7 @@ import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
-import { type NamespaceContent, namespaceConditions } from './namespace-conditions.js';
+import { type NamespaceContent, namespaceConditions, stuckPods } from './namespace-conditions.js';
 
 const againMinMs = 500;
 /** The time after which Kubernetes looks again if finalizers remain. */
@@ -61,18 +62,38 @@ async function reconcile(
   // A create that was admitted before the deletion may arrive late, so the last round must find nothing.
   let deleted = await emptyAll(context, name, left, call);
   while (deleted > 0 && isEmpty(left)) deleted = await emptyAll(context, name, left, call);
-  const current = await tell(context, namespace, left, call);
+  const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
+  const current = await tell(
+    context,
+    namespace,
+    hasOverduePods(context, name, left, waitedMs) ? stuckPods(name) : left,
+    call,
+  );
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
   if (!isEmpty(left)) {
     // Namespaces that have waited for long must not keep the workers from the others.
-    const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
     return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...current, spec: { ...namespace.spec, finalizers } };
   await unlessGone(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
   return undefined;
+}
+
+/** Whether pods remain that neither a finalizer nor their grace period explains, as on a lost node. */
+function hasOverduePods(
+  context: ControllerContext,
+  namespace: string,
+  left: NamespaceContent,
+  waitedMs: number,
+): boolean {
+  if (!left.kinds.has('pods.') || left.finalizers.size > 0) return false;
+  const pods = context.informer<Pod>(podKind).inNamespace(namespace);
+  return (
+    pods.length > 0 &&
+    pods.every(({ spec }) => (spec?.terminationGracePeriodSeconds ?? 0) * 1_000 <= waitedMs)
+  );
 }
 
 /** Returns the number of deleted objects. */

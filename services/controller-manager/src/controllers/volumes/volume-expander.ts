@@ -9,6 +9,17 @@ import { keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 
+const external = {
+  type: 'Normal',
+  reason: 'ExternalExpanding',
+  message: 'waiting for an external controller to expand this PVC',
+} as const;
+const refused = {
+  type: 'Warning',
+  reason: 'VolumeResizeFailed',
+  message: `${localProvisioner} cannot expand volumes; the class "disk" can`,
+} as const;
+
 const requestOf = (claim: PersistentVolumeClaim | undefined) =>
   quantityValue(claim?.spec?.resources?.requests?.storage);
 
@@ -28,10 +39,7 @@ export const volumeExpander: Controller = {
       const volume = volumes.get(claim?.spec?.volumeName ?? '');
       if (claim?.status?.phase !== 'Bound' || volume === undefined) return undefined;
       if (requestOf(claim) <= quantityValue(claim.status.capacity?.storage)) return undefined;
-      const [reason, message] = isLocallyProvisioned(volume)
-        ? ['VolumeResizeFailed', `${localProvisioner} cannot expand volumes; the class "disk" can`]
-        : ['ExternalExpanding', 'waiting for an external controller to expand this PVC'];
-      context.events.record(claim, { type: 'Warning', reason, message, trace });
+      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? refused : external) });
       return undefined;
     };
   },

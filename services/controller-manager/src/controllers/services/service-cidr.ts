@@ -1,0 +1,92 @@
+import { containsIp, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@kubelab/api';
+import type { CallContext } from '@kubelab/client';
+import { unlessGone } from '../../common/claim.js';
+import { onlyCondition } from '../../common/conditions.js';
+import { protect } from '../../common/protection.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+
+const kind = knownKind('networking.k8s.io', 'v1', 'ServiceCIDR');
+const addressKind = knownKind('networking.k8s.io', 'v1', 'IPAddress');
+const finalizer = 'networking.k8s.io/service-cidr-finalizer';
+/** Within this time, all apiservers have stopped to allocate from a deleted range. */
+const deletionGraceMs = 10_000;
+
+const ready = { status: 'True', message: 'Kubernetes Service CIDR is ready' };
+const terminating = {
+  status: 'False',
+  reason: 'Terminating',
+  message:
+    'There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR',
+};
+
+const isLive = ({ metadata }: ServiceCIDR) => metadata.deletionTimestamp === undefined;
+
+/** Marks ServiceCIDRs as ready, and keeps a deleted one while an address has no other range (KEP-1880). */
+export const serviceCidrController: Controller = {
+  name: 'service-cidr',
+  workers: 1,
+  start: (context, queue) => {
+    const ranges = context.informer<ServiceCIDR>(kind);
+    const addAll = () => {
+      for (const { metadata } of ranges.list()) queue.add(metadata.name);
+    };
+    ranges.handle({ changed: addAll });
+    context.informer(addressKind).handle({ deleted: addAll });
+    const isInUse = async (range: ServiceCIDR, call: CallContext) => {
+      if (isNeeded(context, range)) {
+        await report(context, range, terminating, call);
+        return true;
+      }
+      const leftMs =
+        Date.parse(range.metadata.deletionTimestamp ?? '') + deletionGraceMs - context.world.clock.nowMs();
+      if (leftMs > 0) queue.addAfter(range.metadata.name, leftMs);
+      return leftMs > 0;
+    };
+    const reconcileFinalizer = protect(context, queue, { kind, finalizer, isInUse });
+    return async (name, call) => {
+      await reconcileFinalizer(name, call);
+      const range = ranges.get(name);
+      if (range !== undefined && isLive(range)) await report(context, range, ready, call);
+      return undefined;
+    };
+  },
+};
+
+function isNeeded(context: ControllerContext, range: ServiceCIDR): boolean {
+  const others = context.informer<ServiceCIDR>(kind).list().filter(isLive);
+  return context
+    .informer(addressKind)
+    .list()
+    .some(
+      ({ metadata: { name, labels } }) =>
+        labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io' &&
+        contains(range, name) &&
+        !others.some((other) => contains(other, name)),
+    );
+}
+
+function contains({ spec }: ServiceCIDR, text: string): boolean {
+  const address = parseIp(text);
+  const cidrs = (spec?.cidrs ?? []).flatMap((cidr) => parseCidr(cidr) ?? []);
+  return address !== undefined && cidrs.some((cidr) => containsIp(cidr, address));
+}
+
+async function report(
+  { client, world }: ControllerContext,
+  range: ServiceCIDR,
+  state: typeof ready,
+  call: CallContext,
+): Promise<void> {
+  const known = range.status?.conditions?.find(({ type }) => type === 'Ready');
+  if (known?.status === state.status && known.message === state.message) return;
+  const conditions = onlyCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
+  const { name } = range.metadata;
+  const applied = {
+    apiVersion: range.apiVersion,
+    kind: range.kind,
+    metadata: { name },
+    status: { conditions },
+  };
+  const options = { fieldManager: 'service-cidr-controller', force: true, ...call };
+  await unlessGone(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applied, options));
+}

@@ -71,7 +71,7 @@ export {
   ipFamilyOf,
   serviceFamilyErrors,
 } from './validate/service-addresses.js';
-export { type ConditionLike, withCondition } from './values/conditions.js';
+export { type ConditionLike, conditionPatch, withCondition } from './values/conditions.js';
 export {
   addressInCidr,
   type Cidr,

@@ -2,6 +2,7 @@ import {
   type AllocationResult,
   ApiError,
   allocatedClaimFinalizer,
+  conditionPatch,
   deepEqual,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -9,7 +10,6 @@ import {
   podKind,
   type ResourceResourceClaim as ResourceClaim,
   statusErrors,
-  timestamp,
   withReservation,
 } from '@kubelab/api';
 import { type Client, isConflict, isNotFound, keyOf } from '@kubelab/client';
@@ -64,12 +64,11 @@ export class ApiActions implements SchedulerActions {
       status: 'True',
       reason: 'PreemptionByScheduler',
       message: `${preemptor.pod.spec?.schedulerName ?? ''}: preempting to accommodate a higher priority pod`,
-      observedGeneration: pod.metadata.generation,
-      lastProbeTime: null,
-      lastTransitionTime: timestamp(this.#world.clock.nowMs()),
+      observedGeneration: pod.metadata.generation ?? 0,
     };
     try {
-      const patch = { metadata: { uid }, status: { conditions: [condition] } };
+      const status = conditionPatch(pod.status?.conditions, condition, this.#world.clock.nowMs());
+      const patch = { metadata: { uid }, status };
       await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
       await pods.delete({ namespace, name }, { preconditions: { uid } });
     } catch (error) {

@@ -1,4 +1,4 @@
-import { ApiError, type Pod, podKind, timestamp } from '@kubelab/api';
+import { ApiError, conditionPatch, type Pod, podKind } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -68,16 +68,12 @@ export class StatusWriter {
 
   async #writeOne(pod: Pod, { reason, message, nominatedNode }: PodMark): Promise<void> {
     const { world, client, log } = this.#parts;
-    const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
-    const now = timestamp(world.clock.nowMs());
     const condition = {
       type: 'PodScheduled',
       status: 'False',
       reason,
       message,
-      observedGeneration: pod.metadata.generation,
-      lastProbeTime: null,
-      lastTransitionTime: known?.status === 'False' ? (known.lastTransitionTime ?? now) : now,
+      observedGeneration: pod.metadata.generation ?? 0,
     };
     const nomination =
       nominatedNode === undefined ? {} : { nominatedNodeName: nominatedNode === '' ? null : nominatedNode };
@@ -86,7 +82,7 @@ export class StatusWriter {
       await client.for<Pod>(podKind).patch({ namespace, name, subresource: 'status' }, 'strategic', {
         // The uid prevents a change of another pod with the same name.
         metadata: { uid: pod.metadata.uid },
-        status: { conditions: [condition], ...nomination },
+        status: { ...conditionPatch(pod.status?.conditions, condition, world.clock.nowMs()), ...nomination },
       });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -22,3 +22,16 @@ export function withCondition<T extends ConditionLike>(
     ? [...(conditions ?? []), next]
     : (conditions ?? []).map((condition) => (condition.type === wanted.type ? next : condition));
 }
+
+/** Returns the fields of a strategic merge patch that set one condition. A new one comes last, not first. */
+export function conditionPatch<T extends ConditionLike>(
+  known: readonly T[] | undefined,
+  wanted: T,
+  nowMs: number,
+) {
+  const all = withCondition(known, wanted, nowMs);
+  return {
+    conditions: all.filter(({ type }) => type === wanted.type),
+    '$setElementOrder/conditions': all.map(({ type }) => ({ type })),
+  };
+}

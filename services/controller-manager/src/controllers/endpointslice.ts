@@ -15,6 +15,7 @@ import {
   followsPods,
   hostnameIn,
   isBackend,
+  isRefusal,
   selectedPods,
   serviceFamilies,
   targetRef,
@@ -66,10 +67,18 @@ export const endpointSliceController: Controller = {
         ...service.metadata.labels,
         [headlessLabel]: service.spec?.clusterIP === 'None' ? '' : undefined,
       };
-      await writer.write(
-        { owner: service, groups, labels, triggerTime: times.next(service, selected) },
-        call,
-      );
+      try {
+        await writer.write(
+          { owner: service, groups, labels, triggerTime: times.next(service, selected) },
+          call,
+        );
+      } catch (error) {
+        const [slice] = writer.slicesOf(key);
+        const action = slice === undefined ? 'create' : `update ${slice.metadata.name}`;
+        if (isRefusal(error))
+          warn(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
+        throw error;
+      }
       return pods.length < selected.length ? { requeueAfterMs: missingNodeMs } : undefined;
     };
   },
@@ -89,6 +98,12 @@ function watchTopology(context: ControllerContext, add: (key: string) => void): 
   });
 }
 
+function warn({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
+  const all = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
+  const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${all}`;
+  events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
+}
+
 /** Leaves out the pods whose Node is gone, and reports them. */
 function withoutStrays(context: ControllerContext, service: Service, pods: readonly Pod[]): readonly Pod[] {
   if (service.spec?.publishNotReadyAddresses === true) return pods;
@@ -104,8 +119,7 @@ function withoutStrays(context: ControllerContext, service: Service, pods: reado
       ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${title}: Node ${spec?.nodeName} Not Found`,
     );
   if (errors.length === 0) return pods;
-  const message = `Error updating Endpoint Slices for ${title}: ${errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`}`;
-  context.events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
+  warn(context, service, errors);
   return pods.filter((pod) => !isStray(pod));
 }
 

@@ -1,8 +1,8 @@
-import { type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
+import { conditionPatch, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
-import { isTrue, onlyCondition } from '../../common/conditions.js';
+import { isTrue } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { sweepTerminated } from './terminated-pods.js';
 
@@ -85,10 +85,10 @@ async function end(
       message,
       observedGeneration,
     };
-    const conditions = onlyCondition(status?.conditions, condition, context.world.clock.nowMs());
+    const conditions = conditionPatch(status?.conditions, condition, context.world.clock.nowMs());
     const patch = {
       metadata: { uid },
-      status: { phase: 'Failed', observedGeneration, ...(isOrphan ? { conditions } : {}) },
+      status: { phase: 'Failed', observedGeneration, ...(isOrphan ? conditions : {}) },
     };
     const target = { namespace, name, subresource: 'status' };
     if ((await unlessGone(client.patch(target, 'strategic', patch, call))) === undefined) return;

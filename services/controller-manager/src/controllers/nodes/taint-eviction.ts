@@ -1,4 +1,5 @@
 import {
+  conditionPatch,
   deepEqual,
   getField,
   type Node,
@@ -11,7 +12,6 @@ import {
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { type Step, secondsText } from '@kubelab/telemetry';
 import { unlessGone } from '../../common/claim.js';
-import { onlyCondition } from '../../common/conditions.js';
 import { lostPodsOf } from '../../common/lost-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
@@ -107,7 +107,7 @@ function arrivalMs({ metadata, status }: Pod): number {
 }
 
 function report({ events }: ControllerContext, pod: Pod, action: string, trace?: CallContext['trace']): void {
-  const { resourceVersion, ...metadata } = pod.metadata;
+  const { resourceVersion, uid, ...metadata } = pod.metadata;
   events.record(
     { ...pod, metadata },
     { type: 'Normal', reason: 'TaintManagerEviction', message: `${action} Pod ${keyOf(pod)}`, trace },
@@ -131,8 +131,8 @@ async function evict(
     reason: 'DeletionByTaintManager',
     message: 'Taint manager: deleting due to NoExecute taint',
   };
-  const conditions = onlyCondition(pod.status?.conditions, condition, context.world.clock.nowMs());
-  const patch = { metadata: { uid }, status: { conditions } };
+  const status = conditionPatch(pod.status?.conditions, condition, context.world.clock.nowMs());
+  const patch = { metadata: { uid }, status };
   const marked = await unlessGone(
     client.patch({ namespace, name, subresource: 'status' }, 'strategic', patch, call),
   );

@@ -1,4 +1,5 @@
 import {
+  ApiError,
   deepEqual,
   type EndpointAddress,
   type EndpointSubset,
@@ -14,7 +15,7 @@ import {
   type ServicePort,
   serviceKind,
 } from '@kubelab/api';
-import { type CallContext, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
+import { type CallContext, isNamespaceEnding, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
@@ -157,6 +158,7 @@ export function targetRef(pod: Pod) {
 
 export const endpointsController: Controller = {
   name: 'endpoints',
+  eventSource: ownName,
   workers: 2,
   start: (context, queue) => {
     watchServices(context, queue);
@@ -218,8 +220,27 @@ async function reconcileEndpoints(
   const { namespace = '', name } = service.metadata;
   const metadata = { ...known?.metadata, namespace, name, labels, annotations };
   const wanted: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
-  await (known === undefined ? client.create(wanted, call) : client.update(wanted, call));
+  try {
+    await (known === undefined ? client.create(wanted, call) : client.update(wanted, call));
+  } catch (error) {
+    const [reason, action] = known
+      ? ['FailedToUpdateEndpoint', 'update endpoint']
+      : ['FailedToCreateEndpoint', 'create endpoint for service'];
+    const subject = known ?? { apiVersion: 'v1', kind: 'Endpoints', metadata: { name } };
+    if (isRefusal(error))
+      context.events.record(subject, {
+        type: 'Warning',
+        reason,
+        message: `Failed to ${action} ${key}: ${error.message}`,
+      });
+    throw error;
+  }
   return undefined;
+}
+
+/** Whether a user has to act on a failed write, as with a quota or a policy. */
+export function isRefusal(error: unknown): error is ApiError {
+  return error instanceof ApiError && [400, 403, 422].includes(error.code) && !isNamespaceEnding(error);
 }
 
 function subsetsOf(service: Service, selected: readonly Pod[]) {

@@ -1,7 +1,7 @@
 import { containsIp, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
-import { onlyCondition } from '../../common/conditions.js';
+import { withCondition } from '../../common/conditions.js';
 import { protect } from '../../common/protection.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 
@@ -79,7 +79,7 @@ async function report(
 ): Promise<void> {
   const known = range.status?.conditions?.find(({ type }) => type === 'Ready');
   if (known?.status === state.status && known.message === state.message) return;
-  const conditions = onlyCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
+  const conditions = withCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
   const { name } = range.metadata;
   const applied = {
     apiVersion: range.apiVersion,

@@ -135,6 +135,8 @@ class PodEvents {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
       now.add(info);
     }
+    // A more important pod has taken its place, so it looks for another.
+    if (before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName) now.activate(key);
   }
 }
 

@@ -42,3 +42,11 @@ export async function remove(session: Session, target: string): Promise<void> {
   await session.delete(target);
   await untilGone(session, target);
 }
+
+/** Creates claims, and waits until they are bound. */
+export async function bind(session: Session, ...claims: { metadata: { name: string } }[]): Promise<void> {
+  await session.create(...claims);
+  for (const { metadata } of claims)
+    await untilPhase(session, `persistentvolumeclaims/${metadata.name}`, 'Bound');
+  await session.settle();
+}

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { hostLabel, manifest, mounting, pod, sized, storageOf, withLabel } from './objects.js';
-import { prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { bind, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /** The binder repeats its Events every 15 s, counted from its start. */
 const repeats = { random: ['Event.count'] };
@@ -78,7 +78,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await prepare(session, ...volumes);
-      await prepare(session, ...volumes.map(({ metadata: { name } }) => claim(name, { volumeName: name })));
+      await bind(session, ...volumes.map(({ metadata: { name } }) => claim(name, { volumeName: name })));
       await session.kubectl('delete pvc --all');
       await session.snapshot('released', repeats);
       await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });
@@ -92,8 +92,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { claim, volume } = storageOf(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
-      await prepare(session, claim('data'));
-      await untilPhase(session, dataClaim, 'Bound');
+      await bind(session, claim('data'));
       await schedule(session, pod('web', mounting('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
@@ -115,7 +114,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { claim, volume } = storageOf(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data'));
-      await prepare(session, claim('data'));
+      await bind(session, claim('data'));
       const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
       await session.create(
         claim({ name: 'copy', annotations }, { volumeName: `${session.namespace}-data` }),
@@ -155,7 +154,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { claim, volume, storageClass } = storageOf(session.namespace);
       await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
-      await prepare(session, claim('data'));
+      await bind(session, claim('data'));
       await session.patch(dataClaim, { spec: sized('2Gi') });
       await session.snapshot('requested');
       await session.patch(`persistentvolumes/${session.namespace}-data`, {
@@ -180,7 +179,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('plain'),
         volume('tuned', { ...ofClass, capacity: { storage: '2Gi' } }),
       );
-      await prepare(session, claim('data', ofClass));
+      await bind(session, claim('data', ofClass));
       await session.delete(target);
       await session.snapshot('in use');
       await remove(session, dataClaim);
@@ -219,7 +218,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
-      await prepare(session, claim('data'));
+      await bind(session, claim('data'));
       await schedule(session, pod('first', { ...mounting('data'), nodeName: 'a' }));
       const attachmentOn = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => Object(spec).nodeName === node);
@@ -267,7 +266,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('data', { ...source, hostPath: { path: '/nonexistent/data' } }),
         volume('local', { ...source, local: { path: '/nonexistent/local' }, nodeAffinity }),
       );
-      await prepare(
+      await bind(
         session,
         ...['data', 'local'].map((name) => claim(name, { volumeName: `${session.namespace}-${name}` })),
       );

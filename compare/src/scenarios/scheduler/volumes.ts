@@ -10,7 +10,7 @@ import {
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
-import { prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+import { bind, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
 const { driver, storageClass, claim, volume } = storageOf('fast');
 const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
@@ -141,7 +141,7 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(volume(name, {}, { labels }));
       await session.settle();
       const names = Object.keys(labelsByName);
-      await prepare(session, ...names.map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await bind(session, ...names.map((name) => claim(name, { volumeName: `fast-${name}` })));
       await schedule(session, ...names.map((name) => pod(name, mounting(name))));
       await session.snapshot('decided');
     },
@@ -154,7 +154,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await setUp(session);
       const exclusive = { accessModes: ['ReadWriteOncePod'] };
       await prepare(session, volume('data', { ...exclusive, ...onlyIn('a') }));
-      await prepare(session, claim('data', exclusive));
+      await bind(session, claim('data', exclusive));
       const disk = {
         nodeSelector: { [zoneLabel]: 'b' },
         volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
@@ -186,7 +186,7 @@ export const volumeScenarios: readonly Scenario[] = [
         manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
         ...['x', 'y', 'left'].map((name) => volume(name, onlyIn('a'))),
       );
-      await prepare(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await bind(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
       await schedule(
         session,
         pod('first', mounting('x')),

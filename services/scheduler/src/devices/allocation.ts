@@ -18,7 +18,10 @@ export function allocationOf(claim: ResourceClaim, all: readonly Choice[]): Allo
     ...(adminAccess ? { adminAccess } : {}),
   }));
   const chosen = [...new Set(choices.map(({ alternative }) => alternative))];
-  const ofClasses = chosen.flatMap(({ deviceClass }) => deviceClass.spec?.config ?? []);
+  const ofClasses = [...new Set(chosen.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
+    const requests = chosen.filter((other) => other.deviceClass === deviceClass).map(({ name }) => name);
+    return (deviceClass.spec?.config ?? []).map((entry) => ({ requests, ...entry }));
+  });
   const ofClaim = (claim.spec?.devices?.config ?? []).filter((entry) =>
     chosen.some((alternative) => concerns(entry, alternative)),
   );

@@ -184,7 +184,7 @@ async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: H
       .on(node.name)
       .filter(({ priority, key }) => priority < preemptor.priority && key !== preemptor.key);
     for (const other of outdone) await handle.actions.clearNomination(other);
-    const waiting = victims.filter(({ terminating }) => !terminating);
+    const waiting = [...victims];
     const deleteNext = async (): Promise<void> => {
       for (let victim = waiting.shift(); victim !== undefined; victim = waiting.shift())
         await handle.actions.preempt(victim, preemptor, node.name);

@@ -91,9 +91,12 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.snapshot('another selector');
       await session.patch('services/web', { spec: { selector: null } });
       await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
-      await session.snapshot('no selector');
+      await session.request({ path: `/api/v1/namespaces/${session.namespace}/services/alias` });
+      // Kubernetes hides this field of an ExternalName in a GET, but not in a watch.
+      const hidden = { random: ['Service.spec.internalTrafficPolicy'] };
+      await session.snapshot('no selector', hidden);
       await session.patch('services/web', { spec: { selector: { app: 'web' } } });
-      await session.snapshot('a selector again');
+      await session.snapshot('a selector again', hidden);
     },
   },
   {

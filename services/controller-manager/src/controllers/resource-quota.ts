@@ -126,7 +126,7 @@ async function recount(
     // The usage of a resource that no kind has is unknown, unless somebody else reports it.
     const known = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
     let used: Resources = {
-      ...only(quota.status?.used ?? {}, hard),
+      ...limitedTo(quota.status?.used ?? {}, hard),
       ...Object.fromEntries(known.map((resource) => [resource, '0'])),
     };
     const nowMs = context.world.clock.nowMs();
@@ -134,7 +134,7 @@ async function recount(
       const { items } = await context.client.for(kind).list({ namespace }, call);
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))
-          used = addResources(used, only(quotaUsage(kind, item, nowMs), hard));
+          used = addResources(used, limitedTo(quotaUsage(kind, item, nowMs), hard));
     }
     const status = { hard: { ...hard }, used: { ...used } };
     if (!deepEqual({ hard: {}, used: {}, ...quota.status }, status))
@@ -148,6 +148,6 @@ async function recount(
   return { requeueAfterMs: resyncMs };
 }
 
-function only(list: Resources, hard: Resources): Resources {
+function limitedTo(list: Resources, hard: Resources): Resources {
   return Object.fromEntries(Object.entries(list).filter(([name]) => hard[name] !== undefined));
 }

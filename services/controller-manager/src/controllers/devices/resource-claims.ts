@@ -77,7 +77,7 @@ async function release(context: ControllerContext, claim: ResourceClaim, call: C
     await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, call);
   } else if (hasShrunk)
     await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, call);
-  // A pod that is done may stay for long. The garbage collector only deletes the claims of those that are gone.
+  // A pod that is done may stay for long. The garbage collector would wait until it is gone.
   const owner = controllerOf(claim);
   const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
   if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isDone(pod))

@@ -168,7 +168,7 @@ function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][]
   });
 }
 
-/** Updates taints and labels. NoExecute, which evicts pods, is added only when the eviction rate allows it. */
+/** Updates taints and labels. NoExecute, which evicts pods, is added only if the eviction rate allows it. */
 async function syncNode(
   context: NodeContext,
   node: Node,

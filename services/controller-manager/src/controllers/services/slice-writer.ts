@@ -79,7 +79,7 @@ export class SliceWriter {
     return this.#slices.get(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   }
 
-  /** Whether the informer lacks the last write, so that a plan would repeat it. The key is then queued again. */
+  /** Whether the informer lacks the last write, which a plan would repeat. The key is then queued again. */
   isBehind(key: string, { trace }: CallContext): boolean {
     const written = this.#written.get(key);
     if (written === undefined) return false;

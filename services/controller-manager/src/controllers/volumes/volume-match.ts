@@ -58,8 +58,8 @@ export function mismatchOf(
 }
 
 /**
- * Returns the volume that is reserved for the claim, whatever its class. Otherwise returns the smallest of the
- * fitting volumes with the fewest access modes. Pure.
+ * Returns the volume that is reserved for the claim, whatever its class. Otherwise returns the smallest of
+ * the fitting volumes with the fewest access modes. Pure.
  */
 export function findVolume(
   volumes: readonly PersistentVolume[],

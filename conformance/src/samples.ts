@@ -199,7 +199,7 @@ export const samples: Readonly<Record<string, Omit<Sample, 'plural'>>> = {
     },
     status: { lastScheduleTime: '2026-01-02T03:04:05Z' },
   },
-  nodes: { draft: { spec: { unschedulable: true } } },
+  nodes: { draft: { spec: { unschedulable: true, taints: [{ key: 'no-kubelet', effect: 'NoSchedule' }] } } },
   'events.events.k8s.io': {
     draft: ({ id }: Lab) => ({
       eventTime: '2026-01-02T03:04:05.000006Z',

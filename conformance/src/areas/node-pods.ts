@@ -127,9 +127,11 @@ const runtimeClasses: readonly Behaviour[] = [
   ),
 ];
 
+const keepsDaemonsAway = { key: 'no-kubelet', effect: 'NoSchedule' };
+
 /** A Node without a kubelet, whose pods are deleted at once. */
 async function taints(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
-  await lab.create('nodes', { metadata: { labels: { lab: lab.id } } });
+  await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [keepsDaemonsAway] } });
   for (const [name, tolerationSeconds] of Object.entries(pods)) {
     const own = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
     const others = ['not-ready', 'unreachable'].map((key) => ({

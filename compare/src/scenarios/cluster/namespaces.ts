@@ -1,7 +1,7 @@
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { manifest, pod, requesting, service, storageOf } from './objects.js';
-import { prepare, remove, schedule, untilGone } from './steps.js';
+import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const quota = (name: string, hard: object, spec: object = {}) =>
   manifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
@@ -241,6 +241,23 @@ export const namespaceScenarios: readonly Scenario[] = [
       );
       await session.create(service('web'));
       await session.snapshot('refused');
+    },
+  },
+  {
+    name: 'namespace-pod-finalizer',
+    covers: ['namespace'],
+    async run(session) {
+      await session.create(
+        pod(held, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
+        manifest('v1', 'ConfigMap', 'settings'),
+      );
+      await untilRunning(session, 'held');
+      await session.delete(`namespaces/${session.namespace}`);
+      await untilConditions(session);
+      await untilPhase(session, 'pods/held', 'Failed');
+      await session.snapshot('the pod remains');
+      await session.patch('pods/held', { metadata: { finalizers: null } });
+      await untilGone(session, `namespaces/${session.namespace}`);
     },
   },
 ];

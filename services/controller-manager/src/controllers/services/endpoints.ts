@@ -20,6 +20,7 @@ import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
 import { definedMarks, headlessLabel, leaderAnnotation } from './marks.js';
+import { inHashOrder } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 
 /** Limit of addresses in Endpoints. EndpointSlices contain all of them. */
@@ -279,7 +280,7 @@ function byPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[];
   if ((service.spec?.ports ?? []).length === 0) return groups;
   const distinct = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
   const subsets = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
-  for (const port of distinct.values()) {
+  for (const port of inHashOrder('Endpoints', [...distinct.values()])) {
     const having = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));
     const key = having.map((group) => groups.indexOf(group)).join();
     const subset = subsets.get(key) ?? { ports: [], pods: having.flatMap(({ pods }) => pods) };

@@ -18,6 +18,7 @@ import { unlessGone } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
 import { definedMarks, type Marks } from './marks.js';
+import { inHashOrder } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
 
@@ -119,7 +120,7 @@ export class SliceWriter {
     ) => {
       const annotations = annotationsOf(marks.annotations ?? slice?.metadata.annotations, triggerTime);
       const metadata = { ...(slice?.metadata ?? fresh), labels, annotations };
-      const content = { addressType, ports: [...ports], endpoints: [...endpoints] };
+      const content = { addressType, ports: inHashOrder('EndpointSlice', ports), endpoints: [...endpoints] };
       await this.#save(
         key,
         slice,

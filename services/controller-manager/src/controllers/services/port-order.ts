@@ -1,0 +1,25 @@
+import type { DiscoveryEndpointPort as Port } from '@kubelab/api';
+import { md5 } from '@noble/hashes/legacy.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+
+/** The fields of a port as Go prints them, for each kind. */
+const goFields = {
+  Endpoints: ({ name, port, protocol }: Port) =>
+    `Name:(string)${name} Port:(int32)${port} Protocol:(v1.Protocol)${protocol}`,
+  EndpointSlice: ({ name, port, protocol }: Port) =>
+    `Name:(*string)${name} Protocol:(*v1.Protocol)${protocol} Port:(*int32)${port}`,
+};
+
+/**
+ * Sorts ports by a hash, as Kubernetes does. A client that expects the order of the Service is wrong, and
+ * should fail here too.
+ */
+export function inHashOrder<T extends Port>(kind: keyof typeof goFields, ports: readonly T[]): T[] {
+  if (ports.length < 2) return [...ports];
+  const textOf = (port: T) =>
+    `(v1.EndpointPort){${goFields[kind](port)} AppProtocol:(*string)${port.appProtocol ?? '<nil>'}}`;
+  return ports
+    .map((port) => ({ port, hash: bytesToHex(md5(utf8ToBytes(textOf(port)))) }))
+    .sort((a, b) => (a.hash < b.hash ? -1 : 1))
+    .map(({ port }) => port);
+}

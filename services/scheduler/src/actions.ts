@@ -69,7 +69,10 @@ export class ApiActions implements SchedulerActions {
     try {
       const status = conditionPatch(pod.status?.conditions, condition, this.#world.clock.nowMs());
       const patch = { metadata: { uid }, status };
-      await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
+      const isMarked = pod.status?.conditions?.some(
+        (known) => known.reason === condition.reason && known.status === 'True',
+      );
+      if (!isMarked) await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
       await pods.delete({ namespace, name }, { preconditions: { uid } });
     } catch (error) {
       if (error instanceof ApiError && isNotFound(error)) return; // The pod has already been deleted.

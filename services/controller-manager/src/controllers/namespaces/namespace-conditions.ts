@@ -11,12 +11,12 @@ export interface NamespaceContent {
   readonly failures: Error[];
 }
 
-/** Kubernetes reports pods that have outlived their grace period as a failure, and does not count them. */
-export function stuckPods(namespace: string): NamespaceContent {
+/** Kubernetes 1.34 does not count remaining pods. It reports a failure once they are overdue. */
+export function whilePodsRemain(namespace: string, areOverdue: boolean): NamespaceContent {
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
-  return { kinds: new Map(), finalizers: new Map(), failures: [failure] };
+  return { kinds: new Map(), finalizers: new Map(), failures: areOverdue ? [failure] : [] };
 }
 
 /** The conditions without problems, with Kubernetes' texts. */

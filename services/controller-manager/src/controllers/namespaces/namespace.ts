@@ -15,7 +15,7 @@ import { timingsOf } from '@kubelab/world';
 import { unlessGone } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
-import { type NamespaceContent, namespaceConditions, stuckPods } from './namespace-conditions.js';
+import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
 const againMinMs = 500;
 /** The time after which Kubernetes looks again if finalizers remain. */
@@ -63,12 +63,10 @@ async function reconcile(
   let deleted = await emptyAll(context, name, left, call);
   while (deleted > 0 && isEmpty(left)) deleted = await emptyAll(context, name, left, call);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
-  const current = await tell(
-    context,
-    namespace,
-    hasOverduePods(context, name, left, waitedMs) ? stuckPods(name) : left,
-    call,
-  );
+  const reported = left.kinds.has('pods.')
+    ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
+    : left;
+  const current = await tell(context, namespace, reported, call);
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
   if (!isEmpty(left)) {
@@ -88,7 +86,7 @@ function hasOverduePods(
   left: NamespaceContent,
   waitedMs: number,
 ): boolean {
-  if (!left.kinds.has('pods.') || left.finalizers.size > 0) return false;
+  if (left.finalizers.size > 0) return false;
   const pods = context.informer<Pod>(podKind).inNamespace(namespace);
   return (
     pods.length > 0 &&

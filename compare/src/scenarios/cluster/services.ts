@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { container, inZone, manifest, ofApp, pod, service } from './objects.js';
-import { prepare, remove, schedule, untilGone } from './steps.js';
+import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
 const serving = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   pod(
@@ -210,10 +210,14 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-without-node',
     covers: ['endpointslice'],
     async run(session) {
+      await prepare(session, service('web'));
       await session.create(pod(ofApp('a'), { nodeName: 'nowhere' }));
       await session.kubelet.setPod('a', 'ready');
-      await session.create(service('web'));
-      await session.snapshot('skipped');
+      await untilEvent(session, 'FailedToUpdateEndpointSlices');
+      session.record('slices', await session.list('endpointslices'));
+      // The pod garbage collector would remove it, at a time of its own.
+      await session.delete('pods/a', { gracePeriodSeconds: 0 });
+      await session.snapshot('reported');
     },
   },
   {

@@ -92,6 +92,7 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
     ),
   );
   await watch.shows(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
+  await inside('events', '--for=pod/talk', '-w').shows(/Normal +Scheduled +Pod\/talk/);
   const logs = inside('logs', '-f', 'talk');
   await logs.shows(/first/);
   t.match((await inside('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
@@ -125,6 +126,7 @@ t.test('it reads files and directories, and knows custom kinds', async (t) => {
     async () => (await kubectl('create -f -', cat)) === 'cat.example.com/tom created',
   );
   t.match(await kubectl('get cats'), /^NAME +AGE\ntom +\ds$/);
+  t.match(await kubectl('explain deploy.spec.replicas'), /FIELD: replicas <integer>/);
   const made = await kubectl('create cm files --from-file=manifests -o jsonpath={.data}{.binaryData}');
   t.match(made, /^\{"notes":"grün"\}\{"cats.yaml":"\/\/5h/);
 });

@@ -65,14 +65,14 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
   ];
 }
 
-export function templateLines({ metadata = {}, spec = emptySpec }: PodTemplateSpec = {}): Lines {
+export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = {}): Lines {
   // kubectl indents the names in a template by one space, and their details by two.
   const nested = flat([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
     line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
-    listed('Labels', pairs(metadata.labels)),
-    metadata.annotations && listed('Annotations', pairs(metadata.annotations, ': ')),
+    listed('Labels', pairs(metadata?.labels)),
+    metadata?.annotations && listed('Annotations', pairs(metadata.annotations, ': ')),
     optional('Service Account', spec.serviceAccountName),
     nested,
     spreadLines(spec),

@@ -45,7 +45,7 @@ export const expose: Verb = {
         metadata: labels ? { name, labels } : { name },
         spec,
       };
-      await session.create(serviceKind, service, 'exposed');
+      await session.create(serviceKind, { ...service, status: { loadBalancer: {} } }, 'exposed');
     }),
 };
 

@@ -5,6 +5,8 @@ import type { Command, Part, Word } from './syntax.js';
 const fieldsMax = 10_000;
 
 export interface Expansions {
+  /** `$1`, `$2`, ... */
+  readonly args: readonly string[];
   readonly variable: (name: string) => string;
   readonly output: (command: Command) => Promise<string>;
 }
@@ -20,7 +22,7 @@ export async function textOf(word: Word, from: Expansions): Promise<string> {
 export async function fieldsOf(words: readonly Word[], from: Expansions): Promise<string[]> {
   const fields: string[] = [];
   let line = '';
-  for (const word of words) {
+  for (const word of words.flatMap((given) => withArgs(given, from))) {
     let field: string | undefined;
     for (const part of word) {
       const text = await partText(part, from);
@@ -37,6 +39,13 @@ export async function fieldsOf(words: readonly Word[], from: Expansions): Promis
   if (fields.length > fieldsMax)
     throw new ProgramError(`a command may have at most ${fieldsMax} arguments`, 2);
   return fields;
+}
+
+/** `"$@"` stands for one word for each argument. */
+function withArgs(word: Word, { args }: Expansions): Word[] {
+  const [part, ...more] = word.filter((given) => given.kind !== 'text' || given.text !== '');
+  const isAll = part?.kind === 'variable' && part.name === '@' && part.isQuoted && more.length === 0;
+  return isAll ? args.map((text) => [{ kind: 'text', text, isQuoted: true }]) : [word];
 }
 
 async function partText(part: Part, from: Expansions): Promise<string> {

@@ -39,10 +39,7 @@ export class Interpreter {
     task.signal.throwIfAborted();
     const code = await this.#dispatch(task, command);
     this.state.lastCode = code;
-    const counts =
-      this.#conditions === 0 && ['simple', 'pipeline', 'subshell', 'redirected'].includes(command.kind);
-    if (code !== 0 && counts && this.state.exitsOnError) throw new Jump('exit', code);
-    return code;
+    return ['simple', 'pipeline', 'subshell'].includes(command.kind) ? this.#checked(code) : code;
   }
 
   async #dispatch(task: Task, command: Command): Promise<number> {
@@ -50,9 +47,7 @@ export class Interpreter {
       case 'simple':
         return this.#simple(task, command.words);
       case 'redirected':
-        return reported(task, async () =>
-          this.#run(await this.#redirect(task, command.redirects), command.command),
-        );
+        return this.#redirected(task, command.command, command.redirects);
       case 'list': {
         let code = 0;
         for (const next of command.commands) code = await this.#run(task, next);
@@ -115,11 +110,20 @@ export class Interpreter {
       : reported(task, async () => builtin(task, args, this));
   }
 
-  async #redirect(task: Task, redirects: readonly Redirect[]): Promise<Task> {
-    let result = task;
-    for (const { operator, target } of redirects)
-      result = redirected(result, operator, await textOf(target, this.#expansions(task)));
-    return result;
+  async #redirected(task: Task, command: Command, redirects: readonly Redirect[]): Promise<number> {
+    let own = task;
+    const code = await reported(task, async () => {
+      for (const { operator, target } of redirects)
+        own = redirected(own, operator, await textOf(target, this.#expansions(task)));
+      return 0;
+    });
+    return code === 0 ? this.#run(own, command) : this.#checked(code);
+  }
+
+  /** Applies `set -e`. */
+  #checked(code: number): number {
+    if (code !== 0 && this.#conditions === 0 && this.state.exitsOnError) throw new Jump('exit', code);
+    return code;
   }
 
   async #chain(task: Task, first: Command, rest: readonly ChainLink[]): Promise<number> {
@@ -190,6 +194,7 @@ export class Interpreter {
 
   #expansions(task: Task): Expansions {
     return {
+      args: this.state.args.slice(1),
       variable: (name) => this.#variable(task, name),
       output: async (command) => {
         let text = '';

@@ -169,6 +169,7 @@ class Parser {
   #quotedParts(closing: '"' | '}' | ''): Part[] {
     const parts = [quoted('')];
     while (this.#at < this.#text.length && this.#text[this.#at] !== closing) {
+      if (closing === '}' && this.#take(/"/y) !== undefined) continue;
       const escaped = this.#take(closing === '"' ? /\\[$`\\\n"]/y : /\\[$`\\\n]/y);
       if (escaped !== undefined) parts.push(quoted(escaped.slice(1).replace('\n', '')));
       else parts.push(this.#expansion(true) ?? quoted(this.#take(/.[^"}`$\\]*/sy) ?? ''));

@@ -1,0 +1,127 @@
+import t from 'tap';
+import { shell, startRun } from './support.js';
+
+const run = await startRun();
+const sh = async (line: string) => (await shell(run, line)).output;
+const apply = (object: object) => sh(`kubectl apply -f - <<'END'\n${JSON.stringify(object)}\nEND`);
+
+function pod(name: string, container: object, spec: object = {}): Promise<string> {
+  const containers = [{ name: 'main', image: 'kubelab/app', ...container }];
+  return apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, labels: { app: name } },
+    spec: { containers, ...spec },
+  });
+}
+
+const env = (name: string, value: string) => ({ env: [{ name, value }] });
+const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+
+t.test('pods fail for the reasons that real ones have', async (t) => {
+  await pod('tag', { image: 'nginx:1.161' });
+  await pod('crash', env('REQUIRED_ENV', 'TOKEN'));
+  await pod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
+  await pod('path', { readinessProbe: { httpGet: { path: '/nope', port: 8080 } } });
+  await pod('port', { readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } });
+  await pod('sick', { livenessProbe: { exec: { command: ['cat', '/tmp/healthy'] }, periodSeconds: 1 } });
+  await pod('secret', { envFrom: [{ secretRef: { name: 'keys' } }] });
+  await pod(
+    'volume',
+    { image: 'kubelab/web', args: ['/data'], ...mount },
+    { volumes: [{ name: 'data', configMap: { name: 'site' } }] },
+  );
+  await pod('command', { command: ['nope'] });
+  await sh('sleep 6');
+  const expected = {
+    tag: /Reason: +ImagePullBackOff/,
+    crash: /Reason: +CrashLoopBackOff.*Exit Code: +1/s,
+    hungry: /Reason: +OOMKilled\s+Exit Code: +137/,
+    path: /Readiness probe failed: HTTP probe failed with statuscode: 404/,
+    port: /Readiness probe failed: dial tcp [\d.]+:81: connect: connection refused/,
+    sick: /Restart Count: +1.*Liveness probe failed: cat: can't open/s,
+    secret: /CreateContainerConfigError.*secret "keys" not found/s,
+    volume: /FailedMount.*configmap "site" not found/,
+    command: /StartError.*executable file not found/s,
+  };
+  for (const [name, pattern] of Object.entries(expected))
+    t.match(await sh(`kubectl describe pod ${name}`), pattern);
+  t.equal(await sh('kubectl logs crash --previous'), 'fatal: the variable TOKEN is not set\n');
+  await sh(
+    'kubectl create cm site --from-literal=index.html=hi; kubectl wait --for=condition=Ready pod/volume',
+  );
+  t.match(
+    await sh("kubectl exec volume -- sh -c 'wget -qO- localhost:8080; touch /data/x'"),
+    /^hi.*Read-only file system/,
+  );
+  await sh('kubectl delete pods --all');
+  t.match(await sh('kubelab logs pod/crash'), /TOKEN is not set/, 'history-0 keeps the log');
+});
+
+t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) => {
+  await pod('client', script('trap "exit 0" TERM; sleep 3600 & wait'), { nodeName: 'node-1' });
+  await sh(
+    'kubectl create deploy web --image=kubelab/echo -r 2; kubectl expose deploy web --port=80 --target-port=8080; sleep 2',
+  );
+  t.equal(await sh('for i in 1 2 3 4; do curl -s web; done | sort -u | wc -l'), '2\n');
+  const direct = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
+  const service = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
+  /** Returns curl's exit codes for the name, the Service's address and the pod's address. */
+  const codes = (before: string) =>
+    sh(
+      `{ ${before}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
+    );
+  t.equal(await codes(':'), '0 0 0 ');
+  t.equal(await codes('kubelab stop dns'), '6 0 0 ');
+  t.equal(await codes('kubelab start dns; kubelab pause kube-proxy-1'), '28 28 0 ');
+  t.equal(await codes('kubelab resume kube-proxy-1; kubelab stop kube-proxy-1'), '6 7 0 ');
+  t.equal(await codes('kubelab start kube-proxy-1'), '0 0 0 ');
+  const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' } };
+  const from = [{ podSelector: { matchLabels: { may: 'enter' } } }];
+  await apply({ ...policy, spec: { podSelector: { matchLabels: { app: 'web' } }, ingress: [{ from }] } });
+  t.equal(await codes(':'), '56 56 28 ');
+  t.equal(await codes('kubectl label pod client may=enter'), '0 0 0 ');
+  t.equal(await codes('kubelab chaos inject pod-partition app=client app=web'), '28 28 28 ');
+  t.equal(await codes('kubelab chaos heal'), '0 0 0 ');
+  await sh('kubectl delete netpol/web deploy/web service/web');
+  t.notMatch(await sh('kubectl delete pod client --timeout=2s'), /timed out/, 'the trap ends the pod');
+});
+
+t.test('pods outlast their kubelet, and claims outlast their machine', async (t) => {
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  await apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec });
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  await pod(
+    'diary',
+    { ...script('echo start >> /data/index.html; httpd -f -h /data'), ...mount },
+    { volumes, tolerations: [{ operator: 'Exists' }] },
+  );
+  await sh('kubectl wait --for=condition=Ready pod/diary');
+  await sh(
+    'node=$(k get pod diary -o jsonpath={.spec.nodeName}); ip=$(k get pod diary -o jsonpath={.status.podIP})',
+  );
+  const after = (command: string) => sh(`kubelab ${command} &>/dev/null; sleep 2; curl $ip`);
+  t.equal(await after('stop $node'), 'start\n');
+  t.equal(await after('start $node'), 'start\n');
+  t.match(await after('kill $node --whole-node'), /Failed to connect/);
+  t.equal(await after('start $node --whole-node'), 'start\nstart\n');
+});
+
+t.test('the images of tutorials answer, and report their usage', async (t) => {
+  await pod('busy', {
+    image: 'polinux/stress',
+    command: ['stress', '-c', '1', '-m', '1', '--vm-bytes', '99M'],
+    resources: { limits: { cpu: '300m' } },
+  });
+  await sh(
+    'k run redis --image=redis:7-alpine; k run db --image=postgres --env=POSTGRES_PASSWORD=x; k run apache --image=httpd',
+  );
+  await sh('k run text --image=hashicorp/http-echo -- -text=blue; sleep 21');
+  t.match(await sh('k top pod busy'), /busy +300m +100Mi/);
+  t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);
+  t.equal(await sh("k exec redis -- sh -c 'redis-cli set n 4; redis-cli incr n'"), 'OK\n5\n');
+  t.match(await sh('k exec db -- pg_isready'), /accepting connections/);
+  t.match(await sh('k exec apache -- curl localhost'), /It works/);
+  t.equal(await sh('k exec text -- curl localhost:5678'), 'blue\n');
+});

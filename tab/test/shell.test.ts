@@ -1,0 +1,91 @@
+import t from 'tap';
+import { pass, settle, shell, startRun } from './support.js';
+
+const run = await startRun();
+const sh = async (line: string) => (await shell(run, line)).output;
+
+/** Each function of `edits` stands for one visit of the editor. */
+function start(line: string, edits: ((text: string) => string)[] = []) {
+  const interrupt = new AbortController();
+  const pieces: string[] = [];
+  const write = (text: string) => void pieces.push(text);
+  const edit = async (_name: string, text: string) => edits.shift()?.(text);
+  const code = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
+  return { interrupt, output: () => pieces.join(''), ended: () => settle(run, code) };
+}
+
+t.test('a Deployment answers through its Service', async (t) => {
+  await sh('kubectl create deployment web --image=nginx --dry-run=client -o yaml > web.yaml');
+  await sh(
+    'k apply -f web.yaml && k expose deployment web --port=80 && k rollout status deploy/web && sleep 0.1',
+  );
+  t.match(await sh('curl web'), /Welcome to nginx/);
+  t.match(await sh('k logs deploy/web | tail -1'), /"GET \/ HTTP\/1.1" 200/);
+  t.match(await sh('nslookup web'), /Name:\tweb.default.svc.cluster.local/);
+  t.same(await shell(run, 'curl nope'), { code: 6, output: 'curl: (6) Could not resolve host: nope\n' });
+});
+
+t.test('exec passes input and the exit code, and needs the right to it', async (t) => {
+  t.match(await shell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
+    code: 3,
+    output: /^grün\n/,
+  });
+  await sh(
+    'k create role look --verb=get,list --resource=pods,deploy; k create rolebinding look --role=look --user=ann; sleep 0.1',
+  );
+  t.match(await sh('k exec --as ann deploy/web -- ls'), /"ann" cannot create resource "pods\/exec"/);
+  t.match(await sh('k exec -it deploy/web -- sh'), /cannot open a shell in a pod/);
+});
+
+t.test('kubectl edit opens the editor again after a mistake', async (t) => {
+  const command = start('kubectl edit service web', [
+    (text) => text.replace('port: 80', 'port: 99999'),
+    (text) => {
+      t.match(text, /^# The Service "web" is invalid: .*99999/m);
+      return text.replace('port: 99999', 'port: 81').replace(/ {2}labels:\n.*\n/, '');
+    },
+  ]);
+  await command.ended();
+  t.equal(command.output(), 'service/web edited\n');
+  t.equal(await sh('k get service web -o jsonpath={.spec.ports[0].port}{.metadata.labels}'), '81');
+  const cancelled = start('kubectl edit service web');
+  await cancelled.ended();
+  t.equal(cancelled.output(), 'Edit cancelled, no changes made.\n');
+});
+
+t.test('Ctrl+C ends a watch and the rest of its line', async (t) => {
+  const watch = start('kubectl get configmaps -w -o name | grep new; echo after');
+  await sh('sleep 0.1; k create configmap new-1; sleep 0.1');
+  watch.interrupt.abort();
+  t.equal(await watch.ended(), 130);
+  await sh('k create configmap new-2; sleep 0.1');
+  t.equal(watch.output(), 'configmap/new-1\n');
+});
+
+t.test('completion offers commands, flags, objects and files', async (t) => {
+  const expected = {
+    kubec: ['kubectl'],
+    'k rollout st': ['status'],
+    'k get deplo': ['deployments'],
+    'k -n kube-system describe svc ': ['kube-dns'],
+    'k logs deploy/': ['deploy/web'],
+    'k logs --prev': ['--previous'],
+    'k apply -f examples/ec': ['examples/echo.yaml'],
+    'ls | kubelab exercise h': ['hint'],
+    'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
+  };
+  for (const [line, words] of Object.entries(expected))
+    t.same(await settle(run, run.shell.complete(line, run.cluster.user.api)), words, line);
+});
+
+t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {
+  const steps = '[{ fault: { kind: pause, target: dns-0 } }, { expect: writes go on for 60s }]';
+  await start('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).ended();
+  const scenario = start('kubelab scenario run ./mine.yaml');
+  await pass(run, 1_000);
+  t.match(await sh('kubelab status | grep dns-0'), /paused/);
+  scenario.interrupt.abort();
+  t.equal(await scenario.ended(), 130);
+  t.match(await sh('sleep 1; kubelab status | grep dns-0'), /running/);
+  t.match(await shell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
+});

@@ -182,7 +182,7 @@ export interface FieldError {
     | 'FieldValueNotFound'
     | 'FieldValueTooLong'
     | 'FieldValueTooMany'
-    | 'FieldValueTypeInvalid';
+    | 'InternalError';
   readonly field: string;
   /** The message without the field: `Required value`, `Invalid value: "x": must be ...`. */
   readonly message: string;

@@ -1,7 +1,8 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
+import { base64Error, MismatchError, quantityError, timeError } from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
-import { groupVersionOf } from './kinds.js';
-import { type FieldType, hasType, objectType, type ScalarType } from './schema.js';
+import { findKind, groupVersionOf } from './kinds.js';
+import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
 import { statusErrors } from './status-errors.js';
 import { canonicalTime } from './values/names.js';
 import { parseQuantity } from './values/quantity.js';
@@ -26,8 +27,11 @@ const schemaUnions: ReadonlySet<string> = new Set([
  */
 export function decodeAs(typeName: string, value: unknown, label: string): Decoded<JsonObject> {
   const walk = new Walk(label);
-  const object = walk.object(typeName, value, '');
-  return { object, unknownFields: walk.unknownFields };
+  try {
+    return { object: walk.object(typeName, value, ''), unknownFields: walk.unknownFields };
+  } catch (error) {
+    throw error instanceof MismatchError ? statusErrors.badRequest(`${label}: ${error.text}`) : error;
+  }
 }
 
 /** Decodes an object of a kind. apiVersion and kind are added if they are missing, and checked otherwise. */
@@ -36,13 +40,9 @@ export function decodeObject(kind: KindInfo, value: unknown): Decoded<KubeObject
   const label = `${kind.kind} in version "${kind.version}"`;
   if (!isObject(value))
     throw statusErrors.badRequest(`${label} cannot be handled as a ${kind.kind}: expected an object`);
-  const given = { apiVersion: value.apiVersion ?? version, kind: value.kind ?? kind.kind };
-  if (given.apiVersion !== version || given.kind !== kind.kind) {
-    const [, givenVersion = String(given.apiVersion)] = String(given.apiVersion).split('/');
-    throw statusErrors.badRequest(
-      `${String(given.kind)} in version "${givenVersion}" cannot be handled as a ${kind.kind}`,
-    );
-  }
+  const given = { apiVersion: value.apiVersion || version, kind: value.kind || kind.kind };
+  if (given.apiVersion !== version || given.kind !== kind.kind)
+    throw statusErrors.badRequest(otherKindText(kind, String(given.apiVersion), String(given.kind)));
   if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...given }, version, kind.kind);
   if (!hasType(kind.schema)) throw new Error(`no schema for ${kind.schema}`);
   const { object, unknownFields } = decodeAs(
@@ -56,6 +56,13 @@ export function decodeObject(kind: KindInfo, value: unknown): Decoded<KubeObject
     object: { ...object, apiVersion: version, kind: kind.kind, metadata: { ...metadata, name } },
     unknownFields,
   };
+}
+
+function otherKindText(kind: KindInfo, apiVersion: string, name: string): string {
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  const text = `${name} in version "${version}" cannot be handled as a ${kind.kind}`;
+  if (kind.custom !== undefined || findKind({ group, version, kind: name }) !== undefined) return text;
+  return `${text}: no kind "${name}" is registered for version "${apiVersion}" in scheme "pkg/api/legacyscheme/scheme.go:30"`;
 }
 
 /**
@@ -90,7 +97,7 @@ class Walk {
   }
 
   object(typeName: string, value: unknown, path: string): JsonObject {
-    if (!isObject(value)) throw this.#wrong(value, typeName.split('.').at(-1) ?? typeName, path);
+    if (!isObject(value)) throw new MismatchError({ is: 'object', name: typeName }, value);
     const fields = objectType(typeName);
     const result: JsonObject = {};
     for (const name in value) {
@@ -104,12 +111,21 @@ class Walk {
       const here = path === '' ? name : `${path}.${name}`;
       if (field === undefined) this.unknownFields.push(here);
       else if (given !== null && given !== undefined) {
-        const isUnion = typeName === schemaOfSchemas && schemaUnions.has(name);
-        const decoded = isUnion ? this.#union(name, given, here) : this.#value(field.type, given, here);
+        const decoded = this.#field(typeName, field, given, here);
         if (decoded !== undefined) result[name] = decoded;
       }
     }
     return result;
+  }
+
+  #field(typeName: string, field: Field, value: unknown, path: string): unknown {
+    try {
+      const isUnion = typeName === schemaOfSchemas && schemaUnions.has(field.name);
+      return isUnion ? this.#union(field, value, path) : this.#value(field.type, value, path);
+    } catch (error) {
+      if (error instanceof MismatchError) error.addField(typeName, field);
+      throw error;
+    }
   }
 
   /**
@@ -117,21 +133,21 @@ class Walk {
    * decoders, it decides by the first character. Other types are rejected where a boolean is allowed, and
    * count as absent (undefined) elsewhere.
    */
-  #union(name: string, value: unknown, path: string): unknown {
+  #union({ name, type }: Field, value: unknown, path: string): unknown {
     if (name === 'dependencies') {
-      if (!isObject(value)) throw this.#wrong(value, 'map', path);
+      if (!isObject(value)) throw new MismatchError(type, value);
       const entries = Object.entries(value).map(([key, item]) => {
         const here = `${path}.${key}`;
         if (!Array.isArray(item))
           return [key, isObject(item) ? this.object(schemaOfSchemas, item, here) : undefined];
-        return [key, item.map((entry, at) => this.#scalar('string', entry, `${here}[${at}]`))];
+        return [key, item.map((entry) => this.#scalar('string', entry))];
       });
       return Object.fromEntries(entries.filter(([, item]) => item !== undefined));
     }
     if (isObject(value)) return this.object(schemaOfSchemas, value, path);
     if (name !== 'items') {
       if (typeof value === 'boolean') return value;
-      throw this.#bad(path, 'boolean or JSON schema expected');
+      throw this.#bad('boolean or JSON schema expected');
     }
     if (!Array.isArray(value)) return undefined;
     return value.map((item, at) => this.object(schemaOfSchemas, item, `${path}[${at}]`));
@@ -140,12 +156,12 @@ class Walk {
   #value(type: FieldType, value: unknown, path: string): unknown {
     switch (type.is) {
       case 'scalar':
-        return this.#scalar(type.scalar, value, path);
+        return this.#scalar(type.scalar, value);
       case 'list':
-        if (!Array.isArray(value)) throw this.#wrong(value, 'list', path);
+        if (!Array.isArray(value)) throw new MismatchError(type, value);
         return value.map((item, at) => this.#item(type.of, item, `${path}[${at}]`));
       case 'map': {
-        if (!isObject(value)) throw this.#wrong(value, 'map', path);
+        if (!isObject(value)) throw new MismatchError(type, value);
         const map: JsonObject = {};
         for (const key in value) setField(map, key, this.#item(type.of, value[key], `${path}.${key}`));
         return map;
@@ -162,81 +178,65 @@ class Walk {
     return this.#value(type, value === null ? zeroOf(type) : value, path);
   }
 
-  #scalar(type: ScalarType, given: unknown, path: string): unknown {
+  #scalar(type: ScalarType, given: unknown): unknown {
     // Only values without a type keep integers that a number does not hold exactly.
     const value = typeof given === 'bigint' && type !== 'any' ? Number(given) : given;
     switch (type) {
       case 'any':
         return value;
       case 'string':
-        if (typeof value !== 'string') throw this.#wrong(value, 'string', path);
+        if (typeof value !== 'string') throw mismatch(type, value);
         return value;
       case 'bytes': {
-        if (typeof value !== 'string') throw this.#wrong(value, 'string', path);
+        if (typeof value !== 'string') throw mismatch(type, value);
         const bytes = canonicalBase64(value);
-        if (bytes === undefined) throw this.#bad(path, 'illegal base64 data');
+        if (bytes === undefined) throw this.#bad(base64Error(value));
         return bytes;
       }
       case 'time':
       case 'microTime': {
-        if (typeof value !== 'string') throw this.#wrong(value, 'string', path);
+        if (typeof value !== 'string') throw mismatch(type, value);
         const time = canonicalTime(value, type === 'microTime');
-        if (time === undefined) throw this.#bad(path, `parsing time "${value}"`);
+        if (time === undefined || (type === 'microTime' && !/\.\d{6}\D/.test(value)))
+          throw this.#bad(timeError(value, type));
         return time;
       }
       case 'boolean':
-        if (typeof value !== 'boolean') throw this.#wrong(value, 'bool', path);
+        if (typeof value !== 'boolean') throw mismatch(type, value);
         return value;
       case 'number':
-        if (typeof value !== 'number') throw this.#wrong(value, 'float64', path);
+        if (typeof value !== 'number') throw mismatch(type, value);
         return value;
       case 'int32':
       case 'int64': {
         const limit = type === 'int32' ? 2 ** 31 : 2 ** 63;
         if (typeof value !== 'number' || !Number.isInteger(value) || value >= limit || value < -limit)
-          throw this.#wrong(value, type, path);
+          throw mismatch(type, value);
         return value;
       }
       case 'quantity':
-        return this.#quantity(value, path);
+        return this.#quantity(value);
       case 'intOrString':
-        if (typeof value !== 'string' && !Number.isInteger(value))
-          throw this.#wrong(value, 'int32 or string', path);
-        return value;
+        return typeof value === 'string' ? value : this.#scalar('int32', value);
       default:
         return type satisfies never;
     }
   }
 
-  #quantity(value: unknown, path: string): string {
-    const text = typeof value === 'number' ? String(value) : value;
-    if (typeof text !== 'string') throw this.#wrong(value, 'resource.Quantity', path);
+  #quantity(value: unknown): string {
+    const text = typeof value === 'object' ? '' : String(value).trim();
     const quantity = parseQuantity(text);
-    if (quantity === undefined) {
-      throw this.#bad(
-        path,
-        "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
-      );
-    }
+    if (quantity === undefined) throw this.#bad(quantityError(text));
     return quantity.text;
   }
 
-  #wrong(value: unknown, wanted: string, path: string) {
-    const given = Array.isArray(value)
-      ? 'array'
-      : value === null
-        ? 'null'
-        : typeof value === 'boolean'
-          ? 'bool'
-          : typeof value;
-    return statusErrors.badRequest(
-      `${this.#label}: json: cannot unmarshal ${given} into Go struct field ${path || 'object'} of type ${wanted}`,
-    );
+  #bad(text: string) {
+    return statusErrors.badRequest(`${this.#label}: ${text}`);
   }
+}
 
-  #bad(path: string, what: string) {
-    return statusErrors.badRequest(`${this.#label}: ${path}: ${what}`);
-  }
+function mismatch(scalar: ScalarType, value: unknown): MismatchError {
+  return new MismatchError({ is: 'scalar', scalar }, value);
 }
 
 /**

@@ -17,9 +17,8 @@ import { goType } from './normalize/go-type.js';
 import { withoutZeros } from './normalize/zero-values.js';
 import { conditionalDefaults, templateLabels } from './rules/conditions.js';
 import { rulesOf, shortType } from './rules/index.js';
-import { kindRules } from './rules/kinds.js';
+
 import { type FieldType, objectType } from './schema.js';
-import { hasPodLevelResources } from './shared/quota.js';
 
 /**
  * Applies the same defaults as Kubernetes (k8s.io/kubernetes pkg/apis/STAR/v1/defaults.go), in place. The
@@ -40,9 +39,6 @@ export function applyDefaults(kind: KindInfo, object: KubeObject): void {
   }
   before[key]?.(object);
   fill(kind.schema, object);
-  const status = kindRules[key]?.status;
-  if (status !== undefined)
-    object.status = { ...deepClone(status), ...(isObject(object.status) ? object.status : {}) };
 }
 
 function dropZeros(kind: KindInfo, object: KubeObject): void {
@@ -58,7 +54,7 @@ function dropZeros(kind: KindInfo, object: KubeObject): void {
 function fill(typeName: string, object: JsonObject): void {
   const short = shortType(typeName);
   if (short === 'core.v1.PodSpec') {
-    if (isPodSpec(object)) podSpec(object);
+    podSpec(object);
     return;
   }
   for (const [name, value] of Object.entries(rulesOf(typeName).defaults)) {
@@ -119,12 +115,26 @@ function innerType(type: FieldType): string | undefined {
 
 /** Defaults of a kind that are applied before those of its types. */
 const before: Readonly<Record<string, Defaulter>> = {
+  '/PersistentVolume': (object) => {
+    pending(object);
+    // The same type has no defaults in a VolumeAttachment.
+    object.spec = Object.assign(
+      { persistentVolumeReclaimPolicy: 'Retain', volumeMode: 'Filesystem' },
+      object.spec,
+    );
+  },
+  '/PersistentVolumeClaim': pending,
   '/ReplicationController': (object) => copyTemplateLabels(object),
   'batch/Job': (object) => {
     copyTemplateLabels(object);
+    object.spec ??= {};
     if (isObject(object.spec)) job(object.spec);
   },
 };
+
+function pending(object: KubeObject): void {
+  object.status = { phase: 'Pending', ...(isObject(object.status) ? object.status : {}) };
+}
 
 /** Both then share one map, so that the labels which a new Job adds to its template become its own, too. */
 function copyTemplateLabels({ metadata, spec }: KubeObject): void {
@@ -151,17 +161,13 @@ type Defaulter = (object: KubeObject) => void;
 
 const defaulters: Readonly<Record<string, Defaulter>> = {
   '/Pod': (object) => {
-    const spec = object.spec;
-    if (!isPodSpec(spec)) return;
+    const spec: PodSpec = Object.assign({ containers: [] }, object.spec);
+    object.spec = spec;
     podSpec(spec);
     podOnly(spec);
-    const status = isObject(object.status) ? object.status : {};
-    object.status = { phase: 'Pending', ...status, qosClass: status.qosClass ?? qosClass(spec) };
   },
   '/Service': (object) => service(object as Service),
   '/Namespace': (object) => {
-    const spec = isObject(object.spec) ? object.spec : {};
-    object.spec = { ...spec, finalizers: spec.finalizers ?? ['kubernetes'] };
     object.status = { phase: 'Active', ...(isObject(object.status) ? object.status : {}) };
     object.metadata.labels = {
       ...object.metadata.labels,
@@ -190,15 +196,13 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
   },
 };
 
-function isPodSpec(value: unknown): value is PodSpec {
-  return isObject(value) && Array.isArray(value.containers);
+function podTemplate(owner: { template?: PodTemplateSpec }): void {
+  owner.template ??= {};
+  owner.template.spec ??= { containers: [] };
+  podSpec(owner.template.spec);
 }
 
-function podTemplate(template: PodTemplateSpec | undefined): void {
-  if (isPodSpec(template?.spec)) podSpec(template.spec);
-}
-
-function podSpec(spec: PodSpec): void {
+function podSpec(spec: Partial<PodSpec>): void {
   spec.restartPolicy ??= 'Always';
   spec.dnsPolicy ??= 'ClusterFirst';
   spec.schedulerName ??= 'default-scheduler';
@@ -208,7 +212,7 @@ function podSpec(spec: PodSpec): void {
   else if (spec.serviceAccount !== undefined) spec.serviceAccountName = spec.serviceAccount;
   for (const item of [
     ...(spec.initContainers ?? []),
-    ...spec.containers,
+    ...(spec.containers ?? []),
     ...(spec.ephemeralContainers ?? []),
   ])
     container(item);
@@ -228,7 +232,7 @@ function podOnly(spec: PodSpec): void {
 function container(item: Container): void {
   item.terminationMessagePath ??= '/dev/termination-log';
   item.terminationMessagePolicy ??= 'File';
-  item.imagePullPolicy ??= hasFixedTag(item.image ?? '') ? 'IfNotPresent' : 'Always';
+  item.imagePullPolicy ??= isLatest(item.image ?? '') ? 'Always' : 'IfNotPresent';
   item.resources ??= {};
   for (const port of item.ports ?? []) port.protocol ??= 'TCP';
   for (const env of item.env ?? []) {
@@ -239,11 +243,14 @@ function container(item: Container): void {
   for (const handler of [item.lifecycle?.postStart, item.lifecycle?.preStop]) httpGet(handler?.httpGet);
 }
 
-function hasFixedTag(image: string): boolean {
-  const name = image.slice(image.lastIndexOf('/') + 1);
-  if (name.includes('@')) return true;
-  const tag = name.includes(':') ? name.slice(name.lastIndexOf(':') + 1) : 'latest';
-  return tag !== 'latest';
+const pathPart = '[a-z\\d]+(([._]|__|-+)[a-z\\d]+)*';
+const latestImage = new RegExp(
+  `^([\\w.:[\\]-]+/)?${pathPart}(/${pathPart})*(:latest(@\\w+:[\\da-f]{32,})?)?$`,
+);
+
+/** Whether a well-formed name has the tag `latest`, or neither a tag nor a digest. */
+function isLatest(image: string): boolean {
+  return image.length <= 255 && latestImage.test(image);
 }
 
 function probe(item: Probe): void {
@@ -282,7 +289,7 @@ function volume(item: Volume): void {
  */
 export function qosClass(spec: PodSpec): string {
   const { containers = [], initContainers = [] } = spec;
-  const all = (hasPodLevelResources(spec) ? [spec] : [...containers, ...initContainers]).map(
+  const all = (spec.resources !== undefined ? [spec] : [...containers, ...initContainers]).map(
     (item) => item.resources ?? {},
   );
   const named = (list: Record<string, string> | undefined) =>
@@ -343,8 +350,8 @@ function secret(object: Secret): void {
 }
 
 function deployment(object: Deployment): void {
-  const spec: Partial<DeploymentSpec> | undefined = object.spec;
-  if (spec === undefined) return;
+  const spec: Partial<DeploymentSpec> = object.spec ?? {};
+  Object.assign(object, { spec });
   spec.replicas ??= 1;
   spec.revisionHistoryLimit ??= 10;
   spec.progressDeadlineSeconds ??= 600;
@@ -353,20 +360,21 @@ function deployment(object: Deployment): void {
   if (spec.strategy.type === 'RollingUpdate') {
     spec.strategy.rollingUpdate = { maxSurge: '25%', maxUnavailable: '25%', ...spec.strategy.rollingUpdate };
   }
-  podTemplate(spec.template);
+  podTemplate(spec);
   object.status ??= {};
 }
 
 function replicaSet(object: ReplicaSet): void {
-  if (object.spec === undefined) return;
-  object.spec.replicas ??= 1;
-  podTemplate(object.spec.template);
+  const spec = { replicas: 1, ...object.spec };
+  Object.assign(object, { spec });
+  podTemplate(spec);
   object.status ??= { replicas: 0 };
 }
 
 function subjects(object: KubeObject): void {
   const list = Array.isArray(object.subjects) ? object.subjects.filter(isObject) : [];
   for (const subject of list)
-    if (subject.kind !== 'ServiceAccount') subject.apiGroup ??= 'rbac.authorization.k8s.io';
+    if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ??= 'rbac.authorization.k8s.io';
+  object.roleRef ??= {};
   if (isObject(object.roleRef)) object.roleRef.apiGroup ??= 'rbac.authorization.k8s.io';
 }

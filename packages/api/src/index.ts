@@ -4,10 +4,12 @@ export { type Decoded, decodeAs, decodeObject } from './decode.js';
 export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
 export type * from './generated/types.js';
+export { goKindOf } from './go/decode-errors.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export * from './json/json.js';
 export { type JsonPath, parseJsonPath } from './json/json-path.js';
 export * from './kinds.js';
+export { applyLateRules } from './normalize/late-rules.js';
 export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/normalize.js';
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
@@ -60,17 +62,21 @@ export { isCaBundle } from './validate/client-config.js';
 export {
   annotationErrors,
   labelErrors,
-  labelValueDetails,
   nameDetails,
-  qualifiedNameDetails,
 } from './validate/common.js';
+export {
+  labelValue as labelValueDetails,
+  qualifiedName as qualifiedNameDetails,
+} from './validate/formats.js';
 export { validate } from './validate/index.js';
 export {
   hasSameFamilies,
   type IpFamily,
   ipFamilyOf,
   serviceFamilyErrors,
-} from './validate/service-addresses.js';
+} from './validate/network/service-addresses.js';
+export { annotatedProfile, appArmorPrefix } from './validate/pod/annotations.js';
+export { generatedJobLabels } from './validate/workloads/job.js';
 export { type ConditionLike, conditionPatch, withCondition } from './values/conditions.js';
 export {
   addressInCidr,
@@ -85,6 +91,8 @@ export {
   parseCidr,
   parseIp,
   sizeOfCidr,
+  standardCidr,
+  standardIp,
 } from './values/ip.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
 export {
@@ -104,7 +112,7 @@ export {
   localVolumeFolder,
   provisionedByAnnotation,
 } from './volumes/local-volumes.js';
-export { warningsFor } from './warnings.js';
+export { warningsFor } from './warnings/index.js';
 export { parseYaml, yamlTextOf } from './yaml/yaml.js';
 export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
 export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml/yaml-nodes.js';

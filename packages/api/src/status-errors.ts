@@ -97,7 +97,7 @@ export const statusErrors = {
       'the object has been modified; please apply your changes to the latest version and try again',
     ),
   invalid: (kind: Pick<KindInfo, 'group' | 'kind'>, name: string, errors: readonly FieldError[]) => {
-    const texts = errors.map((error) => `${error.field}: ${error.message}`);
+    const texts = [...new Set(errors.map((error) => `${error.field}: ${error.message}`))];
     const text = texts.length === 1 ? (texts[0] ?? '') : `[${texts.join(', ')}]`;
     const label = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`;
     const causes = errors.map(({ reason, field, message }) => ({ reason, message, field }));
@@ -149,17 +149,20 @@ export const statusErrors = {
     apiError('InternalError', `Internal error occurred: ${message}`, { details: { causes: [{ message }] } }),
 } as const;
 
+/** Stands for a value that a message leaves out, because it is long. */
+export const omittedValue = Symbol('omitted');
+
 /** Errors of validation, with the texts of Kubernetes' field errors. */
 export const fieldErrors = {
   required: (field: string, detail = ''): FieldError => ({
     reason: 'FieldValueRequired',
     field,
-    message: detail === '' ? 'Required value' : `Required value: ${detail}`,
+    message: detailed('Required value', detail),
   }),
   invalid: (field: string, value: unknown, detail: string): FieldError => ({
     reason: 'FieldValueInvalid',
     field,
-    message: `Invalid value: ${show(value)}: ${detail}`,
+    message: detailed(value === omittedValue ? 'Invalid value' : `Invalid value: ${show(value)}`, detail),
   }),
   notSupported: (field: string, value: unknown, supported: readonly string[]): FieldError => ({
     reason: 'FieldValueNotSupported',
@@ -169,17 +172,22 @@ export const fieldErrors = {
   duplicate: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueDuplicate',
     field,
-    message: `Duplicate value: ${show(value)}${detail === '' ? '' : `: ${detail}`}`,
+    message: detailed(`Duplicate value: ${show(value)}`, detail),
   }),
   forbidden: (field: string, detail: string): FieldError => ({
     reason: 'FieldValueForbidden',
     field,
     message: `Forbidden: ${detail}`,
   }),
-  notFound: (field: string, value: unknown): FieldError => ({
+  internal: (field: string, detail: string): FieldError => ({
+    reason: 'InternalError',
+    field,
+    message: `Internal error: ${detail}`,
+  }),
+  notFound: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueNotFound',
     field,
-    message: `Not found: ${show(value)}`,
+    message: detailed(`Not found: ${show(value)}`, detail),
   }),
   tooMany: (field: string, count: number, max: number): FieldError => ({
     reason: 'FieldValueTooMany',
@@ -194,5 +202,14 @@ export const fieldErrors = {
 } as const;
 
 function show(value: unknown): string {
-  return jsonText(value);
+  return typeof value === 'object' ? escapedLikeGo(jsonText(value)) : jsonText(value);
+}
+
+/** Go's JSON escapes the special characters of HTML. */
+export function escapedLikeGo(json: string): string {
+  return json.replace(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
+}
+
+function detailed(message: string, detail: string): string {
+  return detail === '' ? message : `${message}: ${detail}`;
 }

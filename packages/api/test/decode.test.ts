@@ -27,18 +27,30 @@ const cannot = '400 Pod in version "v1" cannot be handled as a Pod';
 
 t.test('for a wrong type, the error has the path and the expected type', async (t) => {
   const rows: [object, string][] = [
-    [{ metadata: { name: 1 } }, 'number into Go struct field metadata.name of type string'],
-    [{ metadata: [] }, 'array into Go struct field metadata of type ObjectMeta'],
-    [{ metadata: { labels: { a: true } } }, 'bool into Go struct field metadata.labels.a of type string'],
+    [{ metadata: { name: 1 } }, 'number into Go struct field ObjectMeta.metadata.name of type string'],
+    [{ metadata: [] }, 'array into Go struct field Pod.metadata of type v1.ObjectMeta'],
+    [
+      { metadata: { labels: { a: true } } },
+      'bool into Go struct field ObjectMeta.metadata.labels of type string',
+    ],
     [
       { spec: { containers: [{ name: {} }] } },
-      'object into Go struct field spec.containers[0].name of type string',
+      'object into Go struct field Container.spec.containers.name of type string',
     ],
-    [{ spec: { containers: {} } }, 'object into Go struct field spec.containers of type list'],
-    [{ spec: { priority: 1.5 } }, 'number into Go struct field spec.priority of type int32'],
-    [{ spec: { priority: 2 ** 31 } }, 'number into Go struct field spec.priority of type int32'],
-    [{ spec: { hostNetwork: 'true' } }, 'string into Go struct field spec.hostNetwork of type bool'],
-    [{ spec: { nodeSelector: 'a' } }, 'string into Go struct field spec.nodeSelector of type map'],
+    [
+      { spec: { containers: {} } },
+      'object into Go struct field PodSpec.spec.containers of type []v1.Container',
+    ],
+    [{ spec: { priority: 1.5 } }, 'number 1.5 into Go struct field PodSpec.spec.priority of type int32'],
+    [
+      { spec: { priority: 2 ** 31 } },
+      'number 2147483648 into Go struct field PodSpec.spec.priority of type int32',
+    ],
+    [{ spec: { hostNetwork: 'true' } }, 'string into Go struct field PodSpec.spec.hostNetwork of type bool'],
+    [
+      { spec: { nodeSelector: 'a' } },
+      'string into Go struct field PodSpec.spec.nodeSelector of type map[string]string',
+    ],
   ];
   for (const [body, text] of rows) t.equal(refused(body), `${cannot}: json: cannot unmarshal ${text}`);
   for (const body of [null, 1, 'x', []]) t.match(refused(body), /^400 .*expected an object/);
@@ -47,21 +59,18 @@ t.test('for a wrong type, the error has the path and the expected type', async (
 t.test('texts that are invalid for their type are refused', async (t) => {
   t.match(
     refused(podWith({}, { resources: { limits: { cpu: '1 core' } } })),
-    /^400 .*spec\.containers\[0\]\.resources\.limits\.cpu: quantities must match the regular expression/,
+    /^400 .*: quantities must match the regular expression/,
   );
-  t.match(
-    refused({ metadata: { creationTimestamp: 'noon' } }),
-    /^400 .*metadata\.creationTimestamp: parsing time/,
-  );
+  t.match(refused({ metadata: { creationTimestamp: 'noon' } }), /^400 .*: parsing time "noon"/);
   t.match(
     refusal(() => decodeObject(secretKind, { data: { a: '%' } })),
-    /^400 .*data\.a: illegal base64 data/,
+    /^400 .*: illegal base64 data at input byte 0/,
   );
 });
 
 t.test('another kind or version is refused', async (t) => {
   t.equal(refused({ kind: 'Service' }), '400 Service in version "v1" cannot be handled as a Pod');
-  t.equal(refused({ apiVersion: 'apps/v2' }), '400 Pod in version "v2" cannot be handled as a Pod');
+  t.match(refused({ apiVersion: 'apps/v2' }), '400 Pod in version "v2" cannot be handled as a Pod: no kind');
 });
 
 t.test('parts of a schema with several types are decoded as the right one', async (t) => {
@@ -102,7 +111,7 @@ t.test('parts of a schema with several types are decoded as the right one', asyn
   );
   t.match(
     refusal(() => decodeObject(crd, body({ items: [1] }))),
-    /items\[0\]/,
+    /items of type v1.JSONSchemaProps/,
   );
 });
 
@@ -261,7 +270,7 @@ t.test('defaults of other kinds', async (t) => {
     data: { a: 'w7w=', b: 'eA==' },
     stringData: undefined,
   });
-  t.same(accepted(nodeKind, { status: { capacity: { cpu: '2' } } }).status, {
+  t.has(accepted(nodeKind, { status: { capacity: { cpu: '2' } } }).status, {
     capacity: { cpu: '2' },
     allocatable: { cpu: '2' },
   });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { applyDefaults, findResourceByName } from '../src/index.js';
+import { findResourceByName } from '../src/index.js';
 import { accepted } from './support.js';
 
 const containers = [{ name: 'c', image: 'i' }];
@@ -271,8 +271,7 @@ for (const [name, body, path, value] of rows) {
       if (kind === undefined) throw new Error(`no kind ${name}`);
       const object = accepted(kind, { metadata: { name: 'x' }, ...body });
       t.strictSame(lookAt(object, path), value);
-      const again = structuredClone(object);
-      applyDefaults(kind, again);
+      const again = accepted(kind, object);
       t.strictSame(again, object, 'once more changes nothing');
     },
   );

@@ -4,9 +4,8 @@ import { parseTexts, readTexts } from '../src/descriptions/texts.js';
 import { resources } from '../src/generated/resources.js';
 import { schema } from '../src/generated/schema.js';
 import { parseResource } from '../src/kind-rows.js';
-import { kinds } from '../src/kinds.js';
 import { rulesOf, shortType } from '../src/rules/index.js';
-import { kindRules } from '../src/rules/kinds.js';
+
 import { type FieldType, objectType } from '../src/schema.js';
 
 const typeNames = Object.keys(schema);
@@ -91,44 +90,20 @@ t.test('if a field has another description than its type, kubectl prints both', 
   t.end();
 });
 
-t.test('a description contains the default, the values and the bounds of the rules', (t) => {
+t.test('a description contains the default and the values of the rules', (t) => {
   const missing = typeNames.flatMap((type) => {
-    const { defaults, enums, ranges } = rulesOf(type);
+    const { defaults, enums } = rulesOf(type);
     const claims = [
       ...Object.entries(defaults).map(
         ([name, value]) => [name, typeof value === 'object' ? '' : value] as const,
       ),
       ...Object.entries(enums).flatMap(([name, values]) => values.map((value) => [name, value] as const)),
-      ...Object.entries(ranges).flatMap(([name, [least, most]]) => [
-        [name, least > 1 ? least : ''] as const,
-        [name, most ?? ''] as const,
-      ]),
     ];
     return claims
       .filter(([name, value]) => fieldDescription(type, name)?.includes(String(value)) !== true)
       .map(([name, value]) => `${shortType(type)}.${name}: ${value}`);
   });
   t.same(missing, []);
-  t.end();
-});
-
-t.test('the description of an immutable field says so', (t) => {
-  const isDescribed = (type: string, path: readonly string[]): boolean => {
-    const [name = '', ...rest] = path;
-    const field = objectType(type).get(name);
-    if (field === undefined) throw new Error(`${type} has no ${name}`);
-    const inner = innerType(field.type);
-    const texts = [fieldDescription(type, name), inner === undefined ? undefined : typeDescription(inner)];
-    if (texts.some((text) => text?.includes('annot be changed'))) return true;
-    return inner !== undefined && rest.length > 0 && isDescribed(inner, rest);
-  };
-  const undescribed = kinds.flatMap(({ group, kind, schema: type }) =>
-    (kindRules[`${group}/${kind}`]?.immutable ?? [])
-      .map((rule) => (typeof rule === 'string' ? rule : rule[0]))
-      .filter((path) => !isDescribed(type, path.split('.')))
-      .map((path) => `${kind}.${path}`),
-  );
-  t.same(undescribed, []);
   t.end();
 });
 

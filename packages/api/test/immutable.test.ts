@@ -107,7 +107,10 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     ],
     [
       'pvc',
-      { spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' }, status: { phase: 'Bound' } },
+      {
+        spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' },
+        status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+      },
       {
         spec: {
           accessModes: ['ReadWriteOnce'],
@@ -119,7 +122,10 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     ],
     [
       'pvc',
-      { spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' }, status: { phase: 'Bound' } },
+      {
+        spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' },
+        status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+      },
       {
         spec: {
           accessModes: ['ReadWriteOnce'],

@@ -9,6 +9,8 @@ import {
   isIP,
   parseCidr,
   parseIp,
+  standardCidr,
+  standardIp,
 } from '../src/index.js';
 
 fc.configureGlobal({ seed: 1 });
@@ -54,4 +56,14 @@ t.test('ranges', async (t) => {
   );
   for (const text of ['10.0.0.0', '10.0.0.0/33', '10.0.0.0/8/8', '10.0.0/8', 'fd00::/129', '10.0.0.0/-1'])
     t.equal(parseCidr(text), undefined, text);
+});
+
+t.test('old spellings of addresses have a standard form', async (t) => {
+  t.same(['010.0.00.1', '::ffff:10.0.0.1', 'FD00:0::01', 'a b'].map(standardIp), [
+    '10.0.0.1',
+    '10.0.0.1',
+    'fd00::1',
+    'a b',
+  ]);
+  t.same(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(standardCidr), ['10.0.0.0/8', '10.0.0.0/8']);
 });

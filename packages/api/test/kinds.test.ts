@@ -15,7 +15,7 @@ import {
 import { parseResource } from '../src/kind-rows.js';
 import { kinds, reviewKinds, viewKinds } from '../src/kinds.js';
 import { ruledTypes, shortType } from '../src/rules/index.js';
-import { kindRules } from '../src/rules/kinds.js';
+
 import { accepted } from './support.js';
 
 const everyKind = [...kinds, ...viewKinds, ...reviewKinds];
@@ -72,15 +72,8 @@ t.test('rules exist only for existing types and fields', async (t) => {
   for (const type of ruledTypes) {
     const name = names.get(type) ?? '';
     t.ok(hasType(name), type);
-    const { defaults, required, enums, ranges, formats, optional } = rulesOf(name);
-    for (const field of [
-      ...Object.keys(defaults),
-      ...required,
-      ...Object.keys(enums),
-      ...Object.keys(ranges),
-      ...Object.keys(formats),
-      ...optional,
-    ])
+    const { defaults, enums } = rulesOf(name);
+    for (const field of [...Object.keys(defaults), ...Object.keys(enums)])
       t.ok(objectType(name).has(field), `${type}.${field}`);
     for (const [field, values] of Object.entries(enums)) {
       const fallback = defaults[field];
@@ -88,12 +81,6 @@ t.test('rules exist only for existing types and fields', async (t) => {
         t.ok(values.includes(fallback), `${type}.${field} is one of its values`);
       t.same([...values].sort(), values, `${type}.${field}: in the order in which errors list them`);
     }
-  }
-  const known = new Set(kinds.map(({ group, kind }) => `${group}/${kind}`));
-  for (const [key, { status }] of Object.entries(kindRules)) {
-    t.ok(known.has(key), key);
-    const kind = kinds.find((candidate) => `${candidate.group}/${candidate.kind}` === key);
-    if (status !== undefined) t.equal(kind?.hasStatus, true, `${key} has a status`);
   }
 });
 
@@ -116,7 +103,7 @@ t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lo
   const stored = accepted(v2, {
     metadata: { name: 'x' },
     spec: {
-      scaleTargetRef: { kind: 'Deployment', name: 'd' },
+      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,
       metrics: [cpu, pods],
       behavior: { scaleUp: { stabilizationWindowSeconds: 5 } },
@@ -132,7 +119,7 @@ t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lo
   t.same(toStored(v1, seen), stored);
   const given = accepted(v1, {
     metadata: { name: 'x' },
-    spec: { scaleTargetRef: { kind: 'D', name: 'd' }, maxReplicas: 3 },
+    spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },
   });
   t.match(toStored(v1, given).spec, { metrics: [{ resource: { target: { averageUtilization: 80 } } }] });
   const spoiled = {

@@ -96,7 +96,7 @@ t.test('a value that no label can have is refused', async (t) => {
   );
   t.match(
     refusal(() => parseLabelSelector(`a=${'x'.repeat(64)}`)),
-    /^400 .*must be no more than 63 bytes/,
+    /^400 .*must be no more than 63 characters/,
   );
 });
 

@@ -5,6 +5,7 @@ import {
   type FieldError,
   type KindInfo,
   type KubeObject,
+  normalizeObject,
   validate,
 } from '../src/index.js';
 
@@ -12,17 +13,19 @@ import {
 export function accepted(kind: KindInfo, body: object): KubeObject {
   const { object } = decodeObject(kind, body);
   applyDefaults(kind, object);
+  normalizeObject(kind, object);
   return object;
 }
 
 /** Returns all validation errors as `field: message`. */
-export function findings(kind: KindInfo, body: object, old?: object): string[] {
+export function findings(kind: KindInfo, body: object, old?: object, subresource = ''): string[] {
   const before = old === undefined ? undefined : accepted(kind, old);
-  return texts(validate(kind, accepted(kind, body), before));
+  return texts(validate(kind, accepted(kind, body), before, subresource));
 }
 
+/** Leaves out the difference that follows some messages. */
 export function texts(errors: readonly FieldError[]): string[] {
-  return errors.map((error) => `${error.field}: ${error.message}`);
+  return errors.map((error) => `${error.field}: ${error.message.split('\n@@')[0]}`);
 }
 
 /** Returns the error that `body` throws, as `CODE MESSAGE`. */

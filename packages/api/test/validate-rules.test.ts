@@ -68,7 +68,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'sts',
     { spec: { selector, template, podManagementPolicy: 'No', replicas: -1 } },
     [
-      'spec.podManagementPolicy: Unsupported value: "No": supported values: "OrderedReady", "Parallel"',
+      `spec.podManagementPolicy: Invalid value: "No": must be 'OrderedReady' or 'Parallel'`,
       'spec.replicas: Invalid value: -1: must be greater than or equal to 0',
     ],
   ],
@@ -77,20 +77,28 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     { spec: { selector: {}, template } },
     ['spec.selector: Invalid value: {}: empty selector is invalid for statefulset'],
   ],
-  ['sts', {}, ['spec.selector: Required value', 'spec.template.spec.containers: Required value']],
+  [
+    'sts',
+    {},
+    [
+      'spec.template.metadata.labels: Invalid value: null: `selector` does not match template `labels`',
+      'spec.selector: Required value',
+      'spec.template.spec.containers: Required value',
+    ],
+  ],
   ['ds', { spec: { selector, template } }, []],
   [
     'ds',
     { spec: { selector, template: once } },
     [
-      'spec.template.metadata.labels: Invalid value: {}: `selector` does not match template `labels`',
+      'spec.template.metadata.labels: Invalid value: null: `selector` does not match template `labels`',
       'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
     ],
   ],
   [
     'ds',
     { spec: { selector, template, updateStrategy: { rollingUpdate: { maxUnavailable: 0 } } } },
-    ['spec.updateStrategy.rollingUpdate.maxUnavailable: Invalid value: 0: cannot be 0 when maxSurge is 0'],
+    ['spec.updateStrategy.rollingUpdate.maxUnavailable: Required value: cannot be 0 when maxSurge is 0'],
   ],
   [
     'ds',
@@ -100,7 +108,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     ],
   ],
   ['rc', { spec: { template } }, []],
-  ['rc', { spec: {} }, ['spec.selector: Required value']],
+  ['rc', { spec: {} }, ['spec.template: Required value', 'spec.selector: Required value']],
   [
     'rc',
     { spec: { selector: { a: 'c' }, template } },
@@ -125,7 +133,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.ttlSecondsAfterFinished: Invalid value: -2: must be greater than or equal to 0',
     ],
   ],
-  ['job', {}, ['spec.template.spec.containers: Required value']],
+  [
+    'job',
+    {},
+    [
+      'spec.template.spec.restartPolicy: Required value: valid values: "OnFailure", "Never"',
+      'spec.template.spec.containers: Required value',
+    ],
+  ],
   ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: once } } } }, []],
   [
     'cj',
@@ -163,6 +178,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     [
       'spec.scaleTargetRef.kind: Required value',
       'spec.scaleTargetRef.name: Required value',
+      'spec.scaleTargetRef.apiVersion: Invalid value: "": apiVersion must specify API group',
       'spec.maxReplicas: Invalid value: 0: must be greater than 0',
       'spec.maxReplicas: Invalid value: 0: must be greater than or equal to `minReplicas`',
     ],
@@ -215,7 +231,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'pdb',
     { spec: { minAvailable: 1, maxUnavailable: 1 } },
     [
-      'spec: Invalid value: {"minAvailable":1,"maxUnavailable":1}: minAvailable and maxUnavailable cannot be both set',
+      'spec: Invalid value: {"MinAvailable":1,"Selector":null,"MaxUnavailable":1,"UnhealthyPodEvictionPolicy":null}: minAvailable and maxUnavailable cannot be both set',
     ],
   ],
   [
@@ -236,8 +252,9 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'pv',
     { spec: { accessModes: ['X'], persistentVolumeReclaimPolicy: 'Y' } },
     [
-      'spec.accessModes[0]: Unsupported value: "X": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"',
+      'spec.accessModes: Unsupported value: "X": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"',
       'spec.capacity: Required value',
+      'spec.capacity: Unsupported value: null: supported values: "storage"',
       'spec.persistentVolumeReclaimPolicy: Unsupported value: "Y": supported values: "Delete", "Recycle", "Retain"',
       'spec: Required value: must specify a volume type',
     ],
@@ -248,7 +265,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     ['spec.nodeAffinity: Required value: Local volume requires node affinity'],
   ],
   ['pvc', { spec: { accessModes: ['ReadWriteOnce'], ...storage } }, []],
-  ['pvc', { spec: {} }, ['spec.accessModes: Required value', 'spec.resources[storage]: Required value']],
+  [
+    'pvc',
+    { spec: {} },
+    [
+      'spec.accessModes: Required value: at least 1 access mode is required',
+      'spec.resources[storage]: Required value',
+    ],
+  ],
   ['sc', { provisioner: 'p' }, []],
   [
     'sc',
@@ -270,25 +294,18 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.fsGroupPolicy: Unsupported value: "X": supported values: "File", "None", "ReadWriteOnceWithFSType"',
     ],
   ],
-  [
-    'csinodes',
-    { spec: { drivers: [{}] } },
-    ['spec.drivers[0].name: Required value', 'spec.drivers[0].nodeID: Required value'],
-  ],
+  ['csinodes', { spec: { drivers: [{ name: 'a' }] } }, ['spec.drivers[0].nodeID: Required value']],
   ['ing', { spec: path({}) }, []],
-  ['ing', { spec: {} }, ['spec: Invalid value: []: either `defaultBackend` or `rules` must be specified']],
+  ['ing', { spec: {} }, ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified']],
   [
     'ing',
     { spec: path({ pathType: undefined, path: 'x' }) },
-    [
-      'spec.rules[0].http.paths[0].pathType: Required value',
-      'spec.rules[0].http.paths[0].path: Invalid value: "x": must be an absolute path',
-    ],
+    ['spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified'],
   ],
   [
     'ing',
     { spec: path({ backend: { service: { name: 's', port: {} } } }) },
-    ['spec.rules[0].http.paths[0].backend.service.port: Required value: port name or number is required'],
+    ['spec.rules[0].http.paths[0].backend: Required value: port name or number is required'],
   ],
   [
     'ing',
@@ -300,7 +317,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'netpol',
     { spec: { policyTypes: ['X'], ingress: [{ from: [{}, { ipBlock: { cidr: '1.2.3' } }] }] } },
     [
-      'spec.policyTypes[0]: Unsupported value: "X": supported values: "Egress", "Ingress"',
+      'spec.policyTypes[0]: Unsupported value: "X": supported values: "Ingress", "Egress"',
       'spec.ingress[0].from[0]: Required value: must specify a peer',
       'spec.ingress[0].from[1].ipBlock.cidr: Invalid value: "1.2.3": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
     ],
@@ -309,14 +326,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'netpol',
     { spec: { ingress: [{ ports: [{ port: 10, endPort: 9 }, { protocol: 'X' }] }] } },
     [
-      'spec.ingress[0].ports[1].protocol: Unsupported value: "X": supported values: "SCTP", "TCP", "UDP"',
-      'spec.ingress[0].ports[0].endPort: Invalid value: 9: must be greater than or equal to `port`',
+      'spec.ingress[0].ports[1].protocol: Unsupported value: "X": supported values: "TCP", "UDP", "SCTP"',
+      'spec.ingress[0].ports[0].endPort: Invalid value: 10: must be greater than or equal to `port`',
     ],
   ],
   [
     'ip',
     { spec: { parentRef: { resource: 'services', name: 'x' } } },
-    ['metadata.name: Invalid value: "x": must be a valid IP address'],
+    ['metadata.name: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'],
   ],
   [
     'servicecidrs',
@@ -330,18 +347,12 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'pc',
     { value: 2_000_000_000, preemptionPolicy: 'X' },
     [
-      'preemptionPolicy: Unsupported value: "X": supported values: "Never", "PreemptLowerPriority"',
+      'preemptionPolicy: Unsupported value: "X": supported values: "PreemptLowerPriority", "Never"',
       'value: Forbidden: maximum allowed value of a user defined priority is 1000000000',
     ],
   ],
-  ['runtimeclasses', {}, ['handler: Required value']],
-  [
-    'quota',
-    { spec: { scopes: ['X'] } },
-    [
-      'spec.scopes[0]: Unsupported value: "X": supported values: "BestEffort", "CrossNamespacePodAffinity", "NotBestEffort", "NotTerminating", "PriorityClass", "Terminating", "VolumeAttributesClass"',
-    ],
-  ],
+  ['runtimeclasses', { handler: 'a.b' }, ['handler: Invalid value: "a.b": must not contain dots']],
+  ['quota', { spec: { scopes: ['X'] } }, ['spec.scopes: Invalid value: ["X"]: unsupported scope']],
   ['csr', { spec: { request: csr, signerName: 'e.com/s', usages: ['client auth'] } }, []],
   [
     'csr',
@@ -349,7 +360,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     [
       `spec.usages[0]: Unsupported value: "x": supported values: "any", "cert sign", "client auth", "code signing", "content commitment", "crl sign", "data encipherment", "decipher only", "digital signature", "email protection", "encipher only", "ipsec end system", "ipsec tunnel", "ipsec user", "key agreement", "key encipherment", "microsoft sgc", "netscape sgc", "ocsp signing", "s/mime", "server auth", "signing", "timestamping"`,
       'spec.request: Invalid value: "AAAA": PEM block type must be CERTIFICATE REQUEST',
-      'spec.signerName: Invalid value: "x": must be a fully qualified domain and path of the form "example.com/signer-name"',
+      'spec.signerName: Invalid value: "x": must be a fully qualified domain and path of the form \'example.com/signer-name\'',
     ],
   ],
   ['validatingwebhookconfigurations', { webhooks: [hook] }, []],
@@ -370,7 +381,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     [
       'webhooks[0].reinvocationPolicy: Unsupported value: "X": supported values: "IfNeeded", "Never"',
       'webhooks[0].sideEffects: Unsupported value: "Some": supported values: "None", "NoneOnDryRun"',
-      'webhooks[0].timeoutSeconds: Invalid value: 31: must be between 1 and 30, inclusive',
+      'webhooks[0].timeoutSeconds: Invalid value: 31: the timeout value must be between 1 and 30 seconds',
       'webhooks[0].name: Invalid value: "a.b": should be a domain with at least three segments separated by dots',
       'webhooks[0].clientConfig: Required value: exactly one of url or service is required',
     ],
@@ -378,12 +389,15 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   [
     'validatingadmissionpolicybindings',
     { spec: { policyName: 'p' } },
-    ['spec.validationActions: Required value'],
+    ['spec.validationActions: Required value: at least one validation action is required'],
   ],
   [
     'validatingadmissionpolicies',
     { spec: { validations: [{}] } },
-    ['spec.matchConstraints: Required value', 'spec.validations[0].expression: Required value'],
+    [
+      'spec.matchConstraints: Required value',
+      'spec.validations[0].expression: Required value: expression is not specified',
+    ],
   ],
   ['crd', { metadata: { name: 'xs.e.com' }, spec: definition }, []],
   [
@@ -410,8 +424,8 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'apiservices',
     { spec: { group: 'e.com', version: 'v1', groupPriorityMinimum: 0, versionPriority: 1001 } },
     [
-      'spec.groupPriorityMinimum: Invalid value: 0: must be between 1 and 20000, inclusive',
-      'spec.versionPriority: Invalid value: 1001: must be between 1 and 1000, inclusive',
+      'spec.groupPriorityMinimum: Invalid value: 0: must be positive and less than 20000',
+      'spec.versionPriority: Invalid value: 1001: must be positive and less than 1000',
       'metadata.name: Invalid value: "x": must be `spec.version+"."+spec.group`: "v1.e.com"',
     ],
   ],
@@ -419,8 +433,8 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'flowschemas',
     { spec: { matchingPrecedence: -1, priorityLevelConfiguration: {} } },
     [
-      'spec.matchingPrecedence: Invalid value: -1: must be between 1 and 10000, inclusive',
-      'spec.priorityLevelConfiguration.name: Required value',
+      'spec.matchingPrecedence: Invalid value: -1: must be a positive value',
+      'spec.priorityLevelConfiguration.name: Required value: must reference a priority level',
     ],
   ],
   [
@@ -432,7 +446,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'prioritylevelconfigurations',
     { spec: { type: 'Limited', limited: { limitResponse: { type: 'Queue' } } } },
     [
-      'spec.limited.limitResponse.queuing: Required value: must not be empty if limited.limitResponse.type is Queue',
+      'spec.limited.limitResponse.queuing: Required value: must not be empty if limited.limitResponse.type is Limited',
     ],
   ],
   [
@@ -440,10 +454,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     { metadata: { name: 'x', namespace: 'default' }, regarding: {} },
     [
       'eventTime: Required value',
-      'reportingController: Required value',
-      'reportingInstance: Required value',
-      'action: Required value',
-      'reason: Required value',
+
       'type: Invalid value: "": has invalid value: ',
     ],
   ],

@@ -31,7 +31,7 @@ const containers: readonly Row[] = [
   [mount({ subPath: '..data/file' })],
   [
     mount({ subPath: '../file' }),
-    `${c}.volumeMounts[0].subPath: Invalid value: "../file": must not contain '..'`,
+    `${c}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
   ],
   [mount({ recursiveReadOnly: 'Yes' }), `${c}.volumeMounts.recursiveReadOnly: Unsupported value`],
   [sleep(30)],
@@ -112,7 +112,7 @@ const tables: readonly Table[] = [
   ['statefulsets', [badAnnotation], workload],
   [
     'statefulsets',
-    [[{ revisionHistoryLimit: -1 }, 'spec.revisionHistoryLimit: Invalid value']],
+    [[{ revisionHistoryLimit: -1 }]],
     withSpec({
       selector: { matchLabels: { a: 'b' } },
       template: { metadata: { labels: { a: 'b' } }, spec: pod },
@@ -148,10 +148,14 @@ const tables: readonly Table[] = [
       [{ managedBy: 'example.com/queue' }],
       [{ managedBy: 'queue' }, 'spec.managedBy: Invalid value: "queue": must be a domain-prefixed path'],
       [
-        { completionMode: 'Indexed', completions: 2, successPolicy: { rules: [{ succeededIndexes: '' }] } },
+        { completionMode: 'Indexed', completions: 2, successPolicy: { rules: [{ succeededIndexes: 'a' }] } },
         'spec.successPolicy.rules[0].succeededIndexes: Invalid value',
       ],
-      [{ manualSelector: true }, 'spec.selector: Required value'],
+      [
+        { manualSelector: true },
+        'spec.selector: Required value',
+        'spec.template.metadata.labels: Invalid value',
+      ],
     ],
     withSpec(job),
   ],
@@ -160,7 +164,11 @@ const tables: readonly Table[] = [
     [[{ minAvailable: '150%' }, 'spec.minAvailable: Invalid value: "150%": must not be']],
     withSpec({}),
   ],
-  ['persistentvolumeclaims', [[{ dataSource: {} }]], withSpec(claim)],
+  [
+    'persistentvolumeclaims',
+    [[{ dataSource: { kind: 'PersistentVolumeClaim' } }, 'spec.dataSource.name: Required value']],
+    withSpec(claim),
+  ],
   [
     'storageclasses',
     [

@@ -144,6 +144,8 @@ for (const [name, resource, before, after, ...wrong] of rows)
   t.test(name, async (t) => {
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
-    const found = findings(kind, after, before).map((text, at) => text.slice(0, wrong[at]?.length));
+    const found = findings(kind, after, before, wrong[0]?.startsWith('status.') ? 'status' : '').map(
+      (text, at) => text.slice(0, wrong[at]?.length),
+    );
     t.same(found, wrong);
   });

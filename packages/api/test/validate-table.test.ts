@@ -186,7 +186,7 @@ const jobs: readonly Row[] = [
 ];
 
 const scaled = (more: object) => ({
-  scaleTargetRef: { kind: 'Deployment', name: 'd' },
+  scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
   maxReplicas: 3,
   ...more,
 });
@@ -294,7 +294,7 @@ const claims: readonly Row[] = [
   ],
   [
     claim({ accessModes: ['All'] }),
-    'spec.accessModes[0]: Unsupported value: "All": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"',
+    'spec.accessModes: Unsupported value: "All": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"',
   ],
   [
     claim({ storageClassName: 'A' }),

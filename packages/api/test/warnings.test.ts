@@ -7,8 +7,6 @@ const now = (kind: string, body: object, old?: object) => {
   if (found === undefined) throw new Error(`no kind ${kind}`);
   return warningsFor(found, accepted(found, body), old === undefined ? undefined : accepted(found, old));
 };
-const prefer =
-  'prefer a domain-qualified finalizer name including a path (/) to avoid accidental conflicts with other finalizer writers';
 
 const rows: readonly (readonly [kind: string, body: object, warnings: readonly string[]])[] = [
   ['pods', podWith(), []],
@@ -33,11 +31,7 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
     { metadata: { name: 's' }, spec: { externalName: 'a.b' } },
     ['spec.externalName is ignored when spec.type is not "ExternalName"'],
   ],
-  [
-    'leases',
-    { metadata: { name: 'x', finalizers: ['a', 'e.com/b', 'orphan'] } },
-    [`metadata.finalizers: "a": ${prefer}`],
-  ],
+  ['leases', { metadata: { name: 'x', finalizers: ['a', 'e.com/b', 'orphan'] } }, []],
   [
     'pods',
     podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } }),

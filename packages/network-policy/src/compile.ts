@@ -6,6 +6,7 @@ import {
   parseCidr,
   type Requirement,
   requirementsOf,
+  standardCidr,
 } from '@kubelab/api';
 import type { Direction, Protocol } from './contract.js';
 
@@ -74,8 +75,8 @@ function compileRule(
 
 function compilePeer({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer): Peer[] {
   if (ipBlock !== undefined) {
-    const cidr = parseCidr(ipBlock.cidr);
-    const except = (ipBlock.except ?? []).flatMap((text) => parseCidr(text) ?? []);
+    const cidr = parseCidr(standardCidr(ipBlock.cidr));
+    const except = (ipBlock.except ?? []).flatMap((text) => parseCidr(standardCidr(text)) ?? []);
     return cidr === undefined ? [] : [{ kind: 'block', cidr, except }];
   }
   if (namespaceSelector === undefined && podSelector === undefined) return [];

@@ -161,7 +161,7 @@ function objectParts(
     groupVersions: () => custom.groupVersions(),
   };
   const admission = new Admission(storage, options, gates.admission);
-  const registry = new Registry(storage, admission, strategies({ services }));
+  const registry = new Registry(storage, admission, strategies({ services, storage }));
   const custom = new CustomResources(world, registry, log, { callWebhook, timeRules: gates.timeRules });
   const checks = [danglingSchemas, checkedPolicies, repairedAddresses].map((make) =>
     make({ world, storage, log }, registry, options),

@@ -74,11 +74,11 @@ function value(draw: Draw, type: FieldType, depth: number, allowed: readonly str
 
 /** Returns a random object of this type, with most of its required fields and some of the others. */
 export function object(draw: Draw, typeName: string, depth: number): Record<string, unknown> {
-  const { enums, required } = rulesOf(typeName);
+  const { enums } = rulesOf(typeName);
   const result: Record<string, unknown> = {};
   for (const [name, field] of objectType(typeName)) {
     if (['apiVersion', 'kind'].includes(name) || (depth === 0 && name === 'metadata')) continue;
-    const wanted = field.required || required.includes(name) || name === 'spec';
+    const wanted = field.required || name === 'spec';
     const chance = draw(fc.nat, { max: 9 });
     if (wanted ? chance > 1 : chance > 5 + Math.min(depth, 2))
       result[name] = value(draw, field.type, depth + 1, enums[name] ?? []);

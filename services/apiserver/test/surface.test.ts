@@ -82,7 +82,7 @@ t.test('the surface', async (t) => {
 
   t.test('a HorizontalPodAutoscaler has two versions', async (t) => {
     const spec = {
-      scaleTargetRef: { kind: 'Deployment', name: 'd' },
+      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,
       targetCPUUtilizationPercentage: 60,
     };

@@ -44,7 +44,8 @@ class Parser {
     const expr = this.#expr();
     const { type, text, at } = this.#token;
     if (type === 'end') return expr;
-    throw new SyntaxProblem(at, `Syntax error: mismatched input '${text}' expecting <EOF>`);
+    const sort = (this.#tokens[this.#next + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
+    throw new SyntaxProblem(at, `Syntax error: ${sort} input '${text}' expecting <EOF>`);
   }
 
   get #token(): Token {

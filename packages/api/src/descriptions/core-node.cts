@@ -21,7 +21,6 @@ NodeStatus: What the kubelet reports of its machine.
       been silent for the grace period of the node controller (50s in Kubernetes).
   config: Without effect: reports on configSource.
   daemonEndpoints: Ports of the node's daemons.
-  declaredFeatures: Features that the kubelet says it has and the scheduler may need to know.
   features: Abilities of the container runtime as a whole.
   images: The images that are stored on the node, the largest first, at most 50 by default. The scheduler
       prefers nodes that have a pod's image.

@@ -2,7 +2,6 @@
 module.exports = `
 @ core.v1
 PodStatus: How the pod is doing, mostly as its node's kubelet reports it; it may lag behind.
-  allocatedResources: Resources that the node has set aside for the pod as a whole.
   conditions: Among them PodScheduled, Initialized, ContainersReady, Ready and DisruptionTarget.
   containerStatuses: One entry for each of the containers, in the order of the spec.
   ephemeralContainerStatuses: One entry for each ephemeral container.
@@ -11,8 +10,6 @@ PodStatus: How the pod is doing, mostly as its node's kubelet reports it; it may
   hostIPs: Addresses of the node, at most one per IP family; the first equals hostIP.
   initContainerStatuses: One entry for each init container, in the order of the spec.
   message: Why the pod is in its phase, for people.
-  nodeAllocatableResourceClaimStatuses: CPU, memory and the like that claims of the pod (DRA) take from the
-      node.
   nominatedNodeName: Node on which the scheduler has made room by preemption, or plans to place it. It may
       still go elsewhere.
   phase: Pending (not all containers have started), Running, Succeeded (all ended with 0), Failed (one did
@@ -25,7 +22,6 @@ PodStatus: How the pod is doing, mostly as its node's kubelet reports it; it may
   resize: Old report of a resize: Proposed, InProgress, Deferred or Infeasible. The conditions
       PodResizePending and PodResizeInProgress have taken its place.
   resourceClaimStatuses: Names of the claims that were made from templates.
-  resources: Pod-level requests and limits that are in force on the node.
   startTime: When the kubelet accepted the pod, before it pulled any image.
 PodCondition, NodeCondition, PersistentVolumeClaimCondition, ReplicationControllerCondition,
       NamespaceCondition: Something that holds, or not, at the moment.
@@ -98,11 +94,6 @@ VolumeMountStatus: A volume as it is mounted.
   readOnly: Whether writes are forbidden.
   recursiveReadOnly: Disabled or Enabled: whether mounts below it are read-only too. IfPossible never occurs
       here.
-  volumeStatus: More about volumes of certain types.
-VolumeStatus: More about a mounted volume; at most one is set.
-  image: About an image volume.
-ImageVolumeStatus: About a mounted image.
-  imageRef: Digest of the image that is mounted.
 HostIP: An address of a node.
   ip: The address, IPv4 or IPv6.
 PodIP: An address of a pod.
@@ -117,10 +108,6 @@ ContainerExtendedResourceRequest: A container's extended resource and the reques
 PodResourceClaimStatus: The claim behind an entry of the pod's resourceClaims.
   name: The entry.
   resourceClaimName: Claim that was made. Unset when none was needed.
-NodeAllocatableResourceClaimStatus: Resources of the node that a claim takes for a pod.
-  containers: The containers that use the claim.
-  resourceClaimName: The claim.
-  resources: Amounts by resource, such as cpu and memory.
 PortStatus: A port of a load balancer and how it is doing.
   error: Why the port cannot be served, as a CamelCase word or domain/word.
   port: The port's number.

@@ -61,7 +61,6 @@ PodSpec: What runs in a pod, where it may run and what happens when it ends. Aft
       pod stays Pending.
   schedulingGates: While any is left, the scheduler leaves the pod alone. May only be given at creation, and
       removed later.
-  schedulingGroup: The group of pods that this one is scheduled together with.
   securityContext: Users, groups, profiles and kernel settings for all containers; a container's own values
       win.
   serviceAccount: Old name of serviceAccountName, kept equal to it.
@@ -393,8 +392,6 @@ PodResourceClaim: Devices for a pod: either an existing claim or a template for 
       deleted with it.
 PodSchedulingGate: Something that holds back the scheduling of a pod.
   name: The name of the gate, a qualified name such as example.com/quota. Unique in the pod.
-PodSchedulingGroup:
-  podGroupName: The PodGroup of the namespace. Cannot be changed.
 LocalObjectReference: An object of the same namespace.
   name: The object's name. Empty is accepted for old objects and refers to nothing.
 PodTemplate: A pod to be made later, by whoever reads the template.

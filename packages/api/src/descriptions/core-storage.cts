@@ -198,7 +198,6 @@ PodCertificateProjection: A key and certificate chain for the pod.
   keyType: RSA3072, RSA4096, ECDSAP256, ECDSAP384, ECDSAP521 or ED25519.
   maxExpirationSeconds: The longest validity to ask for in seconds, 3600 to 7862400 (91 days). Default 86400.
   signerName: Who signs it.
-  userAnnotations: Keys and values passed to the signer, which decides what they mean.
 ImageVolumeSource:
   pullPolicy: Always, IfNotPresent or Never. Default: Always for the tag latest or none, else IfNotPresent.
   reference: The image or artifact, written as for containers. Required in pods.

@@ -138,20 +138,14 @@ Device: One device.
   capacity: Amounts by name, such as memory.
   consumesCounters: What it takes from shared counters when it is allocated, at most 2 sets.
   name: A DNS label, unique in the pool.
-  nodeAllocatableResourceMappings: Resources of the node, such as cpu, that the device stands for, by
-      resource.
   nodeName: Node that has it. Only with perDeviceNodeSelection.
   nodeSelector: Nodes that can use it. Only with perDeviceNodeSelection.
   taints: The taints of the device, at most 16.
 DeviceAttribute: A property of a device; exactly one is set.
   bool: True or false.
-  bools: Several of these.
   int: A whole number.
-  ints: Several of these.
   string: A text, at most 64 characters.
-  strings: Several of these.
   version: A semantic version, at most 64 characters.
-  versions: Several of these.
 DeviceCapacity: An amount that a device has.
   requestPolicy: How the amount is shared out. Unset: a request must not exceed it, and takes all of it if
       none is made.
@@ -167,7 +161,4 @@ CapacityRequestPolicyRange:
 DeviceCounterConsumption: What a device takes from a set of counters.
   counterSet: The set.
   counters: Amounts by counter, at most 32.
-NodeAllocatableResourceMapping:
-  allocationMultiplier: Amount of the resource per device, or per unit of the capacity. Default 1.
-  capacityKey: The device's capacity that counts. Unset: the device itself.
 `;

@@ -48,9 +48,6 @@ ListMeta: About a list.
   remainingItemCount: How many more there are. Unset on the last page and if a selector is used.
   resourceVersion: State that the list shows; a watch can go on from here.
   selfLink: No longer set.
-  shardInfo: Which part of the objects the list has, if a shard was asked for.
-ShardInfo:
-  selector: The shard that was asked for.
 LabelSelector: Chooses objects by their labels; all that it says must hold.
   matchExpressions: Requirements, all of which must hold.
   matchLabels: Labels that must all be there with these values.
@@ -171,8 +168,6 @@ CSIDriverSpec: Abilities of the driver.
       10 seconds. Unset: never.
   podInfoOnMount: Whether the driver is told name, namespace, uid and account of the pod at mount. Default
       false.
-  preventPodSchedulingIfMissing: True to keep pods that use the driver off nodes where it is not installed.
-      Default false.
   requiresRepublish: Whether the driver is called again and again for mounted volumes, to renew their
       contents. Default false.
   seLinuxMount: Whether it can mount with an SELinux label (-o context). Default false.

@@ -450,8 +450,6 @@ export const schema: Readonly<Record<string, string>> = {
     'chapAuthDiscovery boolean;chapAuthSession boolean;fsType string;initiatorName string;iqn string required;iscsiInterface string;lun int32 required;portals []string atomic;readOnly boolean;secretRef @io.k8s.api.core.v1.LocalObjectReference atomic;targetPortal string required',
   'io.k8s.api.core.v1.ImageVolumeSource':
     'pullPolicy string;reference string',
-  'io.k8s.api.core.v1.ImageVolumeStatus':
-    'imageRef string required',
   'io.k8s.api.core.v1.KeyToPath':
     'key string required;mode int32;path string required',
   'io.k8s.api.core.v1.Lifecycle':
@@ -496,8 +494,6 @@ export const schema: Readonly<Record<string, string>> = {
     'address string required;type string required',
   'io.k8s.api.core.v1.NodeAffinity':
     'preferredDuringSchedulingIgnoredDuringExecution []@io.k8s.api.core.v1.PreferredSchedulingTerm atomic;requiredDuringSchedulingIgnoredDuringExecution @io.k8s.api.core.v1.NodeSelector atomic',
-  'io.k8s.api.core.v1.NodeAllocatableResourceClaimStatus':
-    'containers []string set;resourceClaimName string required;resources {}quantity required',
   'io.k8s.api.core.v1.NodeCondition':
     'lastHeartbeatTime time;lastTransitionTime time;message string;reason string;status string required;type string required',
   'io.k8s.api.core.v1.NodeConfigSource':
@@ -523,7 +519,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.core.v1.NodeSpec':
     'configSource @io.k8s.api.core.v1.NodeConfigSource;externalID string;podCIDR string;podCIDRs []string set strategy=merge;providerID string;taints []@io.k8s.api.core.v1.Taint atomic;unschedulable boolean',
   'io.k8s.api.core.v1.NodeStatus':
-    'addresses []@io.k8s.api.core.v1.NodeAddress map=type merge=type strategy=merge;allocatable {}quantity;capacity {}quantity;conditions []@io.k8s.api.core.v1.NodeCondition map=type merge=type strategy=merge;config @io.k8s.api.core.v1.NodeConfigStatus;daemonEndpoints @io.k8s.api.core.v1.NodeDaemonEndpoints;declaredFeatures []string atomic;features @io.k8s.api.core.v1.NodeFeatures;images []@io.k8s.api.core.v1.ContainerImage atomic;nodeInfo @io.k8s.api.core.v1.NodeSystemInfo;phase string;runtimeHandlers []@io.k8s.api.core.v1.NodeRuntimeHandler atomic;volumesAttached []@io.k8s.api.core.v1.AttachedVolume atomic;volumesInUse []string atomic',
+    'addresses []@io.k8s.api.core.v1.NodeAddress map=type merge=type strategy=merge;allocatable {}quantity;capacity {}quantity;conditions []@io.k8s.api.core.v1.NodeCondition map=type merge=type strategy=merge;config @io.k8s.api.core.v1.NodeConfigStatus;daemonEndpoints @io.k8s.api.core.v1.NodeDaemonEndpoints;features @io.k8s.api.core.v1.NodeFeatures;images []@io.k8s.api.core.v1.ContainerImage atomic;nodeInfo @io.k8s.api.core.v1.NodeSystemInfo;phase string;runtimeHandlers []@io.k8s.api.core.v1.NodeRuntimeHandler atomic;volumesAttached []@io.k8s.api.core.v1.AttachedVolume atomic;volumesInUse []string atomic',
   'io.k8s.api.core.v1.NodeSwapStatus':
     'capacity int64',
   'io.k8s.api.core.v1.NodeSystemInfo':
@@ -565,7 +561,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.core.v1.PodAntiAffinity':
     'preferredDuringSchedulingIgnoredDuringExecution []@io.k8s.api.core.v1.WeightedPodAffinityTerm atomic;requiredDuringSchedulingIgnoredDuringExecution []@io.k8s.api.core.v1.PodAffinityTerm atomic',
   'io.k8s.api.core.v1.PodCertificateProjection':
-    'certificateChainPath string;credentialBundlePath string;keyPath string;keyType string required;maxExpirationSeconds int32;signerName string required;userAnnotations {}string',
+    'certificateChainPath string;credentialBundlePath string;keyPath string;keyType string required;maxExpirationSeconds int32;signerName string required',
   'io.k8s.api.core.v1.PodCondition':
     'lastProbeTime time;lastTransitionTime time;message string;observedGeneration int64;reason string;status string required;type string required',
   'io.k8s.api.core.v1.PodDNSConfig':
@@ -588,14 +584,12 @@ export const schema: Readonly<Record<string, string>> = {
     'name string required;resourceClaimName string',
   'io.k8s.api.core.v1.PodSchedulingGate':
     'name string required',
-  'io.k8s.api.core.v1.PodSchedulingGroup':
-    'podGroupName string',
   'io.k8s.api.core.v1.PodSecurityContext':
     'appArmorProfile @io.k8s.api.core.v1.AppArmorProfile;fsGroup int64;fsGroupChangePolicy string;runAsGroup int64;runAsNonRoot boolean;runAsUser int64;seLinuxChangePolicy string;seLinuxOptions @io.k8s.api.core.v1.SELinuxOptions;seccompProfile @io.k8s.api.core.v1.SeccompProfile;supplementalGroups []int64 atomic;supplementalGroupsPolicy string;sysctls []@io.k8s.api.core.v1.Sysctl atomic;windowsOptions @io.k8s.api.core.v1.WindowsSecurityContextOptions',
   'io.k8s.api.core.v1.PodSpec':
-    'activeDeadlineSeconds int64;affinity @io.k8s.api.core.v1.Affinity;automountServiceAccountToken boolean;containers []@io.k8s.api.core.v1.Container required map=name merge=name strategy=merge;dnsConfig @io.k8s.api.core.v1.PodDNSConfig;dnsPolicy string;enableServiceLinks boolean;ephemeralContainers []@io.k8s.api.core.v1.EphemeralContainer map=name merge=name strategy=merge;hostAliases []@io.k8s.api.core.v1.HostAlias map=ip merge=ip strategy=merge;hostIPC boolean;hostNetwork boolean;hostPID boolean;hostUsers boolean;hostname string;hostnameOverride string;imagePullSecrets []@io.k8s.api.core.v1.LocalObjectReference map=name merge=name strategy=merge;initContainers []@io.k8s.api.core.v1.Container map=name merge=name strategy=merge;nodeName string;nodeSelector {}string atomic;os @io.k8s.api.core.v1.PodOS;overhead {}quantity;preemptionPolicy string;priority int32;priorityClassName string;readinessGates []@io.k8s.api.core.v1.PodReadinessGate atomic;resourceClaims []@io.k8s.api.core.v1.PodResourceClaim map=name merge=name strategy=merge,retainKeys;resources @io.k8s.api.core.v1.ResourceRequirements;restartPolicy string;runtimeClassName string;schedulerName string;schedulingGates []@io.k8s.api.core.v1.PodSchedulingGate map=name merge=name strategy=merge;schedulingGroup @io.k8s.api.core.v1.PodSchedulingGroup;securityContext @io.k8s.api.core.v1.PodSecurityContext;serviceAccount string;serviceAccountName string;setHostnameAsFQDN boolean;shareProcessNamespace boolean;subdomain string;terminationGracePeriodSeconds int64;tolerations []@io.k8s.api.core.v1.Toleration atomic;topologySpreadConstraints []@io.k8s.api.core.v1.TopologySpreadConstraint map=topologyKey,whenUnsatisfiable merge=topologyKey strategy=merge;volumes []@io.k8s.api.core.v1.Volume map=name merge=name strategy=merge,retainKeys',
+    'activeDeadlineSeconds int64;affinity @io.k8s.api.core.v1.Affinity;automountServiceAccountToken boolean;containers []@io.k8s.api.core.v1.Container required map=name merge=name strategy=merge;dnsConfig @io.k8s.api.core.v1.PodDNSConfig;dnsPolicy string;enableServiceLinks boolean;ephemeralContainers []@io.k8s.api.core.v1.EphemeralContainer map=name merge=name strategy=merge;hostAliases []@io.k8s.api.core.v1.HostAlias map=ip merge=ip strategy=merge;hostIPC boolean;hostNetwork boolean;hostPID boolean;hostUsers boolean;hostname string;hostnameOverride string;imagePullSecrets []@io.k8s.api.core.v1.LocalObjectReference map=name merge=name strategy=merge;initContainers []@io.k8s.api.core.v1.Container map=name merge=name strategy=merge;nodeName string;nodeSelector {}string atomic;os @io.k8s.api.core.v1.PodOS;overhead {}quantity;preemptionPolicy string;priority int32;priorityClassName string;readinessGates []@io.k8s.api.core.v1.PodReadinessGate atomic;resourceClaims []@io.k8s.api.core.v1.PodResourceClaim map=name merge=name strategy=merge,retainKeys;resources @io.k8s.api.core.v1.ResourceRequirements;restartPolicy string;runtimeClassName string;schedulerName string;schedulingGates []@io.k8s.api.core.v1.PodSchedulingGate map=name merge=name strategy=merge;securityContext @io.k8s.api.core.v1.PodSecurityContext;serviceAccount string;serviceAccountName string;setHostnameAsFQDN boolean;shareProcessNamespace boolean;subdomain string;terminationGracePeriodSeconds int64;tolerations []@io.k8s.api.core.v1.Toleration atomic;topologySpreadConstraints []@io.k8s.api.core.v1.TopologySpreadConstraint map=topologyKey,whenUnsatisfiable merge=topologyKey strategy=merge;volumes []@io.k8s.api.core.v1.Volume map=name merge=name strategy=merge,retainKeys',
   'io.k8s.api.core.v1.PodStatus':
-    'allocatedResources {}quantity;conditions []@io.k8s.api.core.v1.PodCondition map=type merge=type strategy=merge;containerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;ephemeralContainerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;extendedResourceClaimStatus @io.k8s.api.core.v1.PodExtendedResourceClaimStatus;hostIP string;hostIPs []@io.k8s.api.core.v1.HostIP atomic merge=ip strategy=merge;initContainerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;message string;nodeAllocatableResourceClaimStatuses []@io.k8s.api.core.v1.NodeAllocatableResourceClaimStatus atomic;nominatedNodeName string;observedGeneration int64;phase string;podIP string;podIPs []@io.k8s.api.core.v1.PodIP map=ip merge=ip strategy=merge;qosClass string;reason string;resize string;resourceClaimStatuses []@io.k8s.api.core.v1.PodResourceClaimStatus map=name merge=name strategy=merge,retainKeys;resources @io.k8s.api.core.v1.ResourceRequirements;startTime time',
+    'conditions []@io.k8s.api.core.v1.PodCondition map=type merge=type strategy=merge;containerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;ephemeralContainerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;extendedResourceClaimStatus @io.k8s.api.core.v1.PodExtendedResourceClaimStatus;hostIP string;hostIPs []@io.k8s.api.core.v1.HostIP atomic merge=ip strategy=merge;initContainerStatuses []@io.k8s.api.core.v1.ContainerStatus atomic;message string;nominatedNodeName string;observedGeneration int64;phase string;podIP string;podIPs []@io.k8s.api.core.v1.PodIP map=ip merge=ip strategy=merge;qosClass string;reason string;resize string;resourceClaimStatuses []@io.k8s.api.core.v1.PodResourceClaimStatus map=name merge=name strategy=merge,retainKeys;startTime time',
   'io.k8s.api.core.v1.PodTemplate':
     'apiVersion string;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta;template @io.k8s.api.core.v1.PodTemplateSpec',
   'io.k8s.api.core.v1.PodTemplateList':
@@ -633,7 +627,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.core.v1.ResourceFieldSelector':
     'containerName string;divisor quantity;resource string required',
   'io.k8s.api.core.v1.ResourceHealth':
-    'health string;message string;resourceID string required',
+    'health string;resourceID string required',
   'io.k8s.api.core.v1.ResourceQuota':
     'apiVersion string;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta;spec @io.k8s.api.core.v1.ResourceQuotaSpec;status @io.k8s.api.core.v1.ResourceQuotaStatus',
   'io.k8s.api.core.v1.ResourceQuotaList':
@@ -723,15 +717,13 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.core.v1.VolumeMount':
     'mountPath string required;mountPropagation string;name string required;readOnly boolean;recursiveReadOnly string;subPath string;subPathExpr string',
   'io.k8s.api.core.v1.VolumeMountStatus':
-    'mountPath string required;name string required;readOnly boolean;recursiveReadOnly string;volumeStatus @io.k8s.api.core.v1.VolumeStatus',
+    'mountPath string required;name string required;readOnly boolean;recursiveReadOnly string',
   'io.k8s.api.core.v1.VolumeNodeAffinity':
     'required @io.k8s.api.core.v1.NodeSelector atomic',
   'io.k8s.api.core.v1.VolumeProjection':
     'clusterTrustBundle @io.k8s.api.core.v1.ClusterTrustBundleProjection;configMap @io.k8s.api.core.v1.ConfigMapProjection;downwardAPI @io.k8s.api.core.v1.DownwardAPIProjection;podCertificate @io.k8s.api.core.v1.PodCertificateProjection;secret @io.k8s.api.core.v1.SecretProjection;serviceAccountToken @io.k8s.api.core.v1.ServiceAccountTokenProjection',
   'io.k8s.api.core.v1.VolumeResourceRequirements':
     'limits {}quantity;requests {}quantity',
-  'io.k8s.api.core.v1.VolumeStatus':
-    'image @io.k8s.api.core.v1.ImageVolumeStatus',
   'io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource':
     'fsType string;storagePolicyID string;storagePolicyName string;volumePath string required',
   'io.k8s.api.core.v1.WeightedPodAffinityTerm':
@@ -933,13 +925,13 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.resource.v1.CounterSet':
     'counters {}@io.k8s.api.resource.v1.Counter required;name string required',
   'io.k8s.api.resource.v1.Device':
-    'allNodes boolean;allowMultipleAllocations boolean;attributes {}@io.k8s.api.resource.v1.DeviceAttribute;bindingConditions []string atomic;bindingFailureConditions []string atomic;bindsToNode boolean;capacity {}@io.k8s.api.resource.v1.DeviceCapacity;consumesCounters []@io.k8s.api.resource.v1.DeviceCounterConsumption atomic;name string required;nodeAllocatableResourceMappings {}@io.k8s.api.resource.v1.NodeAllocatableResourceMapping;nodeName string;nodeSelector @io.k8s.api.core.v1.NodeSelector atomic;taints []@io.k8s.api.resource.v1.DeviceTaint atomic',
+    'allNodes boolean;allowMultipleAllocations boolean;attributes {}@io.k8s.api.resource.v1.DeviceAttribute;bindingConditions []string atomic;bindingFailureConditions []string atomic;bindsToNode boolean;capacity {}@io.k8s.api.resource.v1.DeviceCapacity;consumesCounters []@io.k8s.api.resource.v1.DeviceCounterConsumption atomic;name string required;nodeName string;nodeSelector @io.k8s.api.core.v1.NodeSelector atomic;taints []@io.k8s.api.resource.v1.DeviceTaint atomic',
   'io.k8s.api.resource.v1.DeviceAllocationConfiguration':
     'opaque @io.k8s.api.resource.v1.OpaqueDeviceConfiguration;requests []string atomic;source string required',
   'io.k8s.api.resource.v1.DeviceAllocationResult':
     'config []@io.k8s.api.resource.v1.DeviceAllocationConfiguration atomic;results []@io.k8s.api.resource.v1.DeviceRequestAllocationResult atomic',
   'io.k8s.api.resource.v1.DeviceAttribute':
-    'bool boolean;bools []boolean atomic;int int64;ints []int64 atomic;string string;strings []string atomic;version string;versions []string atomic',
+    'bool boolean;int int64;string string;version string',
   'io.k8s.api.resource.v1.DeviceCapacity':
     'requestPolicy @io.k8s.api.resource.v1.CapacityRequestPolicy;value quantity required',
   'io.k8s.api.resource.v1.DeviceClaim':
@@ -974,8 +966,6 @@ export const schema: Readonly<Record<string, string>> = {
     'adminAccess boolean;allocationMode string;capacity @io.k8s.api.resource.v1.CapacityRequirements;count int64;deviceClassName string required;selectors []@io.k8s.api.resource.v1.DeviceSelector atomic;tolerations []@io.k8s.api.resource.v1.DeviceToleration atomic',
   'io.k8s.api.resource.v1.NetworkDeviceData':
     'hardwareAddress string;interfaceName string;ips []string atomic',
-  'io.k8s.api.resource.v1.NodeAllocatableResourceMapping':
-    'allocationMultiplier quantity;capacityKey string',
   'io.k8s.api.resource.v1.OpaqueDeviceConfiguration':
     'driver string required;parameters any required',
   'io.k8s.api.resource.v1.ResourceClaim':
@@ -1011,7 +1001,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.api.storage.v1.CSIDriverList':
     'apiVersion string;items []@io.k8s.api.storage.v1.CSIDriver required;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta',
   'io.k8s.api.storage.v1.CSIDriverSpec':
-    'attachRequired boolean;fsGroupPolicy string;nodeAllocatableUpdatePeriodSeconds int64;podInfoOnMount boolean;preventPodSchedulingIfMissing boolean;requiresRepublish boolean;seLinuxMount boolean;serviceAccountTokenInSecrets boolean;storageCapacity boolean;tokenRequests []@io.k8s.api.storage.v1.TokenRequest atomic;volumeLifecycleModes []string set',
+    'attachRequired boolean;fsGroupPolicy string;nodeAllocatableUpdatePeriodSeconds int64;podInfoOnMount boolean;requiresRepublish boolean;seLinuxMount boolean;serviceAccountTokenInSecrets boolean;storageCapacity boolean;tokenRequests []@io.k8s.api.storage.v1.TokenRequest atomic;volumeLifecycleModes []string set',
   'io.k8s.api.storage.v1.CSINode':
     'apiVersion string;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta;spec @io.k8s.api.storage.v1.CSINodeSpec required',
   'io.k8s.api.storage.v1.CSINodeDriver':
@@ -1055,7 +1045,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition':
     'apiVersion string;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta;spec @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionSpec required;status @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition':
-    'lastTransitionTime time;message string;observedGeneration int64;reason string;status string required;type string required',
+    'lastTransitionTime time;message string;reason string;status string required;type string required',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionList':
     'apiVersion string;items []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition required;kind string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames':
@@ -1063,7 +1053,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionSpec':
     'conversion @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceConversion;group string required;names @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames required;preserveUnknownFields boolean;scope string required;versions []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion required atomic',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus':
-    'acceptedNames @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames;conditions []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition map=type;observedGeneration int64;storedVersions []string atomic',
+    'acceptedNames @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames;conditions []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition map=type;storedVersions []string atomic',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion':
     'additionalPrinterColumns []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceColumnDefinition atomic;deprecated boolean;deprecationWarning string;name string required;schema @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceValidation;selectableFields []@io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.SelectableField atomic;served boolean required;storage boolean required;subresources @io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresources',
   'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceScale':
@@ -1121,7 +1111,7 @@ export const schema: Readonly<Record<string, string>> = {
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelectorRequirement':
     'key string required;operator string required;values []string atomic',
   'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta':
-    'continue string;remainingItemCount int64;resourceVersion string;selfLink string;shardInfo @io.k8s.apimachinery.pkg.apis.meta.v1.ShardInfo',
+    'continue string;remainingItemCount int64;resourceVersion string;selfLink string',
   'io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry':
     'apiVersion string;fieldsType string;fieldsV1 any;manager string;operation string;subresource string;time time',
   'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta':
@@ -1132,8 +1122,6 @@ export const schema: Readonly<Record<string, string>> = {
     'resourceVersion string;uid string',
   'io.k8s.apimachinery.pkg.apis.meta.v1.ServerAddressByClientCIDR':
     'clientCIDR string required;serverAddress string required',
-  'io.k8s.apimachinery.pkg.apis.meta.v1.ShardInfo':
-    'selector string required',
   'io.k8s.apimachinery.pkg.apis.meta.v1.Status':
     'apiVersion string;code int32;details @io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails;kind string;message string;metadata @io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta;reason string;status string',
   'io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause':

@@ -13,7 +13,7 @@ interface FineAmount {
 }
 
 /**
- * Rounds requests, limits and other lists of resources outside the status up to thousandths, in place.
+ * Rounds requests, limits and other lists of resources  up to thousandths, in place.
  *
  * Earlier releases stored finer amounts. An update keeps those that `old` has, because rounding them would
  * start a rollout or change an immutable field. A Deployment's ReplicaSet keeps them too, because its
@@ -24,7 +24,7 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   const owners = object.metadata.ownerReferences ?? [];
   if (kind.kind === 'ReplicaSet' && owners.some((owner) => owner.kind === 'Deployment')) return;
   const type: FieldType = { is: 'object', name: kind.schema };
-  const found = fineAmounts(type, object, []);
+  const found = fineAmounts(type, object.spec === old?.spec ? { ...object, spec: undefined } : object, []);
   if (found.length === 0) return;
   const stored = new Set(fineAmounts(type, old, []).map(({ text }) => text));
   for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUpToMilli(text));
@@ -38,7 +38,7 @@ function fineAmounts(type: FieldType | undefined, value: unknown, found: FineAmo
   if (type?.is === 'object') {
     const fields = objectType(type.name);
     for (const name in value)
-      if (typeof value[name] === 'object' && name !== 'metadata' && name !== 'status')
+      if (typeof value[name] === 'object' && name !== 'metadata')
         fineAmounts(fields.get(name)?.type, value[name], found);
   } else if (type?.is === 'map' && type.of.is === 'scalar' && type.of.scalar === 'quantity') {
     for (const [name, text] of Object.entries(value))

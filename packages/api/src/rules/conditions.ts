@@ -20,13 +20,7 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
     claim.kind ??= 'PersistentVolumeClaim';
     claim.status ??= { phase: 'Pending' };
   },
-  /** Charts render these empty values for fields that the user has not set. */
-  'core.v1.PersistentVolumeClaimSpec': (spec) => {
-    if (isEmpty(spec.dataSource)) delete spec.dataSource;
-  },
-  'storage.v1.StorageClass': (storageClass) => {
-    if (storageClass.reclaimPolicy === '') storageClass.reclaimPolicy = 'Delete';
-  },
+
   'core.v1.LimitRangeItem': (item) => {
     if (item.type !== 'Container') return;
     const of = (field: string) => (isObject(item[field]) ? item[field] : {});

@@ -43,17 +43,8 @@ export function rulesOf(typeName: string): Required<TypeRules> {
   };
   const rules = {
     defaults: { ...Object.fromEntries(imported.defaults), ...own?.defaults },
-    required: [
-      ...fields
-        .filter(({ required, type }) => required && type.is === 'scalar' && type.scalar === 'string')
-        .map(({ name }) => name)
-        .filter((name) => own?.optional?.includes(name) !== true),
-      ...(own?.required ?? []),
-    ],
+
     enums: { ...Object.fromEntries(imported.enums), ...own?.enums },
-    ranges: own?.ranges ?? {},
-    formats: own?.formats ?? {},
-    optional: own?.optional ?? [],
   };
   joined.set(typeName, rules);
   return rules;

@@ -28,12 +28,7 @@ const certificateUsages = [
 
 /** Rules for networking.k8s.io, certificates.k8s.io and resource.k8s.io. */
 export const networkRules: RuleTable = {
-  'networking.v1.HTTPIngressRuleValue': { required: ['paths'] },
   'networking.v1.HTTPIngressPath': { enums: { pathType: ['Exact', 'ImplementationSpecific', 'Prefix'] } },
-  'networking.v1.IngressServiceBackend': { formats: { name: 'dns1035' } },
-  'networking.v1.IngressTLS': { formats: { secretName: 'subdomain' } },
-  'networking.v1.IngressClassSpec': { required: ['controller'], formats: { controller: 'domainPath' } },
-  'networking.v1.ServiceBackendPort': { ranges: { number: [1, 65_535] } },
   'networking.v1.IngressClassParametersReference': {
     defaults: { scope: 'Cluster' },
     enums: { scope: ['Cluster', 'Namespace'] },
@@ -42,13 +37,9 @@ export const networkRules: RuleTable = {
   'networking.v1.NetworkPolicyPort': {
     defaults: { protocol: 'TCP' },
     enums: { protocol: ['SCTP', 'TCP', 'UDP'] },
-    ranges: { endPort: [1, 65_535] },
   },
-  'networking.v1.ServiceCIDRSpec': { required: ['cidrs'] },
   'certificates.v1.CertificateSigningRequestSpec': {
-    required: ['request', 'usages'],
     enums: { usages: certificateUsages },
-    ranges: { expirationSeconds: [600] },
   },
   'resource.v1.ExactDeviceRequest': {
     defaults: { allocationMode: 'ExactCount' },

@@ -1,5 +1,5 @@
 import { statusErrors } from '../status-errors.js';
-import { labelValueDetails } from '../validate/common.js';
+import { labelValue } from '../validate/formats.js';
 import type { Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
@@ -148,7 +148,7 @@ function assertValues(key: string, operator: Requirement['operator'], values: re
       const why = "for 'Gt', 'Lt' operators, the value must be an integer";
       throw unreadable(`values[${at}]: Invalid value: ${JSON.stringify(value)}: ${why}`);
     }
-    const [why] = labelValueDetails(value);
+    const [why] = labelValue(value);
     if (why === undefined) continue;
     throw unreadable(`values[${at}][${key}]: Invalid value: ${JSON.stringify(value)}: ${why}`);
   }

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { nameErrors } from './common.js';
+import { dnsSubdomain } from './formats.js';
 
 /** The address of a webhook, as in the configurations of webhooks and in CustomResourceDefinitions. */
 interface ClientConfig {
@@ -23,6 +23,14 @@ export function clientConfigErrors({ url, service }: ClientConfig, field: string
 }
 
 function urlErrors(text: string, field: string): FieldError[] {
+  const [escaped] = /%(?![\da-f]{2}).{0,2}/i.exec(text.replace(/\?.*/, '')) ?? [];
+  if (escaped !== undefined)
+    return [
+      fieldErrors.required(
+        field,
+        `url must be a valid URL: parse "${text}": invalid URL escape "${escaped}"${form}`,
+      ),
+    ];
   const parts = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/.exec(
     text,
   );
@@ -33,7 +41,7 @@ function urlErrors(text: string, field: string): FieldError[] {
     ...(scheme.toLowerCase() === 'https'
       ? []
       : [invalid(scheme, `'https' is the only allowed URL scheme${form}`)]),
-    ...(authority.slice(at + 1) === '' ? [invalid('', `host must be provided${form}`)] : []),
+    ...(authority.slice(at + 1) === '' ? [invalid('', `host must be specified${form}`)] : []),
     ...(at < 0 ? [] : [invalid(authority.slice(0, at), 'user information is not permitted in the URL')]),
     ...(fragment === '' ? [] : [invalid(fragment, 'fragments are not permitted in the URL')]),
     ...(query === '' ? [] : [invalid(query, 'query parameters are not permitted in the URL')]),
@@ -46,9 +54,9 @@ const errorsMax = 10;
 function serviceErrors(service: ClientConfig['service'], field: string): FieldError[] {
   const { name = '', namespace = '', path = '', port = 443 } = service ?? {};
   const errors: FieldError[] = [];
-  if (name === '') errors.push(fieldErrors.required(`${field}.name`, 'service name is required'));
-  if (namespace === '')
-    errors.push(fieldErrors.required(`${field}.namespace`, 'service namespace is required'));
+  // Kubernetes swaps the paths of these two errors.
+  if (namespace === '') errors.push(fieldErrors.required(`${field}.name`));
+  if (name === '') errors.push(fieldErrors.required(`${field}.namespace`));
   if (port < 1 || port > 65_535)
     errors.push(
       fieldErrors.invalid(`${field}.port`, port, 'port is not valid: must be between 1 and 65535, inclusive'),
@@ -63,9 +71,7 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
   for (const [at, step] of path.slice(1).replace(/\/$/, '').split('/').entries())
     if (errors.length >= errorsMax) break;
     else if (step === '') invalid(`segment[${at}] may not be empty`);
-    else
-      for (const { message } of nameErrors('subdomain', field, step))
-        invalid(`segment[${at}]: ${message.replace(/^Invalid value: "(?:[^"\\]|\\.)*": /, '')}`);
+    else for (const detail of dnsSubdomain(step)) invalid(`segment[${at}]: ${detail}`);
   return errors;
 }
 

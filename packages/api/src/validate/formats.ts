@@ -1,32 +1,157 @@
-import type { FieldError } from '../contract.js';
-import type { TextFormat } from '../rules/contract.js';
-import { fieldErrors } from '../status-errors.js';
-import { nameDetails, qualifiedNameDetails } from './common.js';
+/** Returns the reasons for which a text does not have a form, in Kubernetes' words. */
+export type Format = (text: string) => string[];
 
-/** Checks the form of a text. Only an absent one is not checked: an empty one is invalid in most formats. */
-export function formatErrors(format: TextFormat, field: string, text: string | undefined): FieldError[] {
-  if (text === undefined) return [];
-  return formatDetails(format, text).map((detail) => fieldErrors.invalid(field, text, detail));
+const labelForm = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
+const subdomainForm = `${labelForm}(\\.${labelForm})*`;
+const endsText = 'and must start and end with an alphanumeric character';
+
+/** A format that a regular expression defines. The message has the rule, the examples and the expression. */
+export function matching(
+  pattern: string,
+  rule: string,
+  examples: readonly string[],
+  lengthMax = Number.POSITIVE_INFINITY,
+): Format {
+  const form = new RegExp(`^(?:${pattern})$`);
+  const listed = examples.map((example) => `'${example}', `).join(' or ');
+  const message = `${rule} (${listed === '' ? '' : `e.g. ${listed}`}regex used for validation is '${pattern}')`;
+  return (text) => {
+    const fits = form.test(text);
+    const details =
+      (fits ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
+    if (!fits) details.push(message);
+    return details;
+  };
 }
 
-function formatDetails(format: TextFormat, text: string): string[] {
-  switch (format) {
-    case 'qualifiedName':
-      return qualifiedNameDetails(text);
-    case 'driverName':
-      return nameDetails('subdomain', text.toLowerCase());
-    case 'provisioner':
-      return qualifiedNameDetails(text.toLowerCase());
-    case 'domainPath':
-      return domainPathDetails(text);
-    default:
-      return nameDetails(format, text);
-  }
+function tooLongText(lengthMax: number): string {
+  return `must be no more than ${lengthMax} characters`;
 }
 
-function domainPathDetails(text: string): string[] {
-  const slash = text.indexOf('/');
-  if (slash < 1 || slash === text.length - 1)
-    return ['must be a domain-prefixed path (such as "acme.io/foo")'];
-  return nameDetails('subdomain', text.slice(0, slash));
+export const anyText: Format = () => [];
+
+export const dnsSubdomain = matching(
+  subdomainForm,
+  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${endsText}`,
+  ['example.com'],
+  253,
+);
+
+const undottedLabel = matching(
+  labelForm,
+  `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${endsText}`,
+  ['my-name', '123-abc'],
+  63,
+);
+const dottedLabels = new RegExp(`^${subdomainForm}$`);
+
+export const dnsLabel: Format = (text) => {
+  const details = undottedLabel(text);
+  if (details.length === 0 || !text.includes('.') || !dottedLabels.test(text)) return details;
+  return [...details.slice(0, -1), 'must not contain dots'];
+};
+
+export const dns1035Label = matching(
+  '[a-z]([-a-z0-9]*[a-z0-9])?',
+  "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, " +
+    'and end with an alphanumeric character',
+  ['my-name', 'abc-123'],
+  63,
+);
+
+export const wildcardDomain = matching(
+  `\\*\\.${subdomainForm}`,
+  "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, " +
+    "which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character",
+  ['*.example.com'],
+  253,
+);
+
+/** KEP-4427. */
+export const searchDomain = matching(
+  '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
+  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${endsText}`,
+  ['example.com'],
+  253,
+);
+
+export const pathSegment: Format = (name) => {
+  if (name === '.' || name === '..') return [`may not be '${name}'`];
+  return ['/', '%'].filter((letter) => name.includes(letter)).map((letter) => `may not contain '${letter}'`);
+};
+
+const nameForm = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
+const nameText = `consist of alphanumeric characters, '-', '_' or '.', ${endsText}`;
+const namePart = matching(nameForm, `must ${nameText}`, ['MyName', 'my.name', '123-abc'], 63);
+
+export const labelValue = matching(
+  `(${nameForm})?`,
+  `a valid label must be an empty string or ${nameText}`,
+  ['MyValue', 'my_value', '12345'],
+  63,
+);
+
+/** A name with an optional domain, such as the key of a label. */
+export const qualifiedName: Format = (key) => {
+  const slash = key.indexOf('/');
+  const name = key.slice(slash + 1);
+  const ofName = namePart(name);
+  const ofPrefix = slash < 0 ? [] : dnsSubdomain(key.slice(0, slash));
+  if (ofName.length + ofPrefix.length === 0) return ofName;
+  if (name.includes('/'))
+    return [
+      `a qualified name ${ofName.at(-1)} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+    ];
+  return [
+    ...(slash === 0 ? ['must be non-empty'] : ofPrefix).map((detail) => `prefix part ${detail}`),
+    ...(name === '' ? ['must be non-empty', ...ofName] : ofName).map((detail) => `name part ${detail}`),
+  ];
+};
+
+const keyCharacters = matching(
+  '[-._a-zA-Z0-9]+',
+  "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
+  ['key.name', 'KEY_NAME', 'key-name'],
+  253,
+);
+
+/** A key of a ConfigMap or Secret, which may become the name of a file. */
+export const configKey: Format = (key) => {
+  if (key === '.' || key === '..') return [`must not be '${key}'`];
+  return key.startsWith('..') ? [...keyCharacters(key), "must not start with '..'"] : keyCharacters(key);
+};
+
+const portNameRules: readonly (readonly [RegExp, string])[] = [
+  [/^.{0,15}$/s, tooLongText(15)],
+  [/^[-a-z0-9]+$/, 'must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)'],
+  [/[a-z]/, 'must contain at least one letter (a-z)'],
+  [/^(?!.*--)/, 'must not contain consecutive hyphens'],
+  [/^(?!-)(?!.*-$)/, 'must not begin or end with a hyphen'],
+];
+
+/** IANA_SVC_NAME of RFC 6335, in lower case. */
+export const portName: Format = (name) =>
+  portNameRules.filter(([form]) => !form.test(name)).map(([, detail]) => detail);
+
+export const withoutBacksteps: Format = (path) =>
+  /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];
+
+export const descendingPath: Format = (path) =>
+  path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
+
+export function inAnyCase(format: Format): Format {
+  return (text) => format(text.toLowerCase());
+}
+
+/** The form of a prefix to which random characters are added. Like Kubernetes, it masks two characters. */
+export function asPrefix(format: Format): Format {
+  return (text) => format(text.replace(/.-$/s, 'a'));
+}
+
+/** Reports all reasons in one error. */
+export function joined(format: Format, separator = ',', prefix = ''): Format {
+  return (text) => {
+    const details = format(text);
+    return details.length === 0 ? details : [prefix + details.join(separator)];
+  };
 }

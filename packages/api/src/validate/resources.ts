@@ -1,121 +1,12 @@
-import type { FieldError } from '../contract.js';
-import type { PodSpec, ResourceRequirements } from '../generated/types.js';
-import { containerResources, isPodLevelResource } from '../shared/quota.js';
-import { fieldErrors } from '../status-errors.js';
+import type { ResourceRequirements } from '../generated/types.js';
+import { getField } from '../json/json.js';
 import { compareQuantities, parseQuantity } from '../values/quantity.js';
-import { qualifiedNameErrors } from './common.js';
-import { allErrors, errorsOfEach } from './error-lists.js';
+import { Cursor } from './cursor.js';
+import { type Format, qualifiedName } from './formats.js';
+import type { Texts } from './metadata.js';
 
-const ofContainers = new Set(['cpu', 'memory', 'ephemeral-storage']);
-const notNegative = 'must be greater than or equal to 0';
-const whole = 1_000_000_000n;
-
-function isHugePage(name: string): boolean {
-  return name.startsWith('hugepages-');
-}
-
-/** Resources of device plugins, such as `example.com/gpu`. */
-function isExtended(name: string): boolean {
-  return name.includes('/') && !name.includes('kubernetes.io/') && !name.startsWith('requests.');
-}
-
-/** Checks the requests and limits of a container. */
-export function resourceErrors(resources: ResourceRequirements | undefined, field: string): FieldError[] {
-  const { limits = {}, requests = {} } = resources ?? {};
-  const errors = allErrors(
-    errorsOfEach(Object.entries(limits), ([name, value]) =>
-      amountErrors(name, value, `${field}.limits[${name}]`),
-    ),
-    errorsOfEach(Object.entries(requests), ([name, value]) =>
-      amountErrors(name, value, `${field}.requests[${name}]`),
-    ),
-  );
-  for (const [name, value] of Object.entries(requests)) {
-    const limit = limits[name];
-    const fixed = isExtended(name) || isHugePage(name);
-    if (limit === undefined) {
-      if (fixed)
-        errors.push(
-          fieldErrors.required(`${field}.limits`, 'Limit must be set for non overcommitable resources'),
-        );
-    } else if (fixed && compareQuantities(value, limit) !== 0)
-      errors.push(
-        fieldErrors.invalid(`${field}.requests`, value, `must be equal to ${name} limit of ${limit}`),
-      );
-    else if (compareQuantities(value, limit) > 0)
-      errors.push(
-        fieldErrors.invalid(
-          `${field}.requests`,
-          value,
-          `must be less than or equal to ${name} limit of ${limit}`,
-        ),
-      );
-  }
-  const named = [...Object.keys(limits), ...Object.keys(requests)];
-  if (named.some(isHugePage) && !named.includes('cpu') && !named.includes('memory'))
-    errors.push(fieldErrors.forbidden(field, 'HugePages require cpu or memory'));
-  return errors;
-}
-
-/** Checks `spec.resources`, which must cover the containers, because quotas and the scheduler count it. */
-export function podResourceErrors(spec: PodSpec, field: string): FieldError[] {
-  if (spec.resources === undefined) return [];
-  const { requests = {}, limits = {} } = spec.resources;
-  const needed = containerResources(spec, 'requests');
-  const unsupported = (list: string, name: string) => [
-    fieldErrors.notSupported(`${field}.${list}[${name}]`, name, ['cpu', 'hugepages-', 'memory']),
-  ];
-  return allErrors(
-    resourceErrors(spec.resources, field),
-    errorsOfEach(Object.entries(requests), ([name, value]) => {
-      if (!isPodLevelResource(name)) return unsupported('requests', name);
-      if (compareQuantities(needed[name] ?? value, value) <= 0) return [];
-      const text = `must be greater than or equal to aggregate container requests of ${needed[name]}`;
-      return [fieldErrors.invalid(`${field}.requests[${name}]`, value, text)];
-    }),
-    errorsOfEach(spec.containers, ({ resources }, at) =>
-      errorsOfEach(Object.entries(resources?.limits ?? {}), ([name, value]) => {
-        if (!isPodLevelResource(name) || compareQuantities(value, limits[name] ?? value) <= 0) return [];
-        const text = `must be less than or equal to pod limits of ${limits[name]}`;
-        return [fieldErrors.invalid(`${field}.containers[${at}][${name}].limits`, value, text)];
-      }),
-    ),
-    errorsOfEach(Object.keys(limits), (name) =>
-      isPodLevelResource(name) ? [] : unsupported('limits', name),
-    ),
-  );
-}
-
-/** Checks the name of a resource that containers can have. */
-export function containerResourceErrors(name: string, field: string): FieldError[] {
-  const errors = qualifiedNameErrors(name, field);
-  if (!name.includes('/') && !ofContainers.has(name) && !isHugePage(name))
-    errors.push(
-      ...(standard.has(name) ? [] : [fieldErrors.invalid(field, name, standardText)]),
-      fieldErrors.invalid(field, name, 'must be a standard resource for containers'),
-    );
-  return errors;
-}
-
-function amountErrors(name: string, value: string, field: string): FieldError[] {
-  const errors = containerResourceErrors(name, field);
-  if (compareQuantities(value, '0') < 0) errors.push(fieldErrors.invalid(field, value, notNegative));
-  if (isExtended(name) && (parseQuantity(value)?.nanos ?? 0n) % whole !== 0n)
-    errors.push(fieldErrors.invalid(field, value, 'must be an integer'));
-  return errors;
-}
-
-export const standardText = 'must be a standard resource type or fully qualified';
-
-/** Resource names without a domain that containers, quotas or limit ranges can use. */
-export const standard = new Set([
-  ...ofContainers,
-  'requests.cpu',
-  'requests.memory',
-  'requests.ephemeral-storage',
-  'limits.cpu',
-  'limits.memory',
-  'limits.ephemeral-storage',
+const ofContainers = ['cpu', 'memory', 'ephemeral-storage'];
+const counted = [
   'pods',
   'resourcequotas',
   'services',
@@ -123,8 +14,112 @@ export const standard = new Set([
   'secrets',
   'configmaps',
   'persistentvolumeclaims',
-  'storage',
-  'requests.storage',
   'services.nodeports',
   'services.loadbalancers',
+];
+const ofQuotas = new Set([
+  ...ofContainers.flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
+  'requests.storage',
+  ...counted,
 ]);
+const nanosPerUnit = 1_000_000_000n;
+
+export function isHugePage(name: string): boolean {
+  return name.startsWith('hugepages-');
+}
+
+export function isNativeResource(name: string): boolean {
+  return !name.includes('/') || name.includes('kubernetes.io/');
+}
+
+/** Resources of device plugins, such as `example.com/gpu`. */
+function isExtended(name: string): boolean {
+  return (
+    !isNativeResource(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0
+  );
+}
+
+export function isQuotaResource(name: string): boolean {
+  return ofQuotas.has(name) || /^(requests\.)?hugepages-/.test(name);
+}
+
+/** Whether the request may be below the limit. */
+export function canOvercommit(name: string): boolean {
+  return isNativeResource(name) && !isHugePage(name);
+}
+
+export function isFractional(amount: string): boolean {
+  return nanosOf(amount) % nanosPerUnit !== 0n;
+}
+
+function nanosOf(amount: string): bigint {
+  return parseQuantity(amount)?.nanos ?? 0n;
+}
+
+export const resourceName: Format = (name) => {
+  const details = qualifiedName(name);
+  if (details.length > 0 || name.includes('/') || name === 'storage' || isQuotaResource(name)) return details;
+  return ['must be a standard resource type or fully qualified'];
+};
+
+export const containerResource: Format = (name) => {
+  if (ofContainers.includes(name)) return [];
+  const details = resourceName(name);
+  if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
+  if (!isNativeResource(name) && !isExtended(name))
+    details.push("doesn't follow extended resource name standard");
+  return details;
+};
+
+export const nonNegativeAmount: Format = (amount) =>
+  amount.startsWith('-') ? ['must be greater than or equal to 0'] : [];
+export const positiveAmount: Format = (amount) => (nanosOf(amount) > 0n ? [] : ['must be greater than zero']);
+
+export function checkAmount(name: string, amount: Cursor<string>): void {
+  amount.format(nonNegativeAmount);
+  if ((counted.includes(name) || isExtended(name)) && isFractional(amount.text))
+    amount.invalid('must be an integer');
+}
+
+export function checkRequirements(
+  resources: Cursor<ResourceRequirements>,
+  checkName: (name: Cursor<string>) => void = (name) => name.format(containerResource),
+): void {
+  let [hasHugePages, hasCompute] = [false, false];
+  for (const list of ['limits', 'requests'] as const)
+    for (const [name, amount] of resources.at(list).entries()) {
+      checkName(name);
+      checkAmount(name.text, amount);
+      if (list === 'requests') checkRequest(resources, name.text, amount.text);
+      hasCompute ||= name.text === 'cpu' || name.text === 'memory';
+      if (!isHugePage(name.text)) continue;
+      hasHugePages = true;
+      const pageSize = nanosOf(name.text.slice('hugepages-'.length));
+      if (pageSize <= 0n || nanosOf(amount.text) % pageSize !== 0n)
+        amount.invalid(`${amount.text} is not positive integer multiple of ${name.text}`);
+    }
+  if (hasHugePages && !hasCompute) resources.forbidden('HugePages require cpu or memory');
+}
+
+function checkRequest(resources: Cursor<ResourceRequirements>, name: string, request: string): void {
+  const limit = getField(resources.fields.limits, name);
+  const order = compareQuantities(request, limit ?? request);
+  if (canOvercommit(name)) {
+    if (order > 0)
+      resources.at('requests').invalid(`must be less than or equal to ${name} limit of ${limit}`, request);
+  } else if (limit === undefined)
+    resources.at('limits').required('Limit must be set for non overcommitable resources');
+  else if (order !== 0)
+    resources.at('requests').invalid(`must be equal to ${name} limit of ${limit}`, request);
+}
+
+/** Kubernetes checks the overhead of a pod as if it were a list of limits. */
+export function checkOverhead(overhead: Cursor<Texts>): void {
+  const resources = new Cursor(
+    { limits: overhead.value },
+    'io.k8s.api.core.v1.ResourceRequirements',
+    undefined,
+    overhead.errors,
+  );
+  checkRequirements(resources.reportedAt(overhead));
+}

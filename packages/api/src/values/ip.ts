@@ -111,3 +111,24 @@ export function addressInCidr(cidr: Cidr, index: number): string | undefined {
   const { version, bits } = networkOf(cidr);
   return formatIp({ version, bits: bits + BigInt(index) });
 }
+
+/**
+ * Returns the canonical form of an address that the API accepts: `010.1.1.1` and `::ffff:10.1.1.1` both mean
+ * `10.1.1.1`. The system would read the first as an octal number. Other texts stay as they are.
+ */
+export function standardIp(text: string): string {
+  if (ipv4.test(text)) return text;
+  const address = parseIp(text.replace(/\b0+(?=[\da-f])/gi, ''));
+  if (address === undefined) return text;
+  const isMapped = address.bits >> 32n === 0xffffn;
+  return formatIp(isMapped ? { version: 4, bits: address.bits & 0xffff_ffffn } : address);
+}
+
+/** Like standardIp, for a range. */
+export function standardCidr(text: string): string {
+  const [, host, prefix] = /^([^/]+)\/(\d+)$/.exec(text) ?? [];
+  if (host === undefined) return text;
+  const address = standardIp(host);
+  const wasMapped = host.includes(':') && isIP(address) === 4;
+  return `${address}/${Number(prefix) - (wasMapped ? widths[6] - widths[4] : 0)}`;
+}

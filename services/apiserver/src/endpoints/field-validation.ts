@@ -1,4 +1,12 @@
-import { type ApiError, apiError, fieldErrors, isObject, type KindInfo, statusErrors } from '@kubelab/api';
+import {
+  type ApiError,
+  apiError,
+  fieldErrors,
+  goKindOf,
+  isObject,
+  type KindInfo,
+  statusErrors,
+} from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
 import type { RequestScope } from '../request/scope.js';
 
@@ -35,14 +43,13 @@ export function invalidPatch(why: string, wrong: unknown): ApiError {
  * wrong type in other words, such as `cannot restore slice from map`.
  */
 export function restoringText(decodingError: string): string {
-  const found = /cannot unmarshal (\w+) into Go struct field .* of type ([\w.]+)$/.exec(decodingError);
+  const found = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
   if (found === null) return decodingError;
-  const [, type = '', wanted = ''] = found;
+  const [, type = '', name = ''] = found;
+  const wanted = goKindOf(name);
   const given = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
-  if (wanted === 'list' || wanted === 'map')
-    return `cannot restore ${wanted === 'list' ? 'slice' : 'map'} from ${given}`;
-  if (/^[A-Z]/.test(wanted)) return `cannot restore struct from: ${given}`;
-  if (wanted.includes('.')) return decodingError;
+  if (wanted === 'slice' || wanted === 'map') return `cannot restore ${wanted} from ${given}`;
+  if (wanted === 'struct') return `cannot restore struct from: ${given}`;
   return wanted === 'string' && type === 'number'
     ? 'cannot convert int64 to string'
     : `unrecognized type: ${wanted}`;

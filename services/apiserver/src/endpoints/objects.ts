@@ -13,7 +13,6 @@ import {
   scaleKind,
   scaleSchema,
   statusErrors,
-  timestamp,
   undeclaredText,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
@@ -262,10 +261,10 @@ function ref({ kind, namespace, name }: ObjectCall): ObjectRef {
   return { kind, namespace, name };
 }
 
-function aspectOf({ subresource, world }: ObjectCall): Aspect {
+function aspectOf({ subresource }: ObjectCall): Aspect {
   if (subresource === 'status') return statusAspect;
   if (subresource === 'finalize') return finalizeAspect;
-  if (subresource === 'approval') return approvalAspect(timestamp(world.clock.nowMs()));
+  if (subresource === 'approval') return approvalAspect;
   if (subresource === 'ephemeralcontainers') return ephemeralAspect;
   if (subresource === 'resize') return resizeAspect;
   return mainAspect;

@@ -8,7 +8,7 @@ export interface Aspect {
   readonly merge: (kind: KindInfo, old: KubeObject, sent: KubeObject) => KubeObject;
   /** Returns the part of a server-side apply that counts. The rest gets no owner and causes no conflict. */
   readonly applied?: (kind: KindInfo, intent: KubeObject) => KubeObject;
-  /** The change may affect fields that updates cannot change, such as a pod's node. */
+  /** The server itself makes the change, so a status needs no validation. */
   readonly byServer?: boolean;
 }
 
@@ -50,6 +50,7 @@ export const statusAspect: Aspect = {
     const metadata = isAlone ? { ...old.metadata, managedFields } : { ...sent.metadata };
     // Kubelets must not change the owners of their pods.
     if (kind.kind === 'Pod') metadata.ownerReferences = old.metadata.ownerReferences;
-    return { ...old, ...(sent.status === undefined ? {} : { status: sent.status }), metadata };
+    const { status: _status, ...rest } = old;
+    return { ...rest, ...(sent.status === undefined ? {} : { status: sent.status }), metadata };
   },
 };

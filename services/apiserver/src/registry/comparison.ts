@@ -33,7 +33,7 @@ export function isNewGeneration(
   subresource: string,
   { next, old }: { readonly next: KubeObject; readonly old: KubeObject },
 ): boolean {
-  if (!kind.hasGeneration || subresource === 'binding') return false;
+  if (!kind.hasGeneration || subresource === 'binding' || kind.group === 'scheduling.k8s.io') return false;
   const desiredState = ({ metadata, status, ...rest }: KubeObject) => {
     if (kind.custom !== undefined && !kind.hasStatus) return [rest, status];
     // A Deployment's controller copies its annotations to the ReplicaSet.

@@ -1,5 +1,38 @@
-import { generateName, type KindInfo, type KubeObject, timestamp } from '@kubelab/api';
+import {
+  equalityText,
+  type FieldError,
+  fieldErrors,
+  generateName,
+  type KindInfo,
+  type KubeObject,
+  timestamp,
+} from '@kubelab/api';
 import type { World } from '@kubelab/world';
+import type { RequestScope } from '../request/scope.js';
+
+/** An update may leave out these fields, but it cannot give an object another uid or delete it. */
+export function identityErrors({ metadata }: KubeObject, { metadata: old }: KubeObject): FieldError[] {
+  const names =
+    old.deletionTimestamp === undefined
+      ? (['uid', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const)
+      : (['uid'] as const);
+  return names
+    .filter((name) => (metadata[name] ?? '') !== '' && metadata[name] !== old[name])
+    .map((name) => fieldErrors.invalid(`metadata.${name}`, metadata[name], 'field is immutable'));
+}
+
+export function dropRepeatedOwners(scope: Pick<RequestScope, 'warn'>, { metadata }: KubeObject): void {
+  const { ownerReferences: owners = [] } = metadata;
+  if (owners.length < 2) return;
+  const distinct = new Set(new Map(owners.map((owner) => [equalityText(owner), owner])).values());
+  if (distinct.size === owners.length) return;
+  metadata.ownerReferences = [...distinct];
+  const repeated = owners.filter((owner) => !distinct.has(owner)).map(({ uid }) => uid);
+  scope.warn(
+    '.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, ' +
+      `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${repeated.join(', ')}`,
+  );
+}
 
 /** Restores the metadata that clients cannot change. */
 export function keepIdentity(kind: KindInfo, next: KubeObject, old: KubeObject): void {
@@ -28,6 +61,7 @@ export function clearIdentity(kind: KindInfo, namespace: string, { metadata }: K
   if (kind.namespaced) metadata.namespace = namespace;
   else delete metadata.namespace;
   delete metadata.uid;
+  Reflect.deleteProperty(metadata, 'selfLink');
   delete metadata.creationTimestamp;
   delete metadata.resourceVersion;
   delete metadata.deletionTimestamp;

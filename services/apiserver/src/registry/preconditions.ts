@@ -1,4 +1,4 @@
-import { ApiError, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
+import { apiError, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { objectKeyText } from '../storage/keys.js';
 import { revisionOf } from '../storage/storage.js';
@@ -19,8 +19,23 @@ export function checkNamed(ref: ObjectRef, { metadata }: KubeObject): void {
     );
   if (ref.kind.namespaced && namespace !== '' && namespace !== ref.namespace)
     throw statusErrors.badRequest(
-      `the namespace of the object (${namespace}) does not match the namespace on the request (${ref.namespace})`,
+      'the namespace of the provided object does not match the namespace sent on the request',
     );
+}
+
+/** Checks the identity of a patched object. A uid in a merge patch is a precondition. */
+export function checkPatched(
+  ref: ObjectRef,
+  { old, next }: Record<'old' | 'next', KubeObject>,
+  type: string,
+): void {
+  const { name, uid, resourceVersion } = next.metadata;
+  if (name === '')
+    throw statusErrors.badRequest(
+      `the name of the object (${ref.name} based on URL) was undeterminable: name must be provided`,
+    );
+  checkNamed(ref, next);
+  checkPreconditions(ref, old, { resourceVersion, uid: type === 'json' ? undefined : uid });
 }
 
 /** Checks uid and resourceVersion if the client sent them. Empty values match everything. */
@@ -36,6 +51,8 @@ export function checkPreconditions(
       `Precondition failed: UID in precondition: ${wanted.uid}, UID in object meta: ${old.metadata.uid}`;
     throw statusErrors.conflict(ref.kind, ref.name, why);
   }
+  if (/\D/.test(wanted.resourceVersion ?? ''))
+    throw apiError('', `strconv.ParseUint: parsing "${wanted.resourceVersion}": invalid syntax`);
   if (isVersion(wanted.resourceVersion) && Number(wanted.resourceVersion) !== revisionOf(old))
     throw statusErrors.modified(ref.kind, ref.name);
 }
@@ -87,12 +104,5 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
 /** Rejects the creation of an object that has a revision. Kubernetes' storage does that, with code 500. */
 export function checkUnversioned(resourceVersion: string): void {
   if (!/^0*[1-9]\d*$/.test(resourceVersion)) return;
-  throw new ApiError({
-    kind: 'Status',
-    apiVersion: 'v1',
-    metadata: {},
-    status: 'Failure',
-    message: 'resourceVersion should not be set on objects to be created',
-    code: 500,
-  });
+  throw apiError('', 'resourceVersion should not be set on objects to be created');
 }

@@ -2,9 +2,9 @@ import {
   ApiError,
   applyDefaults,
   applyIntent,
+  applyLateRules,
   deepClone,
   deepEqual,
-  type FieldError,
   groupVersionOf,
   isObject,
   type JsonObject,
@@ -26,13 +26,20 @@ import { noCompanions, RacedError, type Storage, type WriteOptions } from '../st
 import type { Aspect } from './aspects.js';
 import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors, isGone, isPolicyFinalizer, markDeleted } from './deletion.js';
-import { assignIdentity, clearIdentity, keepIdentity } from './identity.js';
+import {
+  assignIdentity,
+  clearIdentity,
+  dropRepeatedOwners,
+  identityErrors,
+  keepIdentity,
+} from './identity.js';
 import { withVersions, withVersionsIfPossible } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
   checkConditional,
   checkDeletePreconditions,
   checkNamed,
+  checkPatched,
   checkPreconditions,
   checkUnversioned,
   type ObjectRef,
@@ -136,6 +143,7 @@ export class Registry {
     { tracked }: Tracking,
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
+    dropRepeatedOwners(scope, object);
     if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
     applyDefaults(kind, object);
     normalizeObject(kind, object);
@@ -145,23 +153,24 @@ export class Registry {
     await this.#admission.admit(attributes);
     assignIdentity(scope.world, kind, object);
     roundResources(kind, object);
+    applyLateRules(kind, object);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
-    throwInvalid(kind, object, this.#findings(kind, object, undefined));
+    throwInvalid(kind, object, await this.#findings(kind, object, undefined));
     for (const text of warningsFor(kind, object)) scope.warn(text);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
   }
 
-  /** Returns the errors of an object that is not valid. If `isFree` is set, immutable fields may change. */
-  #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, isFree = false): FieldError[] {
-    const errors = validate(kind, object, old, { isFree });
+  /** Returns the errors of an object that is not valid. */
+  #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, subresource = '') {
+    const errors = validate(kind, object, old, subresource);
     // Further checks may be expensive, so they run only on objects that are valid so far.
     return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);
   }
 
   async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
-    const companions = await this.#strategyOf(kind).companions?.(undefined, object);
+    const companions = await this.#strategyOf(kind).companions?.(undefined, object, scope);
     return this.#admission.reserved(creationAttributes(scope, kind, object), async (reserved) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
@@ -205,11 +214,8 @@ export class Registry {
     const object = await this.#change(scope, ref, aspect, (old) => {
       const changed = patched(ref.kind, old, patch);
       const { object: next, unknownFields } = decodePatched(ref.kind, changed, patch);
-      checkNamed(ref, next);
       patch.unknownFields(unknownFields, changed);
-      const named = isObject(patch.patch) && isObject(patch.patch.metadata) ? patch.patch.metadata : {};
-      if (named.resourceVersion !== undefined || named.uid !== undefined)
-        checkPreconditions(ref, old, next.metadata);
+      checkPatched(ref, { old, next }, patch.type);
       return next;
     });
     return { object, created: false };
@@ -291,7 +297,7 @@ export class Registry {
       cached = undefined;
       if (isSame) continue;
       const companions =
-        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next) : undefined;
+        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next, scope) : undefined;
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
           if (scope.dryRun) return next;
@@ -320,8 +326,11 @@ export class Registry {
     },
   ): Promise<Attributes> {
     const next = aspect.merge(kind, old, await options.change(old));
+    throwInvalid(kind, old, identityErrors(next, old));
     keepIdentity(kind, next, old);
+    dropRepeatedOwners(scope, next);
     if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
+    else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
     const { subresource } = aspect;
     normalizeObject(kind, next);
     // The client does not own the changes of admission and strategies, nor those of a binding.
@@ -332,15 +341,16 @@ export class Registry {
     }
     const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
     await this.#admission.admit(attributes);
-    if (subresource !== 'status') roundResources(kind, next, old);
+    roundResources(kind, next, old);
+    applyLateRules(kind, next, old);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
     normalizeObject(kind, next);
-    const isFree = aspect.byServer === true && kind.custom === undefined;
+    const isTrusted = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
-    const findings = isFree && subresource === 'status' ? [] : this.#findings(kind, next, old, isFree);
+    const findings =
+      isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
     throwInvalid(kind, next, [...finalizerErrors(next, old), ...findings]);
-    if (subresource === '' && options.attempt === 1)
-      for (const text of warningsFor(kind, next, old)) scope.warn(text);
+    if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
     await this.#admission.validate(attributes);
     shareEqual(next, old);
     if (isNewGeneration(kind, subresource, { next, old }))
@@ -465,5 +475,6 @@ function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObj
 const busyText = 'what the object needs was given to others each time; try again';
 
 function throwInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
-  if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
+  if (errors.length > 0)
+    throw statusErrors.invalid({ ...kind, ...kind.storedAs }, object.metadata.name, errors);
 }

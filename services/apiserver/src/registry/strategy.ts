@@ -15,10 +15,12 @@ export interface Strategy {
   readonly keepsStatus?: true;
   /** Sets fields of a new object that its creator owns like defaults, in place. */
   defaultCreate?(object: KubeObject): void;
+  /** Completes a status that a client sends, like defaults, in place. */
+  defaultStatus?(object: KubeObject): void;
   /** Sets fields that clients cannot set, in place. */
   prepareCreate?(object: KubeObject, user: UserInfo): void;
   /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */
-  validate?(object: KubeObject, old: KubeObject | undefined): FieldError[];
+  validate?(object: KubeObject, old: KubeObject | undefined): FieldError[] | Promise<FieldError[]>;
   prepareUpdate?(object: KubeObject, old: KubeObject, subresource: string, nowMs: number): void;
   /** Decides how an object is deleted. If absent, it is deleted at once. */
   decideDelete?(object: KubeObject, requestedGraceSeconds: number | undefined): DeleteDecision;
@@ -32,5 +34,9 @@ export interface Strategy {
    * Returns conditions and writes for the transaction that writes the object, and may store allocations in
    * the object, in place. `before` is undefined for a creation, `after` for a deletion.
    */
-  companions?(before: KubeObject | undefined, after: KubeObject | undefined): Promise<Companions>;
+  companions?(
+    before: KubeObject | undefined,
+    after: KubeObject | undefined,
+    scope?: { readonly dryRun: boolean },
+  ): Promise<Companions>;
 }

@@ -1,4 +1,4 @@
-import { type EndpointSlice, formatIp, parseIp, type Service } from '@kubelab/api';
+import { type EndpointSlice, formatIp, parseIp, type Service, standardIp } from '@kubelab/api';
 
 /** The objects that cluster names come from. Readers must not change them. */
 export interface ClusterObjects {
@@ -18,7 +18,7 @@ export const serviceNameLabel = 'kubernetes.io/service-name';
  * Returns the one text of an IP address, so that addresses can be compared, or undefined if the text is none.
  */
 export function canonical(address: string): string | undefined {
-  const parsed = parseIp(address);
+  const parsed = parseIp(standardIp(address));
   return parsed === undefined ? undefined : formatIp(parsed);
 }
 

@@ -77,7 +77,10 @@ function ofSlice(
   asked: { readonly host: string | undefined; readonly port: PortName | undefined },
   service: readonly string[],
 ): Target[] {
-  const numbers = ports.filter((port) => isAsked(port, asked.port)).map(({ port }) => port);
+  // The API accepts any number as the port of a slice, but a record has 16 bits for it.
+  const numbers = ports
+    .filter((port) => isAsked(port, asked.port))
+    .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));
   // A headless Service may have no ports. Its endpoints have addresses all the same.
   if (ports.length === 0 && asked.port === undefined) numbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>

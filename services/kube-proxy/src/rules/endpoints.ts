@@ -1,4 +1,4 @@
-import type { Endpoint, EndpointSlice, ServicePort } from '@kubelab/api';
+import { type Endpoint, type EndpointSlice, type ServicePort, standardIp } from '@kubelab/api';
 
 /** A possible target of a connection. */
 export interface Backend {
@@ -50,7 +50,8 @@ export function portEndpoints(
           (slicePort.name ?? '') === (port.name ?? '') &&
           (slicePort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
       )?.port;
-      return target === undefined
+      // The API accepts any number as the port of a slice.
+      return target === undefined || target < 1 || target > 65_535
         ? []
         : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));
     });
@@ -68,7 +69,7 @@ export function portEndpoints(
 function backendsOf(candidates: readonly Candidate[]): Backend[] {
   const backends = new Map<string, Backend>();
   for (const { endpoint, port } of candidates) {
-    const [host] = endpoint.addresses;
+    const [host] = endpoint.addresses.map(standardIp);
     if (host === undefined) continue;
     const { targetRef, nodeName } = endpoint;
     backends.set(`${host}:${port}`, {

@@ -1,4 +1,4 @@
-import { ipFamilyOf, type Pod } from '@kubelab/api';
+import { ipFamilyOf, isIP, type Pod, standardIp } from '@kubelab/api';
 import type { DesiredListener } from './rules.js';
 
 export interface HostPortsInput {
@@ -22,7 +22,9 @@ export function hostPortListeners({ pods, hosts }: HostPortsInput): DesiredListe
     return ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }) => {
       if (hostPort === 0 || (protocol !== 'TCP' && protocol !== 'UDP')) return [];
       const isEverywhere = hostIP === '' || hostIP === '0.0.0.0' || hostIP === '::';
-      return (isEverywhere ? hosts : [hostIP]).flatMap((at): DesiredListener[] => {
+      // The API accepts any text as hostIP.
+      const named = [standardIp(hostIP)].filter((address) => isIP(address) !== 0);
+      return (isEverywhere ? hosts : named).flatMap((at): DesiredListener[] => {
         const host = addresses.find((address) => ipFamilyOf(address) === ipFamilyOf(at));
         if (host === undefined) return [];
         const key = `${at.includes(':') ? `[${at}]` : at}:${hostPort}`;

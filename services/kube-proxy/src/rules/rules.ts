@@ -5,6 +5,8 @@ import {
   parseCidr,
   type Service,
   type ServicePort,
+  standardCidr,
+  standardIp,
 } from '@kubelab/api';
 import {
   type AddressType,
@@ -194,12 +196,13 @@ function addressesOf({ spec, status }: Service, port: ServicePort, input: RulesI
     port.protocol === 'UDP' ? (input.udpNodePortHosts ?? input.nodePortHosts) : input.nodePortHosts;
   // With ipMode Proxy, the load balancer changes the target address itself (KEP-1860).
   const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
-    ip === undefined || ip === '' || ipMode === 'Proxy' ? [] : [ip],
+    ip === undefined || ip === '' || ipMode === 'Proxy' ? [] : [standardIp(ip)],
   );
   return [
     ...clusterIPs.map((host) => ({ host, port: port.port, kind: 'cluster' as const })),
     ...(nodePort === 0 ? [] : nodeHosts.map((host) => ({ host, port: nodePort, kind: 'node' as const }))),
     ...externalIPs
+      .map(standardIp)
       .filter(input.servesExternalIp ?? (() => true))
       .map((host) => ({ host, port: port.port, kind: 'external' as const })),
     ...(type === 'LoadBalancer' ? balancers : []).map((host) => ({
@@ -233,7 +236,7 @@ function backendsAt(
   if (kind === 'cluster') return { backends: isOnNode && !isShared ? local : cluster, bySource };
   const ranges = kind === 'balancer' ? (spec.loadBalancerSourceRanges ?? []) : [];
   const sourceRanges =
-    ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(text.trim()) ?? []);
+    ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(standardCidr(text.trim())) ?? []);
   if (kind === 'node' && spec.externalTrafficPolicy !== 'Local' && input.balancerSources !== undefined) {
     const own = cluster.filter(({ nodeName }) => nodeName === input.nodeName);
     return { backends: cluster, bySource, preferred: { sources: input.balancerSources, backends: own } };

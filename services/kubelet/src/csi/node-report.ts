@@ -1,4 +1,4 @@
-import { type CSINode, deepEqual, type Node, nodeKind } from '@kubelab/api';
+import { type CSINode, deepEqual, type Node, nodeKind, sameStored } from '@kubelab/api';
 import { controllerAttachesAnnotation, csiNodeKind } from '@kubelab/api/csi-volumes';
 import { type Client, isNotFound } from '@kubelab/client';
 import { type Driver, RegistrationError } from './drivers.js';
@@ -47,6 +47,12 @@ export async function publishDrivers(
   };
   const csiNodes = client.for<CSINode>(csiNodeKind);
   try {
+    // The entry of a driver is immutable, so a changed one is removed first.
+    const listed = (await csiNodes.get({ name })).spec.drivers ?? [];
+    const kept = listed.filter((entry) =>
+      spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
+    );
+    if (kept.length < listed.length) await csiNodes.patch({ name }, 'merge', { spec: { drivers: kept } });
     await csiNodes.patch({ name }, 'merge', { metadata: { ownerReferences }, spec });
   } catch (error) {
     if (!isNotFound(error)) throw error;

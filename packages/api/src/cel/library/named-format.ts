@@ -1,5 +1,6 @@
 import { isOfFormat } from '../../schema-structural/formats.js';
-import { labelValueDetails, nameDetails, qualifiedNameDetails } from '../../validate/common.js';
+import { nameDetails } from '../../validate/common.js';
+import { labelValue, qualifiedName } from '../../validate/formats.js';
 import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Opaque, Optional } from '../values.js';
@@ -40,11 +41,11 @@ const formats: readonly NamedFormat[] = [
   new NamedFormat('dns1123Label', 30, (text) => nameDetails('label', text)),
   new NamedFormat('dns1123Subdomain', 60, (text) => nameDetails('subdomain', text)),
   new NamedFormat('dns1035Label', 30, (text) => nameDetails('dns1035', text)),
-  new NamedFormat('qualifiedName', 60, qualifiedNameDetails),
+  new NamedFormat('qualifiedName', 60, qualifiedName),
   new NamedFormat('dns1123LabelPrefix', 30, (text) => nameDetails('label', asPrefix(text))),
   new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameDetails('subdomain', asPrefix(text))),
   new NamedFormat('dns1035LabelPrefix', 30, (text) => nameDetails('dns1035', asPrefix(text))),
-  new NamedFormat('labelValue', 40, labelValueDetails),
+  new NamedFormat('labelValue', 40, labelValue),
   new NamedFormat('uri', 1_000, uriProblems),
   new NamedFormat('uuid', 80, matching('uuid', 'does not match the UUID format')),
   new NamedFormat('byte', 90, matching('byte', 'invalid base64')),

@@ -56,26 +56,10 @@ function webhookErrors({ webhooks = [] }: WebhookConfiguration): FieldError[] {
 }
 
 function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
-  const {
-    matchConstraints,
-    matchConditions = [],
-    validations = [],
-    variables = [],
-    auditAnnotations = [],
-  } = spec ?? {};
+  const { matchConditions = [], validations = [], variables = [], auditAnnotations = [] } = spec ?? {};
   const errorsOf = (field: string, text: string, wanted: ResultType) =>
     expressionErrors(policyExpressions, { field, text, wanted });
-  const nothing = validations.length + auditAnnotations.length === 0;
   return [
-    ...constraintErrors(matchConstraints),
-    ...(nothing
-      ? [
-          fieldErrors.required(
-            'spec.validations',
-            'validations or auditAnnotations must contain at least one item',
-          ),
-        ]
-      : []),
     ...conditionErrors(policyExpressions, matchConditions, 'spec'),
     ...variables.flatMap(({ expression }, at) =>
       errorsOf(`spec.variables[${at}].expression`, expression, 'dyn'),
@@ -90,7 +74,7 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
       ];
     }),
     ...auditAnnotations.flatMap(({ valueExpression }, at) =>
-      errorsOf(`spec.auditAnnotations[${at}].valueExpression`, valueExpression, 'dyn'),
+      errorsOf(`spec.auditAnnotations[${at}].valueExpression`, valueExpression, 'one of [string null_type]'),
     ),
   ];
 }
@@ -98,7 +82,6 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
 function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
   const { matchConstraints, matchConditions = [], variables = [], mutations = [] } = spec ?? {};
   return [
-    ...constraintErrors(matchConstraints),
     ...operationErrors(matchConstraints, 'spec.matchConstraints'),
     ...conditionErrors(policyExpressions, matchConditions, 'spec'),
     ...variables.flatMap(({ expression }, at) =>
@@ -113,13 +96,6 @@ function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
       : [fieldErrors.required('spec.mutations', 'mutations must contain at least one item')]),
     ...mutations.flatMap((mutation, at) => mutationErrors(mutation, `spec.mutations[${at}]`)),
   ];
-}
-
-/** A policy has at least one rule, so that the types of its objects are known. */
-function constraintErrors(resources: MatchResources | undefined): FieldError[] {
-  if (resources === undefined) return [fieldErrors.required('spec.matchConstraints')];
-  const { resourceRules = [] } = resources;
-  return resourceRules.length > 0 ? [] : [fieldErrors.required('spec.matchConstraints.resourceRules')];
 }
 
 /** Deletions cannot be mutated. */

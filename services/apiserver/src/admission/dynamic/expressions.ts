@@ -26,7 +26,13 @@ const programsMax = 1_000;
 export type Names = Readonly<Record<string, Value>>;
 
 /** The type that the result of an expression must have. */
-export type ResultType = 'bool' | 'string' | 'dyn' | 'Object' | 'list(JSONPatch)';
+export type ResultType =
+  | 'bool'
+  | 'string'
+  | 'one of [string null_type]'
+  | 'dyn'
+  | 'Object'
+  | 'list(JSONPatch)';
 
 /** An error in an expression, with cel-go's message. */
 export class ExpressionError extends Error {
@@ -82,6 +88,8 @@ export class Expressions {
     const given = formatType(this.#compile(text).type);
     // Fields and variables have the type dyn, and may contain texts and truth values, but no patches.
     const mayFit = given === 'dyn' && (wanted === 'bool' || wanted === 'string');
+    if (wanted === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
+      return;
     if (wanted === 'dyn' || given === wanted || mayFit) return;
     throw new ExpressionError(`must evaluate to ${wanted} but got ${given}`);
   }

@@ -1,5 +1,6 @@
 import {
   type LocalObjectReference,
+  nameDetails,
   type Pod,
   type PodSpec,
   podKind,
@@ -49,6 +50,8 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
       if (metadata.annotations?.[mirrorAnnotation] !== undefined) {
         if ((spec.serviceAccountName ?? '') !== '')
           throw statusErrors.forbidden(kind, name, 'a mirror pod may not reference service accounts');
+        if (usesSecrets(spec))
+          throw statusErrors.forbidden(kind, name, 'a mirror pod may not reference secrets');
         return;
       }
       if ((spec.serviceAccountName ?? '') === '') spec.serviceAccountName = defaultAccount;
@@ -56,7 +59,12 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
       spec.serviceAccount = wanted;
       const account = await find(scope.world.timers, namespace, wanted);
       if (account === undefined) {
-        const why = `error looking up service account ${namespace}/${wanted}: serviceaccount "${wanted}" not found`;
+        const faults = nameDetails('path', wanted).join(' ');
+        const cause =
+          faults === ''
+            ? `serviceaccount "${wanted}" not found`
+            : `invalid resource name "${wanted}": [${faults}]`;
+        const why = `error looking up service account ${namespace}/${wanted}: ${cause}`;
         throw statusErrors.forbidden(kind, name, why);
       }
       if (account.metadata.annotations?.[enforceAnnotation] === 'true') {
@@ -68,6 +76,17 @@ export function serviceAccount({ storage }: PluginParts): AdmissionPlugin {
       mountToken(spec, account, scope.world.random);
     },
   };
+}
+
+function usesSecrets({ imagePullSecrets, volumes = [], containers, initContainers = [] }: PodSpec): boolean {
+  return (
+    imagePullSecrets !== undefined ||
+    volumes.some(({ secret, projected }) => secret || projected?.sources?.some((source) => source.secret)) ||
+    [...initContainers, ...containers].some(
+      ({ env, envFrom }) =>
+        env?.some(({ valueFrom }) => valueFrom?.secretKeyRef) || envFrom?.some(({ secretRef }) => secretRef),
+    )
+  );
 }
 
 /** Describes the first secret that the pod uses and the account does not list. */

@@ -39,7 +39,10 @@ export function completeFamilies(spec: ServiceSpec, { before, families }: Family
 const otherFamily = (family: string): IpFamily => (family === 'IPv4' ? 'IPv6' : 'IPv4');
 
 function isSettled(spec: ServiceSpec, before: ServiceSpec | undefined): boolean {
-  return before !== undefined && before.type !== 'ExternalName' && hasSameFamilies(spec, before);
+  if (before === undefined || before.type === 'ExternalName') return false;
+  const getsSelector =
+    spec.clusterIP === 'None' && before.selector === undefined && spec.selector !== undefined;
+  return !getsSelector && hasSameFamilies(spec, before);
 }
 
 const isSame = (list: readonly string[], other: readonly string[]) => list.join() === other.join();

@@ -1,4 +1,4 @@
-import type { Job } from '@kubelab/api';
+import { generatedJobLabels, type Job } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 /**
@@ -9,14 +9,8 @@ export const jobStrategy: Strategy = {
   prepareCreate: (object) => {
     const { metadata, spec } = object as Job;
     if (spec === undefined || spec.manualSelector === true || spec.template === undefined) return;
-    const { name, uid = '' } = metadata;
-    const labels = {
-      ...spec.template.metadata?.labels,
-      'batch.kubernetes.io/controller-uid': uid,
-      'batch.kubernetes.io/job-name': name,
-      'controller-uid': uid,
-      'job-name': name,
-    };
+    const { uid = '' } = metadata;
+    const labels = { ...generatedJobLabels(metadata), ...spec.template.metadata?.labels };
     const hasOwnLabels =
       metadata.labels !== spec.template.metadata?.labels && Object.keys(metadata.labels ?? {}).length > 0;
     spec.template.metadata = Object.assign({}, spec.template.metadata, { labels });
@@ -24,7 +18,7 @@ export const jobStrategy: Strategy = {
     if (!hasOwnLabels) metadata.labels = { ...labels };
     spec.selector = {
       ...spec.selector,
-      matchLabels: { ...spec.selector?.matchLabels, 'batch.kubernetes.io/controller-uid': uid },
+      matchLabels: { 'batch.kubernetes.io/controller-uid': uid, ...spec.selector?.matchLabels },
     };
   },
   defaultPropagation: 'Orphan',

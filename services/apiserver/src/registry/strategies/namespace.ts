@@ -1,4 +1,4 @@
-import { isObject } from '@kubelab/api';
+import { isObject, type Namespace } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 /**
@@ -12,6 +12,9 @@ export const namespaceStrategy: Strategy = {
     if (!isObject(spec)) return;
     const finalizers: unknown[] = Array.isArray(spec.finalizers) ? spec.finalizers : [];
     if (!finalizers.includes('kubernetes')) spec.finalizers = [...finalizers, 'kubernetes'];
+  },
+  defaultStatus: (namespace: Namespace) => {
+    namespace.status = { ...namespace.status, phase: namespace.status?.phase || 'Active' };
   },
   prepareUpdate: (object, old, subresource) => {
     if (subresource === 'finalize') return;

@@ -1,5 +1,6 @@
-import { containerResources, isPodLevelResource, type Pod, type PodSpec, qosClass } from '@kubelab/api';
+import { deepEqual, type Pod, qosClass } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
+import { copyAppArmorAnnotations, defaultPodRequests, mergeLabelKeys } from './pod-spec.js';
 
 const gated = {
   type: 'PodScheduled',
@@ -12,7 +13,11 @@ export const podStrategy: Strategy = {
   /** New pods are Pending, regardless of the status that the client sent. */
   prepareCreate: (object) => {
     const { spec } = object as Pod;
-    if (spec !== undefined) defaultPodRequests(spec);
+    if (spec !== undefined) {
+      defaultPodRequests(spec);
+      mergeLabelKeys(spec, object.metadata);
+      copyAppArmorAnnotations(spec, object.metadata);
+    }
     const lastTransitionTime = object.metadata.creationTimestamp;
     const gates = spec?.schedulingGates?.length ? { conditions: [{ lastTransitionTime, ...gated }] } : {};
     object.status = {
@@ -22,11 +27,17 @@ export const podStrategy: Strategy = {
     };
   },
   /** Clients that stand in for a kubelet often set only `podIP`. If both fields disagree, that one wins. */
-  prepareUpdate: (object, _old, subresource) => {
-    const { status } = object as Pod;
-    if (subresource !== 'status' || status === undefined) return;
-    const [first, given] = [status.podIPs?.[0]?.ip, status.podIP ?? ''];
-    if (given !== '' && given !== first) status.podIPs = [{ ip: given }];
+  defaultStatus: ({ status = {} }: Pod) => {
+    const first = status.podIPs?.[0]?.ip;
+    if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];
+    else if (first !== undefined) status.podIP = first;
+  },
+  prepareUpdate: ({ spec, status = {} }: Pod, old: Pod) => {
+    if (spec !== undefined && !deepEqual(spec.resources, old.spec?.resources)) defaultPodRequests(spec);
+    // Clients that do not know these fields leave them out.
+    if (old.status?.qosClass !== undefined) status.qosClass ??= old.status.qosClass;
+    if (old.status?.observedGeneration !== undefined)
+      status.observedGeneration ??= old.status.observedGeneration;
   },
   decideDelete: (object, requested) => {
     const { spec, status } = object as Pod;
@@ -37,18 +48,3 @@ export const podStrategy: Strategy = {
     return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, wanted), held: false };
   },
 };
-
-/**
- * A pod with limits of its own requests as much as its containers do, or else its limits (KEP-2837). Only new
- * pods get this default, because the spec of a stored pod cannot change.
- */
-function defaultPodRequests(spec: PodSpec): void {
-  const { resources } = spec;
-  if (resources?.limits === undefined) return;
-  // Requests of huge pages are always equal to their limits.
-  const needed = Object.entries(containerResources(spec, 'requests')).filter(
-    ([name]) => name === 'cpu' || name === 'memory',
-  );
-  const limits = Object.entries(resources.limits).filter(([name]) => isPodLevelResource(name));
-  resources.requests = { ...Object.fromEntries([...limits, ...needed]), ...resources.requests };
-}

@@ -14,6 +14,10 @@ export function needsHealthCheckPort({ type, externalTrafficPolicy }: ServiceSpe
   return type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
 }
 
+export function defaultIpModes({ status }: Service): void {
+  for (const ingress of status?.loadBalancer?.ingress ?? []) if (ingress.ip) ingress.ipMode ??= 'VIP';
+}
+
 /** Prepares an updated Service for validation, in place. */
 export function prepareServiceUpdate({ spec }: Service, { spec: before }: Service): void {
   if (spec === undefined || before === undefined) return;
@@ -21,7 +25,7 @@ export function prepareServiceUpdate({ spec }: Service, { spec: before }: Servic
   dropOfOtherType(spec, before);
 }
 
-/** An update without allocated values keeps them. Node ports are matched by port number and protocol. */
+/** An update without allocated values keeps them. Node ports are matched by the names of the ports. */
 function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
   if (spec.type === 'ExternalName' || before.type === 'ExternalName') return;
   if ((spec.clusterIP ?? '') === '') spec.clusterIP = before.clusterIP;
@@ -34,11 +38,11 @@ function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
   if (needsHealthCheckPort(spec) && (spec.healthCheckNodePort ?? 0) === 0 && before.healthCheckNodePort)
     spec.healthCheckNodePort = before.healthCheckNodePort;
   if (!needsNodePorts(spec)) return;
+  const taken = new Set(spec.ports?.map(({ nodePort }) => nodePort));
+  const byName = new Map(before.ports?.map(({ name, nodePort }) => [name, nodePort]));
   for (const port of spec.ports ?? []) {
-    const same = (before.ports ?? []).find(
-      (oldPort) => oldPort.port === port.port && (oldPort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
-    );
-    if ((port.nodePort ?? 0) === 0 && (same?.nodePort ?? 0) !== 0) port.nodePort = same?.nodePort;
+    const nodePort = byName.get(port.name);
+    if (!port.nodePort && nodePort && !taken.has(nodePort)) port.nodePort = nodePort;
   }
 }
 
@@ -61,7 +65,10 @@ const typeFields: readonly TypeField[] = [
   },
   {
     names: ['externalTrafficPolicy'],
-    belongs: (spec) => isBalancer(spec) || spec.type === 'NodePort' || (spec.externalIPs ?? []).length > 0,
+    belongs: (spec) =>
+      isBalancer(spec) ||
+      spec.type === 'NodePort' ||
+      (spec.type === 'ClusterIP' && spec.externalIPs !== undefined),
   },
 ];
 

@@ -1,6 +1,7 @@
 import {
   type FieldError,
   fieldErrors,
+  hasSameFamilies,
   type IpFamily,
   type KubeObject,
   parseCidr,
@@ -79,19 +80,30 @@ export class ServiceAllocator {
   prepareUpdate(service: Service, old: Service, subresource: string): void {
     if (subresource !== '') return;
     prepareServiceUpdate(service, old);
+    if (old.spec?.type === 'LoadBalancer' && service.spec?.type !== 'LoadBalancer')
+      service.status = { ...service.status, loadBalancer: {} };
     this.#completeFamilies(service, old.spec);
   }
 
   #completeFamilies({ metadata, spec }: Service, before: ServiceSpec | undefined): void {
-    // The validation reports malformed values.
-    if (spec === undefined || serviceFamilyErrors(spec).length > 0) return;
-    const errors = completeFamilies(spec, { before, families: this.#families });
+    if (spec?.type === 'ExternalName') delete spec.internalTrafficPolicy;
+    if (spec === undefined || spec.type === 'ExternalName') return;
+    // Earlier releases stored families without checking them.
+    const malformed = before !== undefined && hasSameFamilies(spec, before) ? [] : serviceFamilyErrors(spec);
+    const errors =
+      malformed.length > 0 ? malformed : completeFamilies(spec, { before, families: this.#families });
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
-  async companions(before: KubeObject | undefined, after: KubeObject | undefined): Promise<Companions> {
+  async companions(
+    before: KubeObject | undefined,
+    after: KubeObject | undefined,
+    scope?: { readonly dryRun: boolean },
+  ): Promise<Companions> {
     const old = claims(before as Service | undefined);
-    if (after !== undefined) await this.#allocate(after as Service, old);
+    // Like in Kubernetes, a dry run does not check the range of NodePorts.
+    const unchecked = scope?.dryRun ? [...claims(after)].filter((key) => this.#isOutOfRange(key)) : [];
+    if (after !== undefined) await this.#allocate(after as Service, new Set([...old, ...unchecked]));
     const now = claims(after as Service | undefined);
     const owner = bytesOf(`${after?.metadata.namespace ?? ''}/${after?.metadata.name ?? ''}`);
     const added = [...now].filter((key) => !old.has(key)).map(bytesOf);
@@ -147,7 +159,7 @@ export class ServiceAllocator {
     const asked = ports.filter(({ nodePort = 0 }) => nodePort !== 0);
     const numbers = new Map(asked.map(({ port, nodePort }) => [port, nodePort ?? 0]));
     const chosen = new Set(numbers.values());
-    const seen = new Set<string>();
+
     for (const [index, port] of ports.entries()) {
       if (!hasNodePorts) delete port.nodePort;
       else if ((port.nodePort ?? 0) === 0 && !needsNodePorts(spec)) continue;
@@ -155,10 +167,9 @@ export class ServiceAllocator {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
             numbers.get(port.port) ?? (await this.#freePort(chosen, isPreferable(ports, port.port)));
-        const { nodePort = 0, protocol = 'TCP' } = port;
+        const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
-        if (seen.has(`${protocol} ${nodePort}`)) errors.push(fieldErrors.duplicate(field, nodePort));
-        seen.add(`${protocol} ${nodePort}`);
+
         chosen.add(nodePort);
         numbers.set(port.port, nodePort);
         errors.push(...(await this.#portErrors(nodePort, field, held)));
@@ -214,15 +225,27 @@ export class ServiceAllocator {
   }
 
   async #portErrors(port: number, field: string, held: ReadonlySet<string>): Promise<FieldError[]> {
-    const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
-    if (port < nodePortMin || port > nodePortMax) {
-      const detail = `provided port is not in the valid range. The range of valid ports is ${nodePortMin}-${nodePortMax}`;
-      return [fieldErrors.invalid(field, port, detail)];
-    }
     const key = `${portPrefix}${port}`;
-    return held.has(key) || !(await this.#taken(key))
-      ? []
-      : [fieldErrors.invalid(field, port, 'provided port is already allocated')];
+    if (held.has(key)) return [];
+    if (this.#isOutOfRange(key)) {
+      const { first, last } = this.#nodePorts.range ?? nodePortRangeDefault;
+      return [
+        fieldErrors.invalid(
+          field,
+          port,
+          `provided port is not in the valid range. The range of valid ports is ${first}-${last}`,
+        ),
+      ];
+    }
+    return (await this.#taken(key))
+      ? [fieldErrors.invalid(field, port, 'provided port is already allocated')]
+      : [];
+  }
+
+  #isOutOfRange(key: string): boolean {
+    const { first, last } = this.#nodePorts.range ?? nodePortRangeDefault;
+    const port = Number(key.slice(portPrefix.length));
+    return key.startsWith(portPrefix) && (port < first || port > last);
   }
 
   async #taken(key: string): Promise<boolean> {

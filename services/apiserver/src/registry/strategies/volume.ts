@@ -6,6 +6,9 @@ export const volumeStrategy: Strategy = {
   prepareCreate: (object) => {
     object.status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata.creationTimestamp };
   },
+  defaultStatus: (volume: PersistentVolume) => {
+    volume.status = { ...volume.status, phase: volume.status?.phase || 'Pending' };
+  },
   prepareUpdate: ({ status }: PersistentVolume, old: PersistentVolume, subresource, nowMs) => {
     if (subresource !== 'status' || status === undefined) return;
     const before = old.status?.lastPhaseTransitionTime;

@@ -1,0 +1,106 @@
+import { deepEqual, type FieldType, isObject, objectType } from '@kubelab/api';
+import type { Subject } from './sample.js';
+import { oddValues, otherValue, wrongValues } from './values.js';
+
+/** The change of one field. */
+export interface Change {
+  readonly path: readonly string[];
+  /** Undefined removes the field. */
+  readonly value: unknown;
+  /** Updates of the spec leave out the `odd` values, because creations run the same checks. */
+  readonly sort: 'plausible' | 'odd' | 'undecodable';
+}
+
+interface Place {
+  readonly path: readonly string[];
+  readonly type: FieldType;
+  readonly value: unknown;
+  /** The type and the name of the field, which are the same wherever that type occurs. */
+  readonly key: string;
+}
+
+/** Yields the fields below a place, also the absent fields of present objects. */
+function* placesBelow({ path, type, value, key }: Place): Generator<Place> {
+  if (type.is === 'scalar' || typeof value !== 'object' || value === null) return;
+  const children =
+    type.is === 'object' && isObject(value)
+      ? [...objectType(type.name).values()].map((field) => ({
+          path: [...path, field.name],
+          type: field.type,
+          value: value[field.name],
+          key: `${type.name}.${field.name}`,
+        }))
+      : Object.entries(value).flatMap(([name, item]) =>
+          'of' in type ? [{ path: [...path, name], type: type.of, value: item, key: `${key}[]` }] : [],
+        );
+  for (const child of children) {
+    yield child;
+    yield* placesBelow(child);
+  }
+}
+
+function placesOf({ kind, object }: Subject): Place[] {
+  return [...placesBelow({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' })];
+}
+
+/** All kinds have the same metadata, except for the rules for these fields. */
+const ownMetadata = /^metadata\.(name|generateName|finalizers)$/;
+
+/** The scenario `fields-later` shows that kubelab has these fields, and Kubernetes 1.34 does not. */
+const laterFields =
+  /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
+
+function isChanged({ sample: { only, skip = [], fixed = [] } }: Subject, { path, key }: Place): boolean {
+  const text = path.join('.');
+  if (laterFields.test(key) || fixed.includes(text) || skip.some((prefix) => text.startsWith(`${prefix}.`)))
+    return false;
+  if (only !== undefined) return only.some((prefix) => `${text}.`.startsWith(`${prefix}.`));
+  return (
+    ownMetadata.test(text) ||
+    !/^(apiVersion|kind|metadata)\b|\.metadata\.(?!labels|annotations|name$)/.test(text)
+  );
+}
+
+/**
+ * Returns the changes of each subject. A field also gets the values that it has elsewhere in the subjects,
+ * which combines members of unions and tries the other values of enums. To keep the number of requests low,
+ * a subject's absent fields are set only in the first object of each type.
+ */
+export function changesOf(subjects: readonly Subject[]): Change[][] {
+  const present = subjects.flatMap(placesOf).filter(({ value }) => value !== undefined);
+  const decoded = new Set<string>();
+  return subjects.map((subject) => {
+    const added = new Set<string>();
+    const changes = placesOf(subject).flatMap((place) => {
+      if (!isChanged(subject, place) || (place.value === undefined && added.has(place.key))) return [];
+      if (place.value === undefined) added.add(place.key);
+      const elsewhere = present.filter(({ key }) => key === place.key).map(({ value }) => value);
+      const isFirst = !decoded.has(place.key);
+      decoded.add(place.key);
+      return changesAt(place, elsewhere, isFirst);
+    });
+    const further = Object.entries(subject.sample.also ?? {}).flatMap(([path, values]) =>
+      values.map((value): Change => ({ path: path.split('.'), value, sort: 'plausible' })),
+    );
+    return [...changes, ...further];
+  });
+}
+
+function changesAt({ path, type, value: own }: Place, elsewhere: unknown[], isFirst: boolean): Change[] {
+  const choices = [
+    ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
+  ];
+  const other = own === undefined ? (elsewhere[0] ?? otherValue(type, own)) : otherValue(type, own);
+  const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [other])];
+  // The odd values of an absent field are tried where it is present.
+  const odd = own !== undefined || (isFirst && elsewhere.length === 0) ? oddValues(type, own) : [];
+  const all = [
+    ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
+    ...odd.map((value): Change => ({ path, value, sort: 'odd' })),
+    ...(isFirst ? wrongValues(type) : []).map((value): Change => ({ path, value, sort: 'undecodable' })),
+  ];
+  return all.filter(
+    ({ value }, at) =>
+      !deepEqual(value, own) && all.findIndex((first) => deepEqual(first.value, value)) === at,
+  );
+}

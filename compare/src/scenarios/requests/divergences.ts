@@ -1,0 +1,29 @@
+import type { Scenario } from '../../contract.js';
+
+/** The differences that the other scenarios of this folder leave out. */
+export const divergenceScenarios: readonly Scenario[] = [
+  {
+    name: 'fields-later',
+    divergence: 'fields that Kubernetes 1.34 has disabled or lacks, and that work in kubelab',
+    async run(session) {
+      const spec = { hostnameOverride: 'a', containers: [{ name: 'c', image: 'i', restartPolicy: 'Never' }] };
+      const path = `/api/v1/namespaces/${session.namespace}/podtemplates?dryRun=All`;
+      await session.request({ method: 'POST', path, body: { metadata: { name: 'a' }, template: { spec } } });
+    },
+  },
+  {
+    name: 'fields-messages',
+    divergence: 'details of refusals',
+    async run(session) {
+      await session.create(
+        '{apiVersion: v1, kind: PersistentVolume, metadata: {name: a}, spec: {capacity: {}}}',
+        "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: a}, spec: {selectors: [{cel: {expression: '/..'}}]}}",
+        '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}',
+      );
+      await session.patch('configmaps/a', { metadata: { labels: { a: '!' } } });
+      await session.patch('configmaps/a', { apiVersion: null });
+      const path = `/api/v1/namespaces/${session.namespace}/configmaps`;
+      await session.request({ method: 'POST', path, body: { kind: 7 } });
+    },
+  },
+];

@@ -1,0 +1,78 @@
+import { deepEqual, isObject } from '@kubelab/api';
+import type { Answer } from '../../contract.js';
+
+/** Fields that the server chooses, that name the client, or that other scenarios compare. */
+const ignored =
+  /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.(extra|groups|username)$/;
+const allocated = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
+
+export interface Context {
+  /** The object that was sent, as JSON. Values from it are not random. */
+  readonly sent: string;
+  /** The fields of the answer to the unchanged sample. */
+  readonly usual: ReadonlyMap<string, unknown>;
+  /** Controllers change the other fields of stored objects at any time. */
+  readonly recorded: RegExp;
+  readonly unordered: boolean;
+}
+
+/** Reduces an answer to the refusal, or to the fields that differ from the usual ones. */
+export function outcomeOf({ code, warnings, body }: Answer, context: Context): unknown {
+  const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(withoutRandom) } : {}) };
+  if (code >= 300) return { ...head, ...refusalOf(body, context) };
+  const fields = fieldsOf(body, context.sent);
+  const changed = [...new Set([...fields.keys(), ...context.usual.keys()])]
+    .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
+    .sort()
+    .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
+  return { ...head, changed: Object.fromEntries(changed) };
+}
+
+/** Returns the scalars and the empty lists and maps of an object, by their paths. */
+export function fieldsOf(object: unknown, sent: string): Map<string, unknown> {
+  const fields = new Map<string, unknown>();
+  const visit = (value: unknown, path: string) => {
+    if (ignored.test(path)) return;
+    const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+    for (const [name, item] of entries) visit(item, `${path}.${name}`);
+    if (entries.length > 0) return;
+    if (allocated.test(path) && !sent.includes(String(value))) fields.set(path, 'ALLOCATED');
+    else fields.set(path, typeof value === 'string' ? withoutRandom(value) : value);
+  };
+  visit(object, '');
+  return fields;
+}
+
+/** The times in samples are before 2010. */
+function withoutRandom(text: string): string {
+  return text
+    .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, 'UID')
+    .replace(/20[1-9]\d-\d\d-\d\dT[\d:.]+Z/g, 'NOW')
+    .replace(/(kube-api-access-|generated-)[a-z\d]{5}/g, '$1RANDOM')
+    .replace(/\b(10\.96|127\.\d+)\.\d+\.\d+(\/\d+)?/g, 'SERVICE-ADDRESS')
+    .replace(/a{300}/g, 'LONG');
+}
+
+function refusalOf(status: unknown, { unordered }: Context): object {
+  if (!isObject(status)) return { body: status };
+  const { reason, message, details } = status;
+  const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
+  if (reason !== 'Invalid' || causes.length === 0) return { reason, message: withoutRandom(String(message)) };
+  const texts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
+  const lines = causes.map((cause) =>
+    withoutRandom(`${cause.reason} ${cause.field}: ${withoutKnown(String(cause.message))}`),
+  );
+  return {
+    reason,
+    message: withoutRandom(
+      String(message).replace(texts.length > 1 ? `[${texts.join(', ')}]` : texts.join(), 'CAUSES'),
+    ),
+    // Kubernetes runs some checks twice. Like its own message and kubectl, this names each cause once.
+    causes: [...new Set(unordered ? lines.sort() : lines)],
+  };
+}
+
+/** Leaves out the differences of messages that the scenario `fields-messages` shows. */
+function withoutKnown(message: string): string {
+  return message.replace(/(: ?)(\[\]|\{\})/g, '$1null').replace(/\d+: (Syntax error): .*/s, '$1');
+}

@@ -1,0 +1,133 @@
+import type { Sample } from '../sample.js';
+import { conditions, nodeSelector } from './parts.js';
+
+const admission = 'admissionregistration.k8s.io/v1';
+/** No request matches this rule, so no webhook is called. */
+const rule =
+  'apiGroups: [fields.invalid], apiVersions: [v1], resources: [things], operations: [CREATE], scope: Cluster';
+const matching = 'matchPolicy: Exact, namespaceSelector: {matchLabels: {a: b}}, objectSelector: {}';
+const matchConditions = "matchConditions: [{name: a, expression: 'true'}]";
+const webhook =
+  'name: a.b.c, admissionReviewVersions: [v1], sideEffects: None, failurePolicy: Ignore, timeoutSeconds: 1';
+
+export const admissionSamples: readonly Sample[] = [
+  {
+    kind: `${admission} ValidatingWebhookConfiguration`,
+    body: `{webhooks: [{${webhook}, rules: [{${rule}}], ${matching}, ${matchConditions},
+      clientConfig: {service: {namespace: a, name: a, path: /a, port: 443}}}]}`,
+    also: {
+      'webhooks.0.sideEffects': ['Some'],
+      'webhooks.0.rules.0.apiGroups': [['*', 'a']],
+      'webhooks.0.rules.0.apiVersions': [['*', 'a']],
+      'webhooks.0.rules.0.operations': [['*', 'CREATE']],
+      'webhooks.0.rules.0.resources': [
+        ['*', 'a'],
+        ['*/*', 'a'],
+        ['a/*', 'a/b'],
+        ['*/b', 'a/b'],
+      ],
+    },
+  },
+  {
+    kind: `${admission} MutatingWebhookConfiguration`,
+    body: `{webhooks: [{${webhook}, reinvocationPolicy: IfNeeded, clientConfig: {url: 'https://a.invalid/b'}}]}`,
+    also: { 'webhooks.0.clientConfig.url': ['http://a@b.invalid/?c#d'] },
+  },
+  {
+    kind: `${admission} ValidatingAdmissionPolicy`,
+    body: `{spec: {failurePolicy: Ignore, paramKind: {apiVersion: a.io/v1, kind: Thing}, ${matchConditions},
+        matchConstraints: {${matching}, resourceRules: [{${rule}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
+        validations: [{expression: 'true', message: a, messageExpression: '"a"', reason: Invalid}],
+        auditAnnotations: [{key: a, valueExpression: '"a"'}]},
+      status: {conditions: ${conditions}, typeChecking: {expressionWarnings: [{fieldRef: spec, warning: a}]}}}`,
+    also: {
+      'spec.validations.0.expression': ['1'],
+      'spec.validations.0.message': [' ', 'a\nb'],
+      'spec.auditAnnotations.0.valueExpression': ['1'],
+    },
+  },
+  {
+    kind: `${admission} ValidatingAdmissionPolicyBinding`,
+    body: `{spec: {policyName: none, validationActions: [Deny], paramRef: {name: a, namespace: a, parameterNotFoundAction: Deny},
+      matchResources: {excludeResourceRules: [{${rule}}]}}}`,
+    also: { 'spec.validationActions': [['Deny', 'Warn']] },
+  },
+];
+
+const flowControl = 'flowcontrol.apiserver.k8s.io/v1';
+
+export const serverSamples: readonly Sample[] = [
+  {
+    kind: 'apiregistration.k8s.io/v1 APIService',
+    body: `{metadata: {name: v1.a.io}, spec: {group: a.io, version: v1, groupPriorityMinimum: 1, versionPriority: 1,
+      caBundle: YQ==, service: {namespace: a, name: a, port: 443}}}`,
+    createOnly: true,
+  },
+  {
+    kind: `${flowControl} FlowSchema`,
+    body: `{spec: {matchingPrecedence: 5000, priorityLevelConfiguration: {name: none}, distinguisherMethod: {type: ByUser},
+        rules: [{subjects: [{kind: User, user: {name: a}}, {kind: Group, group: {name: a}},
+            {kind: ServiceAccount, serviceAccount: {namespace: a, name: a}}],
+          resourceRules: [{verbs: [get], apiGroups: [a], resources: [a], namespaces: [a]}],
+          nonResourceRules: [{verbs: [get], nonResourceURLs: [/a]}]}]},
+      status: {conditions: ${conditions}}}`,
+    also: {
+      'spec.matchingPrecedence': [1],
+      'spec.rules.0.resourceRules.0': [
+        { verbs: ['*', 'a'], apiGroups: ['*', 'a'], resources: ['*', 'a'], namespaces: ['*', 'a'] },
+      ],
+      'spec.rules.0.nonResourceRules.0.nonResourceURLs': [
+        ['*', '/a'],
+        ['/a b'],
+        ['/a//b'],
+        ['/*/a'],
+        ['/a/*'],
+      ],
+    },
+  },
+  {
+    kind: `${flowControl} PriorityLevelConfiguration`,
+    body: `{spec: {type: Limited, limited: {nominalConcurrencyShares: 1, lendablePercent: 1, borrowingLimitPercent: 1,
+      limitResponse: {type: Queue, queuing: {queues: 16, handSize: 4, queueLengthLimit: 5}}}}}`,
+    also: { 'spec.type': ['Exempt'], 'spec.limited.limitResponse.type': ['Reject'] },
+  },
+];
+
+const devices = 'resource.k8s.io/v1';
+const selectors = "selectors: [{cel: {expression: 'true'}}]";
+const opaque = 'opaque: {driver: a.io, parameters: {a: b}}';
+const device = 'driver: a.io, pool: a, device: a';
+
+const slice = `{spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1},
+  devices: [{name: a, attributes: {a: {string: a}, b: {version: 1.0.0}}, capacity: {c: {value: 1}}}]}}`;
+
+export const deviceSamples: readonly Sample[] = [
+  { kind: `${devices} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaque}}]}}` },
+  {
+    kind: `${devices} ResourceClaim`,
+    body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, allocationMode: ExactCount, count: 1}},
+          {name: b, firstAvailable: [{name: c, deviceClassName: a, allocationMode: All}]}],
+        constraints: [{requests: [a], matchAttribute: a.io/b}], config: [{requests: [b/c], ${opaque}}]}},
+      status: {allocation: {nodeSelector: ${nodeSelector},
+          devices: {results: [{request: a, ${device}}], config: [{source: FromClass, ${opaque}}]}},
+        reservedFor: [{resource: pods, name: a, uid: a}],
+        devices: [{${device}, networkData: {interfaceName: a, ips: [10.0.0.1/8], hardwareAddress: a}}]}}`,
+  },
+  {
+    kind: `${devices} ResourceClaimTemplate`,
+    body: '{spec: {metadata: {labels: {a: b}}, spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a}}]}}}}',
+  },
+  {
+    kind: `${devices} ResourceClaim`,
+    body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, ${selectors}}}]}}}`,
+    only: ['spec.devices.requests.0.exactly.selectors'],
+    createOnly: true,
+  },
+  { kind: `${devices} ResourceSlice`, body: slice, createOnly: true },
+  // In Kubernetes, an update with a disabled field counts as a generation (docs/divergence.md).
+  {
+    kind: `${devices} ResourceSlice`,
+    body: slice,
+    only: ['spec.driver', 'spec.nodeName', 'spec.pool', 'spec.devices.0.attributes'],
+  },
+];

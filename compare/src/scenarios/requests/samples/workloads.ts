@@ -1,0 +1,127 @@
+import type { Sample } from '../sample.js';
+import { conditions, containers, selector, time } from './parts.js';
+
+const template = (restartPolicy: string) =>
+  `template: {metadata: {labels: {a: b}}, spec: {${containers}, restartPolicy: ${restartPolicy}, nodeSelector: {fields: none}}}`;
+const counts = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGeneration: 1, conditions: ${conditions}`;
+
+/** The samples of pods cover most of the template. */
+function workload(kind: string, body: string, also: Sample['also'] = {}, pod = 'spec.template.spec'): Sample {
+  const ofTemplate = {
+    'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
+    [`${pod}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
+    [`${pod}.activeDeadlineSeconds`]: [1],
+    [`${pod}.containers.0.image`]: ['', 'j'],
+    [`${pod}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
+    [`${pod}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
+  };
+  return { kind, body, skip: [pod], also: { ...ofTemplate, ...also } };
+}
+
+export const appSamples: readonly Sample[] = [
+  workload(
+    'apps/v1 Deployment',
+    `{spec: {replicas: 0, paused: true, selector: ${selector}, ${template('Always')}, minReadySeconds: 1, progressDeadlineSeconds: 5,
+      strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {${counts}}}`,
+    { 'spec.strategy.type': ['Recreate'] },
+  ),
+  workload(
+    'apps/v1 ReplicaSet',
+    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}}, status: {${counts}}}`,
+  ),
+  workload(
+    'v1 ReplicationController',
+    `{spec: {replicas: 0, selector: {a: b}, ${template('Always')}}, status: {${counts}}}`,
+  ),
+  workload(
+    'apps/v1 DaemonSet',
+    `{spec: {selector: {matchLabels: {a: b}}, ${template('Always')},
+      updateStrategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {numberReady: 1}}`,
+    { 'spec.updateStrategy.type': ['OnDelete'] },
+  ),
+  workload(
+    'apps/v1 StatefulSet',
+    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}, serviceName: a, podManagementPolicy: Parallel,
+      ordinals: {start: 1}, updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1}},
+      persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain},
+      volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]},
+      status: {${counts}, collisionCount: 1}}`,
+    { 'spec.updateStrategy.type': ['OnDelete'] },
+  ),
+  { kind: 'apps/v1 ControllerRevision', body: '{revision: 1, data: {a: b}}' },
+];
+
+export const batchSamples: readonly Sample[] = [
+  {
+    ...workload(
+      'batch/v1 Job',
+      `{spec: {${template('Never')}, managedBy: a.io/b, completionMode: Indexed, completions: 5, parallelism: 2, backoffLimitPerIndex: 1,
+        maxFailedIndexes: 2, podReplacementPolicy: Failed, successPolicy: {rules: [{succeededIndexes: 0-2, succeededCount: 1}]},
+        podFailurePolicy: {rules: [{action: FailIndex, onExitCodes: {containerName: c, operator: In, values: [1, 2]}},
+          {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: 'True'}]}]}},
+      status: {active: 1, ready: 1, startTime: ${time}, completedIndexes: '0', failedIndexes: '1', conditions: ${conditions},
+        uncountedTerminatedPods: {succeeded: [a], failed: [a2]}}}`,
+      { 'status.conditions.0.type': ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'] },
+    ),
+    // kube-apiserver drops the connection for a successPolicy without completions.
+    fixed: ['spec.completions'],
+  },
+  workload(
+    'batch/v1 Job',
+    `{spec: {${template('OnFailure')}, suspend: true, manualSelector: true, selector: {matchLabels: {a: b}},
+      completionMode: NonIndexed, podReplacementPolicy: TerminatingOrFailed}}`,
+  ),
+  {
+    kind: 'batch/v1 Job',
+    body: `{spec: {${template('Never')}, suspend: true, completionMode: Indexed, completions: 2, parallelism: 3, backoffLimitPerIndex: 1}}`,
+    only: ['spec.completions'],
+  },
+  workload(
+    'batch/v1 CronJob',
+    `{spec: {schedule: '0 0 1 1 *', suspend: true, timeZone: Etc/UTC, concurrencyPolicy: Forbid, jobTemplate: {spec: {${template('Never')}}}},
+      status: {active: [{name: a}], lastScheduleTime: ${time}}}`,
+    {
+      'spec.schedule': [
+        '@daily',
+        '@x',
+        '@every 1h',
+        '@every x',
+        'TZ=UTC 0 0 * * *',
+        '60 * * * *',
+        '*/0 * * * *',
+        '0 0 * * 7',
+        'a * * * *',
+      ],
+      'spec.timeZone': ['Local', 'Mars/Base'],
+    },
+    'spec.jobTemplate.spec.template.spec',
+  ),
+];
+
+const target =
+  'scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}, minReplicas: 1, maxReplicas: 2';
+const average = 'target: {type: AverageValue, averageValue: 1}';
+
+export const scalingSamples: readonly Sample[] = [
+  {
+    kind: 'autoscaling/v2 HorizontalPodAutoscaler',
+    body: `{spec: {${target}, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}},
+        {type: ContainerResource, containerResource: {name: cpu, container: c, ${average}}},
+        {type: Pods, pods: {metric: {name: a, selector: {matchLabels: {a: b}}}, ${average}}},
+        {type: Object, object: {describedObject: {kind: Service, name: a}, metric: {name: a}, target: {type: Value, value: 1}}},
+        {type: External, external: {metric: {name: a}, ${average}}}],
+        behavior: {scaleUp: {stabilizationWindowSeconds: 1, selectPolicy: Min, policies: [{type: Pods, value: 1, periodSeconds: 1}]}}},
+      status: {currentReplicas: 1, desiredReplicas: 1}}`,
+    also: { 'spec.metrics.4.external.target.value': ['1'] },
+    unordered: true,
+  },
+  {
+    kind: 'autoscaling/v1 HorizontalPodAutoscaler',
+    body: `{spec: {${target}, targetCPUUtilizationPercentage: 50}}`,
+  },
+  {
+    kind: 'policy/v1 PodDisruptionBudget',
+    body: `{spec: {minAvailable: 1, selector: ${selector}, unhealthyPodEvictionPolicy: AlwaysAllow},
+      status: {disruptionsAllowed: 1, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1, conditions: ${conditions}}}`,
+  },
+];

@@ -1,0 +1,104 @@
+import { isObject, jsonPatch, objectPath } from '@kubelab/api';
+import type { Request, Session } from '../../contract.js';
+import { type Change, changesOf } from './changes.js';
+import { fieldsOf, outcomeOf } from './outcome.js';
+import { type Sample, type Subject, subjectOf } from './sample.js';
+
+/** A way to send a change as a dry run. */
+interface Verb {
+  readonly name: string;
+  readonly recorded: RegExp;
+  takes(change: Change): boolean;
+  request(operations: readonly object[]): Request;
+}
+
+/** Sends every `stride`th change of the samples, as creations, updates and updates of the status. */
+export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
+  const subjects = samples.map((sample, at) => subjectOf(sample, session.namespace, at));
+  const all = changesOf(subjects);
+  for (const [at, subject] of subjects.entries()) {
+    const changes = (all[at] ?? []).filter((_, index) => index % stride === 0);
+    const { kind, object, sample } = subject;
+    const collection = objectPath(kind, session.namespace);
+    const path = objectPath(kind, session.namespace, object.metadata.name);
+    await send(session, subject, changes, creation(subject, collection));
+    if (sample.createOnly === true) continue;
+    await session.request({ method: 'POST', path: collection, body: object, select: ({ code }) => code });
+    await send(session, subject, changes, update(path));
+    if (object.status !== undefined) await send(session, subject, changes, statusUpdate(subject, path));
+    await session.request({ method: 'DELETE', path, select: ({ code }) => code });
+  }
+}
+
+const isOfStatus = ({ path }: Change) => path[0] === 'status';
+
+function creation({ object }: Subject, path: string): Verb {
+  return {
+    name: 'create',
+    recorded: /./,
+    takes: (change) => !isOfStatus(change) || change.sort === 'undecodable',
+    request: (operations) => ({
+      method: 'POST',
+      path: `${path}?dryRun=All`,
+      body: jsonPatch(object, operations),
+    }),
+  };
+}
+
+function patchRequest(path: string, body: readonly object[]): Request {
+  const headers = { 'content-type': 'application/json-patch+json' };
+  return { method: 'PATCH', path: `${path}?dryRun=All`, headers, body };
+}
+
+function update(path: string): Verb {
+  return {
+    name: 'update',
+    recorded: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
+    takes: (change) => !isOfStatus(change) && change.sort === 'plausible',
+    request: (operations) => patchRequest(path, operations),
+  };
+}
+
+function statusUpdate({ object }: Subject, path: string): Verb {
+  return {
+    name: 'status',
+    recorded: /^\.status/,
+    takes: (change) => isOfStatus(change) && change.sort !== 'undecodable',
+    request: (operations) =>
+      patchRequest(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
+  };
+}
+
+async function send(session: Session, subject: Subject, changes: readonly Change[], verb: Verb) {
+  const { object, sample } = subject;
+  const title = `${verb.name} ${object.kind} ${object.metadata.name}`;
+  const text = JSON.stringify(object);
+  const context = {
+    sent: text,
+    usual: new Map(),
+    recorded: verb.recorded,
+    unordered: sample.unordered === true,
+  };
+  const first = await session.request({
+    ...verb.request([]),
+    label: title,
+    select: (answer) => outcomeOf(answer, context),
+  });
+  const usual = fieldsOf(first.body, text);
+  for (const change of changes.filter(verb.takes)) {
+    const value = JSON.stringify(change.value) ?? 'missing';
+    await session.request({
+      ...verb.request([operationOf(change, object)]),
+      label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
+      select: (answer) => outcomeOf(answer, { ...context, usual, sent: text + value }),
+    });
+  }
+}
+
+function operationOf({ path, value }: Change, object: unknown): object {
+  const pointer = path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
+  const parent = path.slice(0, -1).reduce((outer, name) => Reflect.get(Object(outer), name), object);
+  return value === undefined
+    ? { op: 'remove', path: pointer }
+    : { op: isObject(parent) ? 'add' : 'replace', path: pointer, value };
+}

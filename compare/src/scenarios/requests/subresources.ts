@@ -1,0 +1,75 @@
+import type { Scenario, Session } from '../../contract.js';
+import { outcomeOf } from './outcome.js';
+import { inertPod } from './samples/parts.js';
+
+/** Sends strategic merge patches as dry runs, and records the part of each result that `recorded` matches. */
+async function tryPatches(session: Session, target: string, recorded: RegExp, patches: readonly object[]) {
+  for (const body of patches) {
+    const sent = JSON.stringify(body);
+    await session.request({
+      label: `${target} = ${sent}`,
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${session.namespace}/${target}?dryRun=All`,
+      headers: { 'content-type': 'application/strategic-merge-patch+json' },
+      body,
+      select: (answer) => outcomeOf(answer, { sent, usual: new Map(), recorded, unordered: false }),
+    });
+  }
+}
+
+const resources = '{requests: {cpu: 1, memory: 1Gi}, limits: {cpu: 2, memory: 1Gi}}';
+const resizes = [
+  { limits: { cpu: 3 } },
+  { limits: { cpu: '1m' } },
+  { limits: null },
+  { limits: { 'ephemeral-storage': 1 } },
+];
+const debugged = [
+  {},
+  { name: 'c' },
+  { name: 'e', image: 'j' },
+  { name: 'e', $patch: 'delete' },
+  { image: '' },
+  { targetContainerName: 'x' },
+  { ports: [{ containerPort: 1 }] },
+  { resources: { limits: { cpu: 1 } } },
+  { volumeMounts: [{ name: 'v', mountPath: '/v', subPath: 'a' }] },
+];
+
+/** Changes whose rules depend on an earlier write or on a subresource. */
+export const podChanges: Scenario = {
+  name: 'fields-pod-changes',
+  async run(session) {
+    const pod = (name: string, spec: string) =>
+      `{apiVersion: v1, kind: Pod, metadata: {name: ${name}}, spec: {${inertPod}, ${spec}}}`;
+    const sized = `image: i, resources: ${resources}`;
+    await session.create(
+      pod(
+        'a',
+        `containers: [{name: c, ${sized}}], initContainers: [{name: i, ${sized}}, {name: s, restartPolicy: Always, ${sized}}]`,
+      ),
+      pod('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
+    );
+    for (const [name, list] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
+      await tryPatches(
+        session,
+        'pods/a/resize',
+        /resources|generation/,
+        resizes.map((change) => ({ spec: { [list]: [{ name, resources: change }] } })),
+      );
+    await tryPatches(session, 'pods/b/resize', /resources|image$/, [
+      { spec: { containers: [{ name: 'c', resources: resizes[0] }] } },
+      { spec: { containers: [{ name: 'c', image: 'j' }] } },
+    ]);
+    const debug = (fields: object) => ({
+      spec: { ephemeralContainers: [{ name: 'f', image: 'i', ...fields }] },
+    });
+    await session.patch('pods/b/ephemeralcontainers', debug({ name: 'e' }));
+    await tryPatches(session, 'pods/b/ephemeralcontainers', /ephemeral|generation/, debugged.map(debug));
+    const inState = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
+    for (const name of ['a', 'b']) {
+      await session.patch(`pods/${name}/status`, inState({ terminated: { exitCode: 1 } }));
+      await tryPatches(session, `pods/${name}/status`, /^\.status/, [inState({ running: {} })]);
+    }
+  },
+};

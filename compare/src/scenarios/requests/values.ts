@@ -1,0 +1,88 @@
+import { type FieldType, isIP, isObject, parseCidr } from '@kubelab/api';
+
+const long = 'a'.repeat(300);
+const illFormed = 'Not valid!';
+const addresses = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.0.0.1', 'fe80::1'];
+const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
+
+/** Returns values of the right type that are likely to be refused, or to get a default or a warning. */
+export function oddValues(type: FieldType, present: unknown): unknown[] {
+  switch (type.is) {
+    case 'object':
+      return [{}];
+    case 'list':
+      if (Array.isArray(present)) return [[], [present[0], ...present]];
+      return oddValues(type.of, undefined)
+        .slice(0, 2)
+        .map((item) => [item]);
+    case 'map': {
+      const entries = isObject(present) ? present : {};
+      const value = Object.values(entries)[0] ?? otherValue(type.of, undefined);
+      return [{}, ...[illFormed, '', 'other', 'a.io/b', long].map((key) => ({ ...entries, [key]: value }))];
+    }
+    default:
+      return type.scalar === 'string' ? oddTexts(present) : oddScalars[type.scalar];
+  }
+}
+
+function oddTexts(present: unknown): string[] {
+  if (typeof present !== 'string' || /^[A-Z]/.test(present)) return ['', illFormed, '/../%'];
+  if (isIP(present) !== 0) return ['', illFormed, ...addresses];
+  if (parseCidr(present) !== undefined) return ['', illFormed, ...ranges];
+  return ['', illFormed, '/../%', long];
+}
+
+const oddScalars = {
+  boolean: [true, false],
+  number: [0, -1],
+  int32: [0, -1, 2 ** 31 - 1],
+  int64: [0, -1, 2 ** 40],
+  time: ['2001-01-01T01:00:00+01:00'],
+  microTime: ['2001-01-01T00:00:00.000001Z'],
+  bytes: ['', 'eA=='],
+  quantity: ['0', '-1', '0.0005', '1500m', '9Ei'],
+  intOrString: [0, -1, 70_000, '', '0%', '150%', '80', illFormed],
+  any: [{}, 'text'],
+};
+
+/** Returns a value that is probably valid, and differs from the present one. It shows immutable fields. */
+export function otherValue(type: FieldType, present: unknown): unknown {
+  if (type.is === 'list') return [otherValue(type.of, undefined)];
+  if (type.is === 'map') return { other: otherValue(type.of, undefined) };
+  if (type.is === 'object') return {};
+  if (typeof present === 'number') return present + 1;
+  switch (type.scalar) {
+    case 'string':
+      return typeof present === 'string' ? `${present}2` : 'other';
+    case 'boolean':
+      return present !== true;
+    case 'quantity':
+      return '3';
+    case 'int32':
+    case 'int64':
+    case 'intOrString':
+      return 3;
+    default:
+      return oddScalars[type.scalar].at(-1);
+  }
+}
+
+/** Returns values that cannot be decoded. */
+export function wrongValues(type: FieldType): unknown[] {
+  if (type.is !== 'scalar') return ['text'];
+  return wrongScalars[type.scalar];
+}
+
+const wrongScalars = {
+  string: [7],
+  boolean: ['true'],
+  number: ['1'],
+  int32: [2 ** 31],
+  int64: ['1'],
+  time: [7, 'noon'],
+  microTime: [7, '2001-01-01T00:00:00Z'],
+  bytes: [7, 'ab!d'],
+  quantity: [true, '1GB', '1mi'],
+  intOrString: [true, 1.5],
+  any: [],
+};

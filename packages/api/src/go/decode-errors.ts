@@ -1,0 +1,104 @@
+import { namedGoTypes } from '../generated/go-names.js';
+import { shortType } from '../rules/index.js';
+import type { Field, FieldType, ScalarType } from '../schema.js';
+
+/* The texts with which Go's decoders refuse a value. */
+
+const scalarNames: Readonly<Record<ScalarType, string>> = {
+  string: 'string',
+  boolean: 'bool',
+  number: 'float64',
+  int32: 'int32',
+  int64: 'int64',
+  time: 'v1.Time',
+  microTime: 'v1.MicroTime',
+  bytes: '[]uint8',
+  quantity: 'resource.Quantity',
+  intOrString: 'int32',
+  any: 'v1.JSON',
+};
+
+function goTypeName(type: FieldType): string {
+  if (type.is === 'scalar') return scalarNames[type.scalar];
+  if (type.is === 'object') return type.name.split('.').slice(-2).join('.');
+  return `${type.is === 'list' ? '[]' : 'map[string]'}${goTypeName(type.of)}`;
+}
+
+export function jsonTypeOf(value: unknown): string {
+  if (Array.isArray(value)) return 'array';
+  if (typeof value === 'boolean') return 'bool';
+  return typeof value === 'bigint' ? 'number' : typeof value;
+}
+
+/** A value of the wrong JSON type. The decoder adds the enclosing fields while it unwinds. */
+export class MismatchError extends Error {
+  readonly #type: FieldType;
+  readonly #given: string;
+  readonly #path: string[] = [];
+  #wanted: string;
+  #struct = '';
+
+  constructor(type: FieldType, value: unknown) {
+    super('a value has the wrong type');
+    this.#type = type;
+    this.#wanted = goTypeName(type).replace(/^v1\.(Micro)?Time$/, 'string');
+    this.#given =
+      typeof value === 'number' && this.#wanted.startsWith('int') ? `number ${value}` : jsonTypeOf(value);
+  }
+
+  addField(typeName: string, field: Field): void {
+    if (this.#path.unshift(field.name) > 1) return;
+    this.#struct = typeName.slice(typeName.lastIndexOf('.') + 1);
+    const entry = namedGoTypes[shortType(typeName)]
+      ?.split(' ')
+      .find((text) => text.startsWith(`${field.name}=`));
+    const named = entry?.slice(field.name.length + 1);
+    if (field.type.is === this.#type.is) this.#wanted = named ?? this.#wanted;
+    else if ('of' in field.type && field.type.of.is === this.#type.is)
+      this.#wanted = named?.split(']')[1] || this.#wanted;
+  }
+
+  get text(): string {
+    const place = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
+    return `json: cannot unmarshal ${this.#given} into Go ${place} of type ${this.#wanted}`;
+  }
+}
+
+export function base64Error(text: string): string {
+  const wrong = text.search(/[^A-Za-z0-9+/\r\n]/);
+  return `illegal base64 data at input byte ${wrong >= 0 ? wrong : text.length - (text.length % 4)}`;
+}
+
+const quantityForm = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
+
+export function quantityError(text: string): string {
+  return /^(?=.)[+-]?\d*(\.\d*)?([eEinumkKMGTP]+[-+]?\d*)?$/.test(text)
+    ? "unable to parse quantity's suffix"
+    : `quantities must match the regular expression '${quantityForm}'`;
+}
+
+const layoutParts = ['2006', '-', '01', '-', '02', 'T', '15', ':', '04', ':', '05', '.000000', 'Z07:00'];
+
+/** Names the first part of Go's layout that the text lacks. */
+export function timeError(text: string, type: 'time' | 'microTime'): string {
+  const parts = layoutParts.filter((part) => part !== '.000000' || type === 'microTime');
+  let rest = text;
+  for (const part of parts) {
+    const form =
+      part === 'Z07:00' ? '(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)' : part.replace('.', '\\.').replace(/\d/g, '\\d');
+    const [found] = new RegExp(`^${form}`).exec(rest) ?? [];
+    if (found === undefined)
+      return `parsing time "${text}" as "${parts.join('')}": cannot parse "${rest}" as "${part}"`;
+    rest = rest.slice(found.length);
+  }
+  return `parsing time "${text}": ${rest === '' ? 'out of range' : `extra text: "${rest}"`}`;
+}
+
+/** Returns the sort of a type that a message names: `slice`, `map`, `struct`, or the name of a scalar. */
+export function goKindOf(name: string): string {
+  if (name.startsWith('[]')) return 'slice';
+  if (name.startsWith('map[') || name === 'v1.ResourceList') return 'map';
+  if (!name.includes('.')) return name;
+  const isNamedText = Object.values(namedGoTypes).some((row) => row.split(/ |=(?:\[\])?/).includes(name));
+  return isNamedText ? 'string' : 'struct';
+}

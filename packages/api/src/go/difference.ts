@@ -1,0 +1,96 @@
+import { escapedLikeGo } from '../status-errors.js';
+
+const contextLines = 3;
+/** Beyond this many comparisons, only the common start and end of two texts are found. */
+const stepsMax = 2_000_000;
+
+/** Lines `from` to `to` (exclusive) in the old and the new text. */
+interface Span {
+  readonly oldFrom: number;
+  readonly oldTo: number;
+  readonly newFrom: number;
+  readonly newTo: number;
+}
+
+/**
+ * Returns the unified difference of two values as indented JSON, or '' if there is none. Like Kubernetes, it
+ * splits the texts at their longest common block (Ratcliff and Obershelp). Myers' algorithm finds other hunks.
+ */
+export function goDifference(old: unknown, now: unknown): string {
+  const [before = [], after = []] = [old, now].map((value) =>
+    escapedLikeGo(JSON.stringify(value, null, 1)).split('\n'),
+  );
+  const hunks: Span[][] = [];
+  for (const change of changedSpans(before, after)) {
+    const previous = hunks.at(-1)?.at(-1);
+    if (previous !== undefined && change.oldFrom - previous.oldTo <= 2 * contextLines)
+      hunks.at(-1)?.push(change);
+    else hunks.push([change]);
+  }
+  return hunks.map((changes) => hunkText(changes, before, after)).join('');
+}
+
+function hunkText(changes: readonly Span[], before: readonly string[], after: readonly string[]): string {
+  const marked = (mark: string, lines: readonly string[]) => lines.map((line) => `${mark}${line}\n`).join('');
+  const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
+  const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
+  const [lead, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, before.length - oldTo)];
+  const range = (from: number, to: number) => `${from - lead + 1},${to - from + lead + trail}`;
+  let text = `@@ -${range(oldFrom, oldTo)} +${range(newFrom, newTo)} @@\n`;
+  let at = oldFrom - lead;
+  for (const change of changes) {
+    text += marked(' ', before.slice(at, change.oldFrom));
+    text += marked('-', before.slice(change.oldFrom, change.oldTo));
+    text += marked('+', after.slice(change.newFrom, change.newTo));
+    at = change.oldTo;
+  }
+  return text + marked(' ', before.slice(at, at + trail));
+}
+
+function changedSpans(before: readonly string[], after: readonly string[]): Span[] {
+  const changes: Span[] = [];
+  const open: Span[] = [{ oldFrom: 0, oldTo: before.length, newFrom: 0, newTo: after.length }];
+  let steps = 0;
+  for (let span = open.pop(); span !== undefined; span = open.pop()) {
+    if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
+    const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
+    const isAffordable = steps + cost <= stepsMax;
+    if (isAffordable) steps += cost;
+    const common = (isAffordable ? longestBlock : outerBlock)(before, after, span);
+    if (common === undefined) changes.push(span);
+    else
+      open.push(
+        { ...span, oldFrom: common.oldTo, newFrom: common.newTo },
+        { ...span, oldTo: common.oldFrom, newTo: common.newFrom },
+      );
+  }
+  return changes;
+}
+
+/** Of several longest blocks, it returns the first. */
+function longestBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
+  let [best, bestLength]: [Span | undefined, number] = [undefined, 0];
+  // The lengths of the blocks that end in the previous line, by their diagonal.
+  const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
+  for (let oldAt = span.oldFrom; oldAt < span.oldTo; oldAt += 1)
+    for (let newAt = span.newFrom; newAt < span.newTo; newAt += 1) {
+      const diagonal = newAt - span.newFrom + span.oldTo - oldAt;
+      const length = before[oldAt] === after[newAt] ? (lengths[diagonal] ?? 0) + 1 : 0;
+      lengths[diagonal] = length;
+      if (length <= bestLength) continue;
+      bestLength = length;
+      best = { oldFrom: oldAt + 1 - length, oldTo: oldAt + 1, newFrom: newAt + 1 - length, newTo: newAt + 1 };
+    }
+  return best;
+}
+
+/** Returns the common lines at the start or else at the end, which takes linear time. */
+function outerBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
+  const { oldFrom, oldTo, newFrom, newTo } = span;
+  const most = Math.min(oldTo - oldFrom, newTo - newFrom);
+  let length = 0;
+  while (length < most && before[oldFrom + length] === after[newFrom + length]) length += 1;
+  if (length > 0) return { ...span, oldTo: oldFrom + length, newTo: newFrom + length };
+  while (length < most && before[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
+  return length > 0 ? { ...span, oldFrom: oldTo - length, newFrom: newTo - length } : undefined;
+}

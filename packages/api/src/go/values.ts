@@ -1,0 +1,67 @@
+import { internalGoFields } from '../generated/go-names.js';
+import { isObject, type JsonObject } from '../json/json.js';
+import { goType } from '../normalize/go-type.js';
+import { shortType } from '../rules/index.js';
+import { type FieldType, objectType, type ScalarType } from '../schema.js';
+
+/*
+ * Kubernetes validates objects in an internal form, and its messages print that form as JSON: with the names
+ * of Go's fields, and with zero values. `{"Type":"Recreate","RollingUpdate":null}` is an example.
+ */
+
+const zeros: Readonly<Record<string, unknown>> = { '?': null, '"': '', '0': 0, '!': false };
+const zeroScalars: Partial<Record<ScalarType, unknown>> = {
+  string: '',
+  boolean: false,
+  int32: 0,
+  int64: 0,
+  intOrString: 0,
+  quantity: '0',
+};
+
+export function goValue(type: FieldType | undefined, value: unknown): unknown {
+  if (type === undefined || type.is === 'scalar') return value ?? null;
+  if (type.is === 'object') return isObject(value) ? goStruct(type.name, value) : (value ?? null);
+  if (Array.isArray(value)) return value.length === 0 ? null : value.map((item) => goValue(type.of, item));
+  if (!isObject(value)) return value ?? null;
+  return Object.fromEntries(
+    Object.keys(value)
+      .sort()
+      .map((key) => [key, goValue(type.of, value[key])]),
+  );
+}
+
+/** Returns the value of a field that is not set. */
+export function unsetGoValue(typeName: string, name: string): unknown {
+  const field = goType(typeName).fields.get(name);
+  return field?.omitsZero || field?.unset === 'zero' ? zeroOf(field.type) : null;
+}
+
+function zeroOf(type: FieldType | undefined): unknown {
+  if (type?.is === 'object') return goStruct(type.name, {});
+  return type?.is === 'scalar' ? (zeroScalars[type.scalar] ?? null) : null;
+}
+
+/** `layout` names the Go struct, if it has only a part of the type's fields. */
+export function goStruct(typeName: string, object: JsonObject, layout = shortType(typeName)): JsonObject {
+  const fields = internalGoFields[layout];
+  if (fields === undefined) return object;
+  const source = layout === 'core.v1.PodSpec' ? withInternalContext(object) : object;
+  const printed: JsonObject = {};
+  for (const field of fields.split(' ')) {
+    const [name = '', jsonName = name.charAt(0).toLowerCase() + name.slice(1)] = field.slice(1).split('=');
+    const type = objectType(typeName).get(jsonName)?.type;
+    const [mark, value] = [field.charAt(0), source[jsonName]];
+    if (name === 'ObjectMeta') Object.assign(printed, goValue(type, value));
+    else if (value !== undefined) printed[name] = goValue(type, value);
+    else if (mark !== '-') printed[name] = mark === '+' ? zeroOf(type) : zeros[mark];
+  }
+  return printed;
+}
+
+/** Internally, the namespaces of a pod belong to its security context. */
+function withInternalContext(spec: JsonObject): JsonObject {
+  const { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace } = spec;
+  const namespaces = { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace };
+  return { ...spec, securityContext: Object.assign(namespaces, spec.securityContext) };
+}

@@ -1,0 +1,87 @@
+import type { CertificateSigningRequest } from '../../generated/types.js';
+import { isCaBundle } from '../client-config.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
+import { conditionStatuses } from '../metadata.js';
+
+const decisions = ['Approved', 'Denied'];
+const finalTypes = [...decisions, 'Failed'];
+
+export const certificateValidator: Validator<CertificateSigningRequest> = {
+  name: pathSegment,
+  strictFinalizers: true,
+  check(request) {
+    const spec = request.at('spec');
+    if (pemTypes(spec.at('request').text)[0] !== 'CERTIFICATE REQUEST')
+      spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
+    const [usages, seen] = [spec.need('usages')?.items() ?? [], new Set()];
+    for (const usage of usages) usage.oneOf();
+    for (const usage of usages) usage.unique(seen);
+    spec.need('signerName')?.check(checkSigner);
+    spec
+      .given('expirationSeconds')
+      ?.atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)');
+  },
+  status(request, old) {
+    const certificate = request.at('status').at('certificate');
+    checkDecisions(request, old);
+    if (certificate.text !== '' && !isCaBundle(certificate.text))
+      certificate.invalid('must contain at least one CERTIFICATE PEM block', '<certificate data>');
+    const conditions = request.at('status').at('conditions');
+    for (const type of decisions) {
+      const [now, before] = [ofType(request.value, type), ofType(old, type)];
+      if (now.length > before.length)
+        conditions.forbidden(`updates may not add a condition of type "${type}"`);
+    }
+    if (old.status?.certificate && certificate.value !== old.status.certificate)
+      certificate.forbidden('updates may not modify existing certificate content');
+  },
+  subresource: checkDecisions,
+};
+
+/** Returns the types of the PEM blocks in base64-encoded data. */
+export function pemTypes(encoded: string): string[] {
+  const text = Buffer.from(encoded, 'base64').toString('latin1');
+  return [...text.matchAll(/^-----BEGIN ([A-Z\d ]+)-----\s*$/gm)].map(([, type = '']) => type);
+}
+
+function ofType(request: CertificateSigningRequest | undefined, wanted: string) {
+  return (request?.status?.conditions ?? []).filter(({ type }) => type === wanted);
+}
+
+function checkSigner(signer: Cursor<string>): void {
+  const [domain = '', path, ...more] = signer.text.split('/');
+  if (signer.text === 'kubernetes.io/legacy-unknown')
+    signer.invalid('the legacy signerName is not allowed via this API version');
+  if (path === undefined || more.length > 0) {
+    signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
+    return;
+  }
+  const checkParts = (text: string, format: Format) => {
+    const wrong = text.split('.').find((label) => format(label).length > 0);
+    if (wrong !== undefined)
+      for (const detail of format(wrong)) signer.invalid(`validating label "${wrong}": ${detail}`, text);
+  };
+  signer.holding(domain).maxBytes(253);
+  checkParts(domain, dnsLabel);
+  if (!domain.includes('.'))
+    signer.invalid('should be a domain with at least two segments separated by dots', domain);
+  checkParts(path, dnsSubdomain);
+  signer.maxBytes(571);
+}
+
+function checkDecisions(request: Cursor<CertificateSigningRequest>, old: CertificateSigningRequest): void {
+  const [conditions, seen] = [request.at('status').at('conditions'), new Set()];
+  for (const condition of conditions.items()) {
+    const type = condition.at('type');
+    condition.need('type');
+    condition.need('status')?.oneOf(finalTypes.includes(type.text) ? ['True'] : conditionStatuses);
+    if (decisions.includes(type.text) && decisions.some((other) => other !== type.text && seen.has(other)))
+      type.invalid('Approved and Denied conditions are mutually exclusive');
+    type.unique(seen);
+  }
+  for (const type of finalTypes)
+    if (ofType(request.value, type).length < ofType(old, type).length)
+      conditions.forbidden(`updates may not remove a condition of type "${type}"`);
+}

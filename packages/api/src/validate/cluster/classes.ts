@@ -1,0 +1,53 @@
+import type { PriorityClass, RuntimeClass } from '../../generated/types.js';
+import { equalityText } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import { dnsLabel } from '../formats.js';
+import { checkLabels } from '../metadata.js';
+import { checkToleration } from '../pod/scheduling.js';
+import { preemptionPolicies } from '../pod/spec.js';
+import { checkOverhead } from '../resources.js';
+
+/** Larger values are reserved for system components. */
+const userPriorityMax = 1_000_000_000;
+const systemPriorities = new Map([
+  ['system-cluster-critical', 2_000_000_000],
+  ['system-node-critical', 2_000_001_000],
+]);
+
+export const priorityClassValidator: Validator<PriorityClass> = {
+  strictFinalizers: true,
+  check(priority, old) {
+    const [name, value] = [priority.at('metadata').at('name'), priority.at('value')];
+    if (old !== undefined) {
+      if (value.value !== old.value) value.forbidden('may not be changed in an update.');
+      priority.at('preemptionPolicy').immutable(old.preemptionPolicy);
+      return;
+    }
+    const known = systemPriorities.get(name.text);
+    const reserved = (why: string) =>
+      name.forbidden(
+        `priority class names with 'system-' prefix are reserved for system use only. error: ${why}`,
+      );
+    if (!name.text.startsWith('system-')) {
+      if (value.number > userPriorityMax)
+        value.forbidden(`maximum allowed value of a user defined priority is ${userPriorityMax}`);
+    } else if (known === undefined) reserved(`${name.text} is not a known system priority class`);
+    else if (value.number !== known) reserved(`value of ${name.text} PriorityClass must be ${known}`);
+    else if (priority.fields.globalDefault)
+      reserved(`globalDefault of ${name.text} PriorityClass must be false`);
+    priority.need('preemptionPolicy')?.oneOf(preemptionPolicies);
+  },
+};
+
+export const runtimeClassValidator: Validator<RuntimeClass> = {
+  check(runtime, old) {
+    runtime.at('handler').format(dnsLabel);
+    checkOverhead(runtime.at('overhead').at('podFixed').reportedAt('overhead'));
+    checkLabels(runtime.at('scheduling').at('nodeSelector'));
+    const [tolerations, seen] = [runtime.at('scheduling').at('tolerations'), new Set()];
+    tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
+    for (const toleration of tolerations.items())
+      toleration.unique(seen, equalityText({ ...toleration.value, tolerationSeconds: undefined }));
+    if (old !== undefined) runtime.at('handler').immutable(old.handler);
+  },
+};

@@ -1,0 +1,87 @@
+import type { ConfigMap, Secret } from '../../generated/types.js';
+import { jsonTypeOf } from '../../go/decode-errors.js';
+import { deepEqual, getField, isObject } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { configKey } from '../formats.js';
+import type { Texts } from '../metadata.js';
+
+const dataBytesMax = 2 ** 20;
+const frozenText = 'field is immutable when `immutable` is set';
+
+export const configMapValidator: Validator<ConfigMap> = {
+  strictFinalizers: true,
+  check(map, old) {
+    const { data, binaryData } = map.fields;
+    if (old?.immutable) checkFrozen(map, old, ['immutable', 'data', 'binaryData']);
+    for (const [key] of map.at('data').entries()) {
+      key.format(configKey);
+      if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
+    }
+    for (const [key] of map.at('binaryData').entries()) key.format(configKey);
+    map.reportedAt('[]').maxBytes(dataBytesMax, bytesOf(data, 'utf8') + bytesOf(binaryData, 'base64'));
+  },
+};
+
+export const secretValidator: Validator<Secret> = {
+  strictFinalizers: true,
+  check(secret, old) {
+    if (old !== undefined) secret.at('type').immutable(old.type);
+    if (old?.immutable) checkFrozen(secret, old, ['immutable', 'data']);
+    const data = secret.at('data');
+    for (const [key] of data.entries()) key.format(configKey);
+    data.maxBytes(dataBytesMax, bytesOf(data.value, 'base64'));
+    checkSecretType(secret);
+  },
+};
+
+function checkFrozen<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
+  for (const name of names)
+    if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(frozenText);
+}
+
+function bytesOf(data: Texts | undefined, encoding: 'utf8' | 'base64'): number {
+  return Object.values(data ?? {}).reduce((sum, text) => sum + Buffer.byteLength(text, encoding), 0);
+}
+
+function checkSecretType(secret: Cursor<Secret>): void {
+  const data = secret.at('data');
+  // The value of these keys may be empty.
+  const needKey = (key: string) => data.given(key) ?? data.need(key);
+  switch (secret.fields.type) {
+    case 'kubernetes.io/service-account-token':
+      secret.at('metadata').at('annotations').need('kubernetes.io/service-account.name');
+      break;
+    case 'kubernetes.io/dockercfg':
+      needKey('.dockercfg')?.check(checkJsonObject);
+      break;
+    case 'kubernetes.io/dockerconfigjson':
+      needKey('.dockerconfigjson')?.check(checkJsonObject);
+      break;
+    case 'kubernetes.io/basic-auth':
+      if (!data.given('username') && !data.given('password')) ['username', 'password'].forEach(needKey);
+      break;
+    case 'kubernetes.io/ssh-auth':
+      data.need('ssh-privatekey');
+      break;
+    case 'kubernetes.io/tls':
+      ['tls.crt', 'tls.key'].forEach(needKey);
+  }
+}
+
+function checkJsonObject(encoded: Cursor<string>): void {
+  const error = jsonObjectError(Buffer.from(encoded.text, 'base64').toString().trim());
+  if (error !== undefined) encoded.invalid(error, '<secret contents redacted>');
+}
+
+/** The parser's own message would quote the secret. */
+function jsonObjectError(text: string): string | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (value === null || isObject(value)) return undefined;
+    return `json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type map[string]interface {}`;
+  } catch {
+    if (/^[^-{["\d]/.test(text)) return `invalid character '${text[0]}' looking for beginning of value`;
+    return text.endsWith('}') ? 'invalid character in JSON input' : 'unexpected end of JSON input';
+  }
+}

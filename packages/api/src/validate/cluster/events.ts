@@ -1,0 +1,71 @@
+import type { Event } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { pathSegment, qualifiedName } from '../formats.js';
+
+const fixedFields = [
+  'involvedObject',
+  'reason',
+  'message',
+  'source',
+  'firstTimestamp',
+  'lastTimestamp',
+  'count',
+  'type',
+  'eventTime',
+  'action',
+  'related',
+] as const;
+
+export const coreEventValidator: Validator<Event> = {
+  name: pathSegment,
+  check: (event) => checkEvent(event, 'reportingComponent'),
+};
+
+/** Events in events.k8s.io have stricter rules: only their series changes (KEP-383). */
+export const eventValidator: Validator<Event> = {
+  strictFinalizers: true,
+  check(event, old) {
+    checkEvent(event, 'reportingController');
+    const series = event.given('series');
+    if (series !== undefined && series.at('count').number < 2)
+      series.at('count').invalid('should be at least 2', '');
+    series?.need('lastObservedTime');
+    if (old !== undefined) {
+      for (const name of fixedFields) event.at(name).immutable(old[name]);
+      event.at('reportingComponent').reportedAt('reportingController').immutable(old.reportingComponent);
+      event.at('reportingInstance').immutable(old.reportingInstance);
+      return;
+    }
+    event.need('eventTime');
+    const type = event.at('type');
+    if (type.text !== 'Normal' && type.text !== 'Warning')
+      type.invalid(`has invalid value: ${type.text}`, '');
+    for (const name of ['firstTimestamp', 'lastTimestamp', 'count'] as const)
+      event.given(name)?.invalid('needs to be unset', '');
+    if (Object.keys(event.at('source').fields).length > 0)
+      event.at('source').invalid('needs to be unset', '');
+  },
+};
+
+function checkEvent(event: Cursor<Event>, reporterField: string): void {
+  const { eventTime, metadata } = event.fields;
+  const involved = event.at('involvedObject').at('namespace');
+  const namespace = metadata?.namespace ?? 'default';
+  // Events about cluster-wide objects belong in these namespaces.
+  const homes = eventTime === undefined ? ['default'] : ['default', 'kube-system'];
+  const fits =
+    involved.text === '' ? homes.includes(namespace) : eventTime !== undefined || involved.text === namespace;
+  if (!fits) involved.invalid('does not match event.namespace');
+  if (eventTime === undefined) return;
+  const reporter = event.at('reportingComponent').reportedAt(reporterField);
+  if (reporter.text === '') reporter.required();
+  reporter.format(qualifiedName);
+  for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.need(name), 128);
+  checkLength(event.given('message'), 1024);
+}
+
+function checkLength(field: Cursor<string> | undefined, max: number): void {
+  if (field !== undefined && Buffer.byteLength(field.text) > max)
+    field.invalid(`can have at most ${max} characters`, '');
+}

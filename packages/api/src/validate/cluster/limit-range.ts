@@ -1,0 +1,70 @@
+import type { LimitRange, LimitRangeItem } from '../../generated/types.js';
+import { getField } from '../../json/json.js';
+import { compareQuantities, quantityValue } from '../../values/quantity.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { qualifiedName } from '../formats.js';
+import { canOvercommit, containerResource, resourceName } from '../resources.js';
+
+const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
+
+export const limitRangeValidator: Validator<LimitRange> = {
+  strictFinalizers: true,
+  check(range) {
+    const types = new Set();
+    for (const item of range.at('spec').each('limits')) {
+      const type = item.at('type');
+      if (type.format(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
+        type.invalid('must be a standard limit type or fully qualified');
+      type.unique(types);
+      if (type.text !== 'Pod') checkItem(item);
+      else {
+        for (const list of ['default', 'defaultRequest'] as const)
+          item.given(list)?.forbidden("may not be specified when `type` is 'Pod'");
+        checkItem(
+          item.holding({ ...item.value, type: 'Pod', default: undefined, defaultRequest: undefined }),
+        );
+      }
+    }
+  },
+};
+
+function checkItem(item: Cursor<LimitRangeItem>): void {
+  const { type, min, max } = item.fields;
+  const names = lists.flatMap((list) => item.at(list).entries()).map(([name]) => name);
+  for (const name of names)
+    name.format(type === 'Pod' || type === 'Container' ? containerResource : resourceName);
+  if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
+    item
+      .reportedAt(item, '.limits')
+      .required('either minimum or maximum storage value is required, but neither was provided');
+  for (const name of new Set(names.map(({ text }) => text))) checkOrder(item, name);
+}
+
+function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {
+  const [max, min, limit, request, ratio] = lists.map((list) => getField(item.fields[list], name));
+  const exceeds = (a?: string, b?: string) =>
+    a !== undefined && b !== undefined && compareQuantities(a, b) > 0;
+  const at = (list: (typeof lists)[number]) => item.at(list).at(name);
+  if (exceeds(min, max)) at('min').invalid(`min value ${min} is greater than max value ${max}`);
+  if (exceeds(min, request))
+    at('defaultRequest').invalid(`min value ${min} is greater than default request value ${request}`);
+  if (exceeds(request, max))
+    at('defaultRequest').invalid(`default request value ${request} is greater than max value ${max}`);
+  if (exceeds(request, limit))
+    at('defaultRequest').invalid(
+      `default request value ${request} is greater than default limit value ${limit}`,
+    );
+  if (exceeds(min, limit))
+    at('default').invalid(`min value ${min} is greater than default value ${limit}`, min);
+  if (exceeds(limit, max))
+    at('default').invalid(`default value ${limit} is greater than max value ${max}`, max);
+  if (exceeds('1', ratio)) at('maxLimitRequestRatio').invalid(`ratio ${ratio} is less than 1`);
+  const span = quantityValue(max) / quantityValue(min);
+  if (ratio && min && max && quantityValue(ratio) > span)
+    at('maxLimitRequestRatio').invalid(`ratio ${ratio} is greater than max/min = ${span.toFixed(6)}`);
+  if (!canOvercommit(name) && (exceeds(limit, request) || exceeds(request, limit)))
+    at('defaultRequest').invalid(
+      `default value ${limit} must equal to defaultRequest value ${request} in ${name}`,
+    );
+}

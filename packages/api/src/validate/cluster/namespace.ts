@@ -1,0 +1,22 @@
+import type { Namespace } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import { dnsLabel, qualifiedName } from '../formats.js';
+import { qualifiedFinalizer } from '../metadata.js';
+
+export const namespaceValidator: Validator<Namespace> = {
+  name: dnsLabel,
+  strictFinalizers: true,
+  check(namespace) {
+    const finalizers = namespace.at('spec').at('finalizers');
+    for (const name of finalizers.items().map((item) => item.reportedAt(finalizers))) {
+      name.format(qualifiedName);
+      name.format(qualifiedFinalizer);
+    }
+  },
+  status(namespace, old) {
+    const phase = namespace.at('status').at('phase').reportedAt('status.Phase');
+    if (old.metadata.deletionTimestamp === undefined)
+      phase.immutable('Active', "may only be 'Active' if `deletionTimestamp` is empty");
+    else phase.immutable('Terminating', "may only be 'Terminating' if `deletionTimestamp` is not empty");
+  },
+};

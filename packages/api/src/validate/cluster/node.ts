@@ -1,0 +1,81 @@
+import type { Lease, Node, NodeSpec, NodeStatus, Taint } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import { fieldErrors } from '../../status-errors.js';
+import type { Validator } from '../contract.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { qualifiedName } from '../formats.js';
+import { isDualStack, legacyCidr } from '../network/addresses.js';
+import { taintEffects, taintValue } from '../pod/scheduling.js';
+import { checkAmount } from '../resources.js';
+
+export const nodeValidator: Validator<Node> = {
+  strictFinalizers: true,
+  check(node, old) {
+    const spec = node.at('spec');
+    checkTaints(spec.at('taints').reportedAt('metadata.taints'));
+    checkNodeResources(node.at('status'));
+    checkPodRanges(spec.at('podCIDRs').holding(podRanges(spec.fields)));
+    if (old === undefined) return;
+    const { providerID, externalID } = old.spec ?? {};
+    const onceText = (name: string) => `node updates may not change ${name} except from "" to valid`;
+    if (podRanges(old.spec).length > 0 && !deepEqual(podRanges(spec.fields), podRanges(old.spec)))
+      spec.at('podCIDRs').forbidden(onceText('podCIDR'));
+    if (providerID && spec.fields.providerID !== providerID)
+      spec.at('providerID').forbidden(onceText('providerID'));
+    if (spec.fields.externalID !== externalID) spec.at('externalID').forbidden('may not be updated');
+  },
+  status(node) {
+    checkNodeResources(node.at('status'));
+    const seen = new Set();
+    for (const address of node.at('status').each('addresses'))
+      address.unique(seen, `${address.fields.type} ${address.fields.address}`);
+  },
+};
+
+/** Earlier releases stored `podCIDR` alone. */
+function podRanges({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
+  return podCIDR === '' || podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR];
+}
+
+function checkTaints(taints: Cursor<Taint[]>): void {
+  const seen = new Set<string>();
+  for (const taint of taints.items()) {
+    taint.at('key').format(qualifiedName);
+    taint.at('value').format(taintValue);
+    taint.need('effect')?.oneOf(taintEffects);
+    if (repeats(seen, `${taint.fields.key}:${taint.fields.effect}`))
+      taint.duplicate(taint.shown, 'taints must be unique by key and effect pair');
+  }
+}
+
+function checkNodeResources(status: Cursor<NodeStatus>): void {
+  for (const list of [status.at('capacity'), status.at('allocatable')])
+    for (const [name, amount] of list.entries())
+      checkAmount(name.text, amount.reportedAt(list, `.${name.text}`));
+}
+
+function checkPodRanges(list: Cursor<string[]>): void {
+  const ranges = list.value ?? [];
+  const malformed = list
+    .items()
+    .map((range) => range.format(legacyCidr))
+    .indexOf(false);
+  if (ranges.length < 2) return;
+  if (malformed >= 0) {
+    const cause = `invalid CIDR[${malformed}]: <nil> (invalid CIDR address: ${ranges[malformed]})`;
+    list.errors.push(
+      fieldErrors.internal(
+        list.path,
+        `invalid PodCIDRs. failed to check with dual stack with error:${cause}`,
+      ),
+    );
+  }
+  if (!isDualStack(ranges)) list.invalid('may specify no more than one CIDR for each IP family');
+}
+
+export const leaseValidator: Validator<Lease> = {
+  check(lease) {
+    lease.at('spec').given('leaseDurationSeconds')?.atLeast(1, 'must be greater than 0');
+    lease.at('spec').nonNegative('leaseTransitions');
+  },
+};

@@ -1,0 +1,97 @@
+import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import type { Texts } from '../metadata.js';
+import { checkAmount, isQuotaResource, resourceName } from '../resources.js';
+import { notAnOperator } from '../selectors.js';
+
+const podResources = [
+  'pods',
+  ...['cpu', 'memory'].flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
+];
+/** The standard resources that a quota with a scope may limit. */
+const resourcesOfScope = new Map([
+  ['BestEffort', ['pods']],
+  ['NotBestEffort', podResources],
+  ['Terminating', podResources],
+  ['NotTerminating', podResources],
+  ['CrossNamespacePodAffinity', podResources],
+  ['PriorityClass', podResources],
+  ['VolumeAttributesClass', ['persistentvolumeclaims', 'requests.storage']],
+]);
+const existsText =
+  "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, " +
+  'ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity';
+
+export const quotaValidator: Validator<ResourceQuota> = {
+  strictFinalizers: true,
+  check(quota, old) {
+    const spec = quota.at('spec');
+    checkQuotaAmounts(spec.at('hard'));
+    const limited = Object.keys(spec.at('hard').fields).filter(isQuotaResource);
+    const scopes = spec.at('scopes');
+    for (const scope of scopes.value ?? []) checkScope(scope, limited, { name: scopes, list: scopes });
+    checkConflicts(scopes.value ?? [], scopes);
+    const selector = spec.at('scopeSelector');
+    const expressions = selector.at('matchExpressions');
+    for (const expression of expressions.items().map((item) => item.reportedAt(expressions))) {
+      const name = expression.at('scopeName');
+      checkScope(name.text, limited, { name, list: selector.reportedAt(expressions) });
+      checkScopeOperator(expression);
+    }
+    checkConflicts(
+      expressions.value?.map(({ scopeName }) => scopeName) ?? [],
+      scopes.reportedAt(expressions),
+    );
+    const setOf = (names: string[] | undefined) => [...new Set(names)].sort();
+    if (old !== undefined && !deepEqual(setOf(scopes.value), setOf(old.spec?.scopes)))
+      scopes.invalid('field is immutable');
+  },
+  status(quota) {
+    checkQuotaAmounts(quota.at('status').at('hard'));
+    checkQuotaAmounts(quota.at('status').at('used'));
+  },
+};
+
+function checkQuotaAmounts(amounts: Cursor<Texts>): void {
+  for (const [name, amount] of amounts.entries()) {
+    name.format(resourceName);
+    if (!name.text.includes('/') && !isQuotaResource(name.text))
+      name.invalid('must be a standard resource for quota');
+    checkAmount(name.text, amount);
+  }
+}
+
+function checkScope(
+  scope: string,
+  limited: readonly string[],
+  at: Record<'name' | 'list', Cursor<unknown>>,
+): void {
+  const allowed = resourcesOfScope.get(scope);
+  if (allowed === undefined) at.name.invalid('unsupported scope');
+  else
+    for (const name of limited)
+      if (!allowed.includes(name)) at.list.invalid('unsupported scope applied to resource');
+}
+
+function checkConflicts(scopes: readonly string[], field: Cursor<unknown>): void {
+  for (const scope of ['BestEffort', 'Terminating'])
+    if (scopes.includes(scope) && scopes.includes(`Not${scope}`)) field.invalid('conflicting scopes');
+}
+
+function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement>): void {
+  const { scopeName = '', operator } = expression.fields;
+  if (resourcesOfScope.has(scopeName) && !scopeName.endsWith('Class') && operator !== 'Exists')
+    expression.at('operator').invalid(existsText);
+  if (operator === 'In' || operator === 'NotIn')
+    expression.need(
+      'values',
+      "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector",
+    );
+  else if (operator === 'Exists' || operator === 'DoesNotExist')
+    expression
+      .given('values')
+      ?.invalid("must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
+  else expression.at('operator').invalid(notAnOperator);
+}

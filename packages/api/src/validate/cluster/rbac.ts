@@ -1,0 +1,55 @@
+import type { ClusterRole, RoleBinding } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import { dnsSubdomain, pathSegment } from '../formats.js';
+import { checkSelector } from '../selectors.js';
+
+const group = 'rbac.authorization.k8s.io';
+
+/** Also for Roles, which have no aggregationRule. */
+export const roleValidator: Validator<ClusterRole> = {
+  name: pathSegment,
+  strictFinalizers: true,
+  check(role) {
+    for (const rule of role.each('rules')) {
+      const { apiGroups, resources, resourceNames } = rule.fields;
+      const urls = rule.given('nonResourceURLs');
+      rule.need('verbs', 'verbs must contain at least one value');
+      if (role.fields.kind === 'Role') urls?.invalid('namespaced rules cannot apply to non-resource URLs');
+      if (apiGroups || resources || resourceNames)
+        urls?.invalid('rules cannot apply to both regular resources and non-resource URLs');
+      if (urls !== undefined) continue;
+      rule.need('apiGroups', 'resource rules must supply at least one api group');
+      rule.need('resources', 'resource rules must supply at least one resource');
+    }
+    const selectors = role
+      .given('aggregationRule')
+      ?.need(
+        'clusterRoleSelectors',
+        'at least one clusterRoleSelector required if aggregationRule is non-nil',
+      );
+    for (const selector of selectors?.items() ?? [])
+      if (!checkSelector(selector)) selector.invalid('invalid label selector.', null);
+  },
+};
+
+export const roleBindingValidator: Validator<RoleBinding> = {
+  name: pathSegment,
+  strictFinalizers: true,
+  check(binding, old) {
+    const isNamespaced = binding.fields.kind === 'RoleBinding';
+    const role = binding.at('roleRef');
+    role.at('apiGroup').oneOf([group]);
+    role.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
+    role.need('name')?.format(pathSegment);
+    for (const subject of binding.each('subjects')) {
+      const name = subject.need('name');
+      if (subject.fields.kind === 'ServiceAccount') {
+        name?.format(dnsSubdomain);
+        subject.at('apiGroup').oneOf(['']);
+        if (!isNamespaced) subject.need('namespace');
+      } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))
+        subject.at('apiGroup').oneOf([group]);
+    }
+    if (old !== undefined) role.immutable(old.roleRef, 'cannot change roleRef');
+  },
+};

@@ -1,0 +1,235 @@
+import type { FieldError } from '../contract.js';
+import { goValue, unsetGoValue } from '../go/values.js';
+import { deepEqual } from '../json/json.js';
+import { rulesOf } from '../rules/index.js';
+import { type FieldType, objectType } from '../schema.js';
+import { fieldErrors } from '../status-errors.js';
+import type { Format } from './formats.js';
+
+type Present<T, K extends keyof T> = NonNullable<T[K]>;
+type Item<T> = T extends readonly (infer I)[] ? I : never;
+
+const none: readonly never[] = [];
+
+/**
+ * A place in an object, with its value. Checks move from the root to the fields, and report errors there:
+ *
+ *     port.given('name')?.format(dnsLabel);   // only if it is set
+ *     port.need('protocol')?.oneOf(protocols); // "Required value" if it is not
+ *
+ * Paths and types are worked out only for errors, so a valid object costs little.
+ */
+export class Cursor<T> {
+  readonly value: T | undefined;
+  /** All cursors of an object share this list. */
+  readonly errors: FieldError[];
+  readonly #parent: Cursor<unknown> | undefined;
+  /** The name of a field, an index or a key. At the root, it is the name of the type. */
+  readonly #step: string | number;
+  #alias: { readonly base: Cursor<unknown> | undefined; readonly suffix: string } | undefined;
+
+  constructor(
+    value: T | undefined,
+    step: string | number,
+    parent?: Cursor<unknown>,
+    errors = parent?.errors ?? [],
+  ) {
+    this.value = value;
+    this.errors = errors;
+    this.#parent = parent;
+    this.#step = step;
+  }
+
+  get fields(): Partial<T> {
+    return this.value ?? {};
+  }
+
+  get text(): string {
+    return typeof this.value === 'string' ? this.value : '';
+  }
+
+  get number(): number {
+    return typeof this.value === 'number' ? this.value : 0;
+  }
+
+  /** The number of items of a list. */
+  get length(): number {
+    return Array.isArray(this.value) ? this.value.length : 0;
+  }
+
+  get path(): string {
+    if (this.#alias !== undefined) return `${this.#alias.base?.path ?? ''}${this.#alias.suffix}`;
+    if (this.#parent === undefined) return '';
+    const outer = this.#parent.path;
+    if (typeof this.#step === 'number' || this.#parent.#type()?.is === 'map')
+      return `${outer}[${this.#step}]`;
+    return outer === '' ? this.#step : `${outer}.${this.#step}`;
+  }
+
+  /** The value as Kubernetes prints it. */
+  get shown(): unknown {
+    const outer = this.#parent === undefined ? undefined : this.#parent.#type();
+    if (this.value === undefined && outer?.is === 'object')
+      return unsetGoValue(outer.name, String(this.#step));
+    return goValue(this.#type(), this.value);
+  }
+
+  #type(): FieldType | undefined {
+    if (this.#parent === undefined) return { is: 'object', name: String(this.#step) };
+    const outer = this.#parent.#type();
+    if (outer === undefined || outer.is === 'scalar') return undefined;
+    return outer.is === 'object' ? objectType(outer.name).get(String(this.#step))?.type : outer.of;
+  }
+
+  at<K extends keyof T & string>(name: K): Cursor<Present<T, K>> {
+    const value: T[K] | undefined = this.value?.[name];
+    return new Cursor<Present<T, K>>(value ?? undefined, name, this);
+  }
+
+  given<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
+    return this.value?.[name] === undefined ? undefined : this.at(name);
+  }
+
+  /** Reports a field that is absent, an empty text or an empty list, and returns undefined for it. */
+  need<K extends keyof T & string>(name: K, detail = ''): Cursor<Present<T, K>> | undefined {
+    const field = this.at(name);
+    const { value } = field;
+    if (value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)) return field;
+    field.required(detail);
+    return undefined;
+  }
+
+  /** Returns the items of the list in a field. */
+  each<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
+    return this.given(name)?.items() ?? none;
+  }
+
+  items(): readonly Cursor<Item<T>>[] {
+    return Array.isArray(this.value) ? this.value.map((item, at) => new Cursor(item, at, this)) : none;
+  }
+
+  /** Returns the keys and values of a map. Both have the path of the entry. */
+  entries<V>(this: Cursor<Record<string, V>>): readonly (readonly [Cursor<string>, Cursor<V>])[] {
+    if (this.value === undefined) return none;
+    return Object.entries(this.value).map(([key, value]) => [
+      new Cursor(key, key, this),
+      new Cursor(value, key, this),
+    ]);
+  }
+
+  /** The same place with another value. */
+  holding<V>(value: V | undefined): Cursor<V> {
+    const other = new Cursor(value, this.#step, this.#parent, this.errors);
+    other.#alias = this.#alias;
+    return other;
+  }
+
+  /** The same value with another path: a whole one, or that of `base` with a suffix. */
+  reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
+    const other = this.holding(this.value);
+    other.#alias = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
+    return other;
+  }
+
+  /** Calls `check` with this cursor. It reads well after `given(...)?.`. */
+  check(check: (cursor: Cursor<T>) => void): void {
+    check(this);
+  }
+
+  /** Whether `checks` report no error. */
+  passes(checks: () => void): boolean {
+    const before = this.errors.length;
+    checks();
+    return this.errors.length === before;
+  }
+
+  required(detail = ''): void {
+    this.errors.push(fieldErrors.required(this.path, detail));
+  }
+
+  forbidden(detail: string): void {
+    this.errors.push(fieldErrors.forbidden(this.path, detail));
+  }
+
+  invalid(detail: string, shown = this.shown): void {
+    this.errors.push(fieldErrors.invalid(this.path, shown, detail));
+  }
+
+  unsupported(supported: readonly string[]): void {
+    this.errors.push(fieldErrors.notSupported(this.path, this.shown, supported));
+  }
+
+  duplicate(shown = this.shown, detail = ''): void {
+    this.errors.push(fieldErrors.duplicate(this.path, shown, detail));
+  }
+
+  notFound(detail = ''): void {
+    this.errors.push(fieldErrors.notFound(this.path, this.shown, detail));
+  }
+
+  /** This and the following checks return whether the value passes. */
+  format(format: Format): boolean {
+    const details = format(this.text);
+    for (const detail of details) this.invalid(detail, this.text);
+    return details.length === 0;
+  }
+
+  /** The default is the field's enum in `rules/`. */
+  oneOf(supported = this.#enum()): boolean {
+    if (supported.includes(this.text)) return true;
+    this.unsupported(supported);
+    return false;
+  }
+
+  #enum(): readonly string[] {
+    const parent = this.#parent;
+    if (parent !== undefined && typeof this.#step === 'number') return parent.#enum();
+    const outer = parent === undefined ? undefined : parent.#type();
+    const values = outer?.is === 'object' ? rulesOf(outer.name).enums[this.#step] : undefined;
+    if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);
+    return values;
+  }
+
+  /** Reports a value that is in `seen`, and adds it. */
+  unique(seen: Set<unknown>, key: unknown = this.value ?? ''): boolean {
+    if (!repeats(seen, key)) return true;
+    this.duplicate();
+    return false;
+  }
+
+  maxItems(max: number): boolean {
+    if (this.length > max) this.errors.push(fieldErrors.tooMany(this.path, this.length, max));
+    return this.length <= max;
+  }
+
+  maxBytes(max: number, bytes = Buffer.byteLength(this.text)): boolean {
+    if (bytes > max) this.errors.push(fieldErrors.tooLong(this.path, max));
+    return bytes <= max;
+  }
+
+  atLeast(min: number, detail?: string): void {
+    if (this.number < min) this.invalid(detail ?? `must be greater than or equal to ${min}`);
+  }
+
+  atMost(max: number, detail?: string): void {
+    if (this.number > max) this.invalid(detail ?? `must be less than or equal to ${max}`);
+  }
+
+  between(min: number, max: number, detail?: string): void {
+    if (this.number < min || this.number > max)
+      this.invalid(detail ?? `must be between ${min} and ${max}, inclusive`);
+  }
+
+  nonNegative(...names: readonly (keyof T & string)[]): void {
+    for (const name of names) this.given(name)?.atLeast(0);
+  }
+
+  immutable(old: unknown, detail = 'field is immutable'): void {
+    if (!deepEqual(this.value, old)) this.invalid(detail);
+  }
+}
+
+/** Whether `seen` has the key. Afterwards it has. */
+export function repeats<K>(seen: Set<K>, key: K): boolean {
+  return seen.size === seen.add(key).size;
+}

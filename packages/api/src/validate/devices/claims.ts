@@ -1,0 +1,176 @@
+import type {
+  AllocatedDeviceStatus,
+  AllocationResult,
+  DeviceAllocationConfiguration,
+  DeviceClaim,
+  DeviceRequest,
+  DeviceSubRequest,
+  ExactDeviceRequest,
+  ResourceClaimStatus,
+  ResourceClaimTemplate,
+  ResourceResourceClaim,
+} from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { dnsLabel, dnsSubdomain } from '../formats.js';
+import { checkConditions, checkTemplateMetadata } from '../metadata.js';
+import { checkDriverName } from '../names.js';
+import { interfaceAddress } from '../network/addresses.js';
+import { checkNodeSelector } from '../selectors.js';
+import { needing } from '../storage/sources.js';
+import {
+  checkAttributeName,
+  checkConfiguration,
+  checkDeviceSelector,
+  checkList,
+  checkPoolName,
+  checkRawObject,
+  deviceListMax,
+} from './parts.js';
+
+const unknownRequestText =
+  "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+
+export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
+  strictFinalizers: true,
+  check(claim, old) {
+    checkDeviceClaim(claim.at('spec').at('devices'));
+    if (old !== undefined) claim.at('spec').immutable(old.spec);
+  },
+  status(claim, old) {
+    const status = claim.at('status');
+    const [allocation, consumers] = [status.given('allocation'), status.at('reservedFor')];
+    checkList(consumers, needing('resource', 'name', 'uid'), {
+      max: 256,
+      key: (consumer) => consumer.at('uid'),
+    });
+    checkDeviceStatuses(status);
+    const known = new Set(old.status?.reservedFor?.map(({ uid }) => uid));
+    if (allocation === undefined)
+      status.given('reservedFor')?.forbidden('may not be specified when `allocated` is not set');
+    else if (
+      old.metadata.deletionTimestamp !== undefined &&
+      consumers.value?.some(({ uid }) => !known.has(uid))
+    )
+      consumers.forbidden(
+        'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set',
+      );
+    if (old.status?.allocation !== undefined) allocation?.immutable(old.status.allocation);
+    else if (allocation !== undefined) checkAllocation(allocation, requestNames(old.spec.devices));
+  },
+};
+
+export const claimTemplateValidator: Validator<ResourceClaimTemplate> = {
+  strictFinalizers: true,
+  check(template, old) {
+    const spec = template.at('spec');
+
+    checkTemplateMetadata(spec.at('metadata'));
+    checkDeviceClaim(spec.at('spec').at('devices'));
+    if (old !== undefined) spec.immutable(old.spec);
+  },
+};
+
+function requestNames({ requests = [] }: DeviceClaim = {}): ReadonlySet<string> {
+  return new Set(
+    requests.flatMap(({ name, firstAvailable = [] }) => [
+      name,
+      ...firstAvailable.map((part) => `${name}/${part.name}`),
+    ]),
+  );
+}
+
+function checkRequestName(name: Cursor<string>, known: ReadonlySet<string>): void {
+  const parts = name.text.split('/');
+  if (parts.length <= 2) for (const part of parts) name.holding(part).format(dnsLabel);
+  if (parts.length > 2 || !known.has(name.text)) name.invalid(unknownRequestText);
+}
+
+function checkRequestNames(names: Cursor<string[]>, known: ReadonlySet<string>): void {
+  checkList(names, (name) => checkRequestName(name, known), { key: (name) => name });
+}
+
+function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
+  const known = requestNames(claim.value);
+  checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
+  checkList(claim.at('constraints'), (constraint) => {
+    checkRequestNames(constraint.at('requests'), known);
+    const attribute = constraint.given('matchAttribute') ?? constraint.need('matchAttribute');
+    attribute?.check(checkAttributeName);
+    if (attribute?.text && !attribute.text.includes('/')) attribute.invalid('must include a domain');
+  });
+  checkList(claim.at('config'), (configuration) => {
+    checkRequestNames(configuration.at('requests'), known);
+    checkConfiguration(configuration);
+  });
+}
+
+function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
+  const [exactly, choices] = [request.given('exactly'), request.given('firstAvailable')];
+  const text = 'exactly one of `exactly` or `firstAvailable` is required';
+  const checkChoice = (choice: Cursor<DeviceSubRequest>) => {
+    choice.at('name').format(dnsLabel);
+    checkExactRequest(choice);
+  };
+  request.at('name').format(dnsLabel);
+  if (exactly && choices) request.invalid(`${text}, but multiple fields are set`, null);
+  else if (exactly) checkExactRequest(exactly);
+  else if (choices) checkList(choices, checkChoice, { max: 8, key: (choice) => choice.at('name') });
+  else request.required(text);
+}
+
+function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
+  request.need('deviceClassName')?.format(dnsSubdomain);
+  checkList(request.at('selectors'), checkDeviceSelector);
+  if (request.fields.allocationMode === 'All')
+    request.given('count')?.invalid("must not be specified when allocationMode is 'All'");
+  else if (request.at('allocationMode').oneOf()) request.at('count').atLeast(1, 'must be greater than zero');
+}
+
+type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
+
+function checkDeviceName(device: Cursor<DeviceName>): void {
+  checkDriverName(device.at('driver'));
+  checkPoolName(device.at('pool'));
+  device.at('device').format(dnsLabel);
+}
+
+function checkAllocation(allocation: Cursor<AllocationResult>, known: ReadonlySet<string>): void {
+  checkList(allocation.at('devices').at('results'), (result) => {
+    checkRequestName(result.at('request'), known);
+    checkDeviceName(result);
+  });
+  const checkConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
+    configuration.need('source')?.oneOf(['FromClaim', 'FromClass']);
+    checkRequestNames(configuration.at('requests'), known);
+    checkConfiguration(configuration);
+  };
+  checkList(allocation.at('devices').at('config'), checkConfig, { max: 2 * deviceListMax });
+  allocation.given('nodeSelector')?.check(checkNodeSelector);
+}
+
+function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
+  const idOf = ({ driver, pool, device }: Partial<DeviceName>) => `${driver} ${pool} ${device}`;
+  const [allocated, seen] = [
+    new Set(status.fields.allocation?.devices?.results?.map(idOf)),
+    new Set<string>(),
+  ];
+  // Kubernetes' type for the ID prints none of its parts.
+  const shown = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
+  for (const device of status.each('devices')) {
+    checkDeviceName(device);
+    if (!allocated.has(idOf(device.fields)))
+      device.invalid('must be an allocated device in the claim', shown);
+    device.at('conditions').maxItems(8);
+    checkConditions(device.at('conditions'));
+    device.given('data')?.check(checkRawObject);
+    const network = device.at('networkData');
+    network.at('interfaceName').maxBytes(256);
+    network.at('hardwareAddress').maxBytes(128);
+    checkList(network.at('ips'), (address) => address.format(interfaceAddress), {
+      max: 16,
+      key: (address) => address,
+    });
+    if (repeats(seen, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(shown);
+  }
+}

@@ -1,0 +1,66 @@
+import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/types.js';
+import { jsonText } from '../../json/exact-json.js';
+import { isObject } from '../../json/json.js';
+import type { Cursor } from '../cursor.js';
+import { dnsSubdomain, matching } from '../formats.js';
+import { checkDriverName } from '../names.js';
+
+const identifier = matching(
+  '[A-Za-z_][A-Za-z0-9_]*',
+  "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'",
+  ['my_name', 'MY_NAME', 'MyName'],
+);
+export const deviceListMax = 32;
+const rawBytesMax = 10 * 1024;
+
+interface ListRules<T> {
+  readonly max?: number;
+  /** Returns the part of an item that must be unique. */
+  readonly key?: (item: Cursor<T>) => Cursor<unknown>;
+}
+
+export function checkList<T>(
+  list: Cursor<T[]>,
+  check: (item: Cursor<T>) => void,
+  { max = deviceListMax, key }: ListRules<T> = {},
+): void {
+  const [items, seen] = [list.items(), new Set()];
+  for (const item of items) check(item);
+  list.maxBytes(max, list.length);
+  if (key !== undefined) for (const item of items) key(item).unique(seen);
+}
+
+/** The apiserver compiles the expressions of objects that are otherwise valid. */
+export function checkDeviceSelector(selector: Cursor<DeviceSelector>): void {
+  selector.need('cel')?.at('expression').maxBytes(rawBytesMax);
+}
+
+export function checkConfiguration(configuration: Cursor<DeviceClassConfiguration>): void {
+  const opaque = configuration.need('opaque');
+  opaque?.at('driver').check(checkDriverName);
+  opaque?.need('parameters')?.check(checkRawObject);
+}
+
+export function checkRawObject(raw: Cursor<unknown>): void {
+  if (raw.holding(jsonText(raw.value)).maxBytes(rawBytesMax) && !isObject(raw.value))
+    raw.invalid('must be a valid JSON object', '<value omitted>');
+}
+
+export function checkPoolName(name: Cursor<string>): void {
+  name.maxBytes(253);
+  if (name.text === '') name.required();
+  else for (const part of name.text.split('/')) name.holding(part).format(dnsSubdomain);
+}
+
+/** Checks the name of an attribute or a capacity, which may have a domain. */
+export function checkAttributeName(name: Cursor<string>): void {
+  const [id = '', domain, ...more] = name.text.split('/').reverse();
+  if (more.length > 0) return;
+  if (domain === '') name.required('the domain must not be empty');
+  else if (domain !== undefined) checkDriverName(name.holding(domain));
+  if (id === '') name.required(domain === undefined ? 'name required' : 'the name must not be empty');
+  else {
+    name.holding(id).maxBytes(32);
+    name.holding(id).format(identifier);
+  }
+}

@@ -1,0 +1,90 @@
+import type { Device, DeviceClass, ResourceSlice, ResourceSliceSpec } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain } from '../formats.js';
+import { checkDriverName } from '../names.js';
+import { checkNodeSelector } from '../selectors.js';
+import {
+  checkAttributeName,
+  checkConfiguration,
+  checkDeviceSelector,
+  checkList,
+  checkPoolName,
+  deviceListMax,
+} from './parts.js';
+
+const placements = ['nodeName', 'nodeSelector', 'allNodes'] as const;
+const placementText =
+  'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
+const number = '(0|[1-9]\\d*)';
+const prerelease = `(${number}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
+const semanticVersion = new RegExp(
+  `^${number}(\\.${number}){2}(-${prerelease}(\\.${prerelease})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
+);
+
+export const deviceClassValidator: Validator<DeviceClass> = {
+  strictFinalizers: true,
+  check(deviceClass) {
+    checkList(deviceClass.at('spec').at('selectors'), checkDeviceSelector);
+    checkList(deviceClass.at('spec').at('config'), checkConfiguration);
+  },
+};
+
+export const resourceSliceValidator: Validator<ResourceSlice> = {
+  strictFinalizers: true,
+  check(slice, old) {
+    const spec = slice.at('spec');
+    const pool = spec.at('pool');
+    checkDriverName(spec.at('driver'));
+    checkPoolName(pool.at('name'));
+    pool.at('resourceSliceCount').atLeast(1, 'must be greater than zero');
+    pool.at('generation').atLeast(0, 'must be greater than or equal to zero');
+    if (old !== undefined) {
+      pool.at('name').immutable(old.spec.pool.name);
+      spec.at('driver').immutable(old.spec.driver);
+      spec.at('nodeName').immutable(old.spec.nodeName);
+    }
+    checkPlacement(spec);
+    checkList(spec.at('devices'), checkDevice, { max: 128, key: (device) => device.at('name') });
+  },
+};
+
+function checkPlacement(spec: Cursor<ResourceSliceSpec>): void {
+  if (spec.fields.nodeName === '')
+    spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
+  else spec.given('nodeName')?.format(dnsSubdomain);
+  spec.given('nodeSelector')?.check(checkNodeSelector);
+  const terms = spec.given('nodeSelector')?.at('nodeSelectorTerms');
+  if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
+  if (spec.fields.allNodes === false) spec.at('allNodes').invalid('must be either unset or set to true');
+  const chosen = placements.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
+  if (chosen.length === 0) spec.required(placementText);
+  if (chosen.length > 1)
+    spec.invalid(`${placementText}, but multiple fields are set`, `{${chosen.join(', ')}}`);
+}
+
+function checkDevice(device: Cursor<Device>): void {
+  device.at('name').format(dnsLabel);
+  const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];
+  const count = attributes.entries().length + capacities.entries().length;
+  if (count > deviceListMax)
+    device.invalid(`the total number of attributes and capacities must not exceed ${deviceListMax}`, count);
+  for (const [name, attribute] of attributes.entries()) {
+    checkAttributeName(name.reportedAt(attributes, `[${shortened(name.text)}]`));
+    attribute.given('string')?.maxBytes(64);
+    const version = attribute.given('version');
+    if (version !== undefined && !semanticVersion.test(version.text))
+      version.invalid('must be a string compatible with semver.org spec 2.0.0');
+    version?.maxBytes(64);
+    const values = Object.keys(attribute.fields).length;
+    if (values === 0) attribute.required('exactly one value must be specified');
+    if (values > 1) attribute.invalid('exactly one value must be specified');
+  }
+  for (const [name] of capacities.entries())
+    checkAttributeName(name.reportedAt(capacities, `[${shortened(name.text)}]`));
+}
+
+/** A key in a path has at most the length of a valid one. */
+function shortened(key: string): string {
+  return key.length <= 96 ? key : `${key.slice(0, 47)}...${key.slice(-46)}`;
+}

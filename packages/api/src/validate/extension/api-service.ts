@@ -1,0 +1,39 @@
+import type { APIService } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import { dns1035Label, dnsSubdomain, pathSegment } from '../formats.js';
+
+export const apiServiceValidator: Validator<APIService> = {
+  name: pathSegment,
+  check(apiService) {
+    const spec = apiService.at('spec');
+    const { group = '', version = '', caBundle, insecureSkipTLSVerify } = spec.fields;
+    for (const name of [apiService.at('metadata').at('generateName'), apiService.at('metadata').at('name')])
+      if (name.text !== '' && pathSegment(name.text).length === 0)
+        name.immutable(
+          `${version}.${group}`,
+          `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,
+        );
+    if (version !== 'v1') spec.need('group', 'only v1 may have an empty group and it better be legacy kube');
+    spec.given('group')?.format(dnsSubdomain);
+    spec.at('version').format(dns1035Label);
+    spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');
+    spec.at('versionPriority').between(1, 1000, 'must be positive and less than 1000');
+    const service = spec.given('service');
+    if (service === undefined) {
+      if (caBundle)
+        spec
+          .at('caBundle')
+          .invalid(
+            'local APIServices may not have a caBundle',
+            `${Buffer.byteLength(caBundle, 'base64')} bytes`,
+          );
+      spec.given('insecureSkipTLSVerify')?.invalid('local APIServices may not have insecureSkipTLSVerify');
+      return;
+    }
+    service.need('namespace');
+    service.need('name');
+    service.at('port').between(1, 65_535, 'port is not valid: must be between 1 and 65535, inclusive');
+    if (insecureSkipTLSVerify && caBundle)
+      spec.at('insecureSkipTLSVerify').invalid('may not be true if caBundle is present');
+  },
+};

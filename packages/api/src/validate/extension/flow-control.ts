@@ -1,0 +1,160 @@
+import type {
+  ExemptPriorityLevelConfiguration,
+  FlowcontrolSubject,
+  FlowSchema,
+  FlowSchemaStatus,
+  LimitedPriorityLevelConfiguration,
+  NonResourcePolicyRule,
+  PriorityLevelConfiguration,
+  QueuingConfiguration,
+  ResourcePolicyRule,
+} from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain } from '../formats.js';
+import { checkWildcard } from '../names.js';
+
+const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
+const subjectFields = [
+  ['ServiceAccount', 'serviceAccount'],
+  ['User', 'user'],
+  ['Group', 'group'],
+] as const;
+/** A flow's hash has this many bits, from which its queues are chosen. */
+const hashBits = 60;
+
+export const flowSchemaValidator: Validator<FlowSchema> = {
+  strictFinalizers: true,
+  check(schema) {
+    const spec = schema.at('spec');
+    const precedence = spec.at('matchingPrecedence');
+    precedence.atLeast(1, 'must be a positive value');
+    precedence.atMost(10_000, 'must not be greater than 10000');
+    if (precedence.value === 1 && schema.fields.metadata?.name !== 'exempt')
+      precedence.invalid("only the schema named 'exempt' may have matchingPrecedence 1");
+    const [method, methods] = [spec.given('distinguisherMethod'), ['ByNamespace', 'ByUser']];
+    if (method !== undefined && !methods.includes(method.at('type').text))
+      method.reportedAt(method, '.type').unsupported(methods);
+    spec
+      .at('priorityLevelConfiguration')
+      .need('name', 'must reference a priority level')
+      ?.format(dnsSubdomain);
+    for (const rule of spec.each('rules')) {
+      rule.need('subjects', 'subjects must contain at least one value')?.items().forEach(checkSubject);
+      if (!rule.fields.resourceRules && !rule.fields.nonResourceRules)
+        rule.required('at least one of resourceRules and nonResourceRules has to be non-empty');
+      rule.each('resourceRules').forEach(checkResourceRule);
+      rule.each('nonResourceRules').forEach(checkUrlRule);
+    }
+  },
+  status: (schema) => checkFlowStatus(schema.at('status')),
+};
+
+function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
+  const types = new Set();
+  for (const condition of status.each('conditions')) {
+    condition.at('type').unique(types);
+    condition.need('type');
+  }
+}
+
+function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
+  const own = subjectFields.find(([kind]) => kind === subject.fields.kind);
+  if (!subject.at('kind').oneOf() || own === undefined) return;
+  const [kind, field] = own;
+  const name = subject.need(field, `${field} is required when subject kind is '${kind}'`)?.need('name');
+  if (field === 'serviceAccount') {
+    if (name?.text !== '*') name?.format(dnsSubdomain);
+    subject.given(field)?.need('namespace', 'must specify namespace for service account')?.format(dnsLabel);
+  }
+  for (const [otherKind, other] of subjectFields)
+    if (other !== field)
+      subject.given(other)?.forbidden(`${other} is forbidden when subject kind is not '${otherKind}'`);
+}
+
+function checkVerbs(list: Cursor<string[]>): void {
+  if (list.length === 0) list.required('verbs must contain at least one value');
+  else if (!checkWildcard(list, 'verbs') && list.value?.some((verb) => !verbs.includes(verb)))
+    list.unsupported(verbs);
+}
+
+function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
+  checkVerbs(rule.at('verbs'));
+  rule.need('apiGroups', 'resource rules must supply at least one api group');
+  checkWildcard(rule.at('apiGroups'), 'api groups');
+  rule.need('resources', 'resource rules must supply at least one resource');
+  checkWildcard(rule.at('resources'), 'resources');
+  if (!rule.fields.clusterScope)
+    rule.need('namespaces', 'resource rules that are not cluster scoped must supply at least one namespace');
+  if (checkWildcard(rule.at('namespaces'), 'namespaces')) return;
+  for (const name of rule.each('namespaces'))
+    for (const detail of dnsLabel(name.text))
+      name.invalid(`each member of this list must be '*' or a DNS-1123 label; ${detail}`);
+}
+
+const urlFaults = [
+  [/^$/, 'must not be empty'],
+  [/^[^/]/, 'must start with slash'],
+  [/ /, 'must not contain white-space'],
+  [/\/\//, 'must not contain double slash'],
+  [/\*.|[^/]\*/, 'wildcard can only do suffix matching'],
+] as const;
+
+function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
+  checkVerbs(rule.at('verbs'));
+  const urls = rule.need('nonResourceURLs', 'nonResourceURLs must contain at least one value');
+  if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
+  for (const url of urls.items()) {
+    const fault = urlFaults.find(([form]) => form.test(url.text));
+    if (fault !== undefined) url.invalid(fault[1]);
+  }
+}
+
+export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
+  strictFinalizers: true,
+  check(level) {
+    const spec = level.at('spec');
+    const type = spec.at('type');
+    if ((type.text === 'Exempt') !== (level.fields.metadata?.name === 'exempt'))
+      type.invalid("must be 'Exempt' if and only if `name` is 'exempt'");
+    if (type.text === 'Exempt') {
+      spec.given('limited')?.forbidden('must be nil if the type is not Limited');
+      checkShares(spec.at('exempt'));
+    } else if (type.oneOf()) {
+      spec.given('exempt')?.forbidden('must be nil if the type is Limited');
+      spec.need('limited', 'must not be empty when type is Limited')?.check(checkLimited);
+    }
+  },
+  status: (level) => checkFlowStatus(level.at('status')),
+};
+
+function checkShares(level: Cursor<ExemptPriorityLevelConfiguration>): void {
+  level.at('nominalConcurrencyShares').atLeast(0, 'must be a non-negative integer');
+  level.at('lendablePercent').between(0, 100);
+}
+
+function checkLimited(level: Cursor<LimitedPriorityLevelConfiguration>): void {
+  checkShares(level);
+  const response = level.at('limitResponse');
+  if (response.fields.type === 'Reject')
+    response.given('queuing')?.forbidden('must be nil if limited.limitResponse.type is not Limited');
+  else if (response.at('type').oneOf())
+    response
+      .need('queuing', 'must not be empty if limited.limitResponse.type is Limited')
+      ?.check(checkQueuing);
+  level.at('borrowingLimitPercent').atLeast(0, 'if specified, must be a non-negative integer');
+}
+
+function checkQueuing(queuing: Cursor<QueuingConfiguration>): void {
+  const { queues = 0, handSize = 0 } = queuing.fields;
+  const hand = queuing.at('handSize');
+  queuing.at('queueLengthLimit').atLeast(1, 'must be positive');
+  queuing.at('queues').atLeast(1, 'must be positive');
+  queuing.at('queues').atMost(10_000_000, 'must not be greater than 10000000');
+  if (handSize < 1) hand.invalid('must be positive');
+  else if (handSize > queues) hand.invalid(`should not be greater than queues (${queues})`);
+  else if (Math.log2(queues) * handSize > hashBits)
+    hand.invalid(
+      `required entropy bits of deckSize ${queues} and handSize ${handSize} should not be greater than ${hashBits}`,
+    );
+}

@@ -1,0 +1,63 @@
+import type { MatchCondition, MatchResources, NamedRuleWithOperations } from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { pathSegment, qualifiedName } from '../formats.js';
+import { checkWildcard } from '../names.js';
+import { checkSelector } from '../selectors.js';
+
+/* The parts of webhooks and admission policies that select requests. */
+
+export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
+  const names = new Set();
+  for (const name of rule.each('resourceNames')) {
+    name.format(pathSegment);
+    name.unique(names);
+  }
+  rule.need('operations');
+  checkWildcard(rule.at('operations'), 'operations');
+  for (const operation of rule.each('operations')) operation.oneOf();
+  rule.need('apiGroups');
+  checkWildcard(rule.at('apiGroups'), 'API groups');
+  rule.need('apiVersions');
+  checkWildcard(rule.at('apiVersions'), 'API versions');
+  for (const version of rule.each('apiVersions')) if (version.text === '') version.required();
+  rule.need('resources')?.check(checkRuleResources);
+  rule.given('scope')?.oneOf();
+}
+
+function checkRuleResources(list: Cursor<string[]>): void {
+  const seen = new Set<string>();
+  for (const item of list.items()) {
+    const [resource, subresource] = item.text.split('/');
+    if (item.text === '') item.required();
+    for (const wider of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
+      if (seen.has(wider)) item.invalid(`if '${wider}' is present, must not specify ${item.text}`);
+    seen.add(item.text);
+  }
+  if (seen.has('*/*') && list.length > 1)
+    list.invalid("if '*/*' is present, must not specify other resources");
+  if (seen.has('*') && list.value?.filter((name) => /^[^/]+$/.test(name)).at(-1) !== '*')
+    list.invalid("if '*' is present, must not specify other resources without subresources");
+}
+
+export function checkMatchResources(match: Cursor<MatchResources>): void {
+  match.at('matchPolicy').oneOf();
+  checkSelector(match.at('namespaceSelector'));
+  checkSelector(match.at('objectSelector'));
+  [...match.each('resourceRules'), ...match.each('excludeResourceRules')].forEach(checkRule);
+}
+
+/** The apiserver compiles the expressions of objects that are otherwise valid. */
+export function needExpression(expression: Cursor<string>, detail = ''): void {
+  if (expression.text.trim() === '') expression.required(detail);
+}
+
+export function checkMatchConditions(conditions: Cursor<MatchCondition[]>): void {
+  conditions.maxItems(64);
+  const names = new Set();
+  for (const condition of conditions.items()) {
+    needExpression(condition.at('expression'));
+    const name = condition.need('name');
+    name?.format(qualifiedName);
+    name?.unique(names);
+  }
+}

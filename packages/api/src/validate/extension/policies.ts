@@ -1,0 +1,155 @@
+import type {
+  AuditAnnotation,
+  MutatingAdmissionPolicy,
+  MutatingAdmissionPolicyBinding,
+  MutatingAdmissionPolicyBindingSpec,
+  ParamKind,
+  ParamRef,
+  ValidatingAdmissionPolicy,
+  ValidatingAdmissionPolicyBinding,
+  ValidatingAdmissionPolicySpec,
+  Validation,
+} from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import {
+  dns1035Label,
+  dnsSubdomain,
+  type Format,
+  inAnyCase,
+  joined,
+  pathSegment,
+  qualifiedName,
+} from '../formats.js';
+import { checkConditions } from '../metadata.js';
+import { groupVersion } from '../names.js';
+import { checkSelector } from '../selectors.js';
+import { checkMatchConditions, checkMatchResources, needExpression } from './matching.js';
+
+const reservedWords = new Set(
+  'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
+    ' ',
+  ),
+);
+/** Only the first character is checked, because the path is merely shown to users. */
+const fieldReference: Format = (path) => {
+  if (/^[-+\w\s.@$["']/.test(path)) return [];
+  const code = path.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  return [`invalid JSONPath: unrecognized character in action: U+${code} '${path[0]}'`];
+};
+const noExpressionText = 'expression is not specified';
+
+export const validatingPolicyValidator: Validator<ValidatingAdmissionPolicy> = {
+  check(policy) {
+    const spec = policy.at('spec');
+    checkPolicy(spec);
+    if (!spec.fields.validations && !spec.fields.auditAnnotations)
+      for (const name of ['validations', 'auditAnnotations'] as const)
+        spec.need(name, 'validations or auditAnnotations must contain at least one item');
+    spec.each('validations').forEach(checkValidation);
+    checkAuditAnnotations(spec.at('auditAnnotations'), policy.fields.metadata?.name);
+  },
+  status(policy) {
+    for (const warning of policy.at('status').at('typeChecking').each('expressionWarnings')) {
+      warning.need('warning');
+      warning.need('fieldRef')?.format(fieldReference);
+    }
+    checkConditions(policy.at('status').at('conditions'));
+  },
+};
+
+export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
+  check(policy) {
+    const spec = policy.at('spec');
+    checkPolicy(spec);
+    for (const mutation of spec.each('mutations')) mutation.need('patchType')?.oneOf();
+    spec.need('reinvocationPolicy')?.oneOf();
+  },
+};
+
+function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
+  spec.at('failurePolicy').oneOf();
+  spec.given('paramKind')?.check(checkParamKind);
+  const constraints = spec.need('matchConstraints');
+  constraints?.check(checkMatchResources);
+  constraints?.need('resourceRules');
+  checkMatchConditions(spec.at('matchConditions'));
+  for (const variable of spec.each('variables')) {
+    const name = variable.need('name', 'name is not specified');
+    if (name !== undefined && (!/^[_a-zA-Z]\w*$/.test(name.text) || reservedWords.has(name.text)))
+      name.invalid('must be a valid CEL identifier');
+    needExpression(variable.at('expression'), noExpressionText);
+  }
+}
+
+function checkParamKind(param: Cursor<ParamKind>): void {
+  const apiVersion = param.need('apiVersion');
+  if (apiVersion?.format(groupVersion)) {
+    const [version, group] = apiVersion.text.split('/').reverse();
+    if (group) apiVersion.holding(group).format(joined(dnsSubdomain));
+    if (version) apiVersion.holding(version).format(joined(dns1035Label));
+    else apiVersion.invalid('version must be specified');
+  }
+  param
+    .need('kind')
+    ?.format(joined(inAnyCase(dns1035Label), ',', 'may have mixed case, but should otherwise match: '));
+}
+
+function checkValidation(validation: Cursor<Validation>): void {
+  needExpression(validation.at('expression'), noExpressionText);
+  const message = validation.given('message');
+  for (const field of [validation.given('messageExpression'), message])
+    if (field?.text.trim() === '') field.invalid('must be non-empty if specified');
+  if (message?.text.trim().includes('\n')) message.invalid('must not contain line breaks');
+  validation.given('reason')?.oneOf();
+}
+
+function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyName: string | undefined): void {
+  if (annotations.length > 20) annotations.invalid('must not have more than 20 auditAnnotations');
+  const keys = new Set();
+  for (const annotation of annotations.items()) {
+    const key = annotation.at('key');
+    if (policyName) key.holding(`${policyName}/${key.text}`).format(qualifiedName);
+    else key.invalid('requires metadata.name be non-empty');
+    needExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
+    key.unique(keys);
+  }
+}
+
+export const mutatingBindingValidator: Validator<MutatingAdmissionPolicyBinding> = {
+  check: (binding) => checkPolicyBinding(binding.at('spec')),
+};
+
+export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBinding> = {
+  check(binding) {
+    checkPolicyBinding(binding.at('spec'));
+    const actions = binding
+      .at('spec')
+      .need('validationActions', 'at least one validation action is required');
+    const seen = new Set();
+    for (const action of actions?.items() ?? []) {
+      action.oneOf();
+      action.unique(seen);
+    }
+    const why =
+      'repeating the same validation failure information in the API response and headers serves no purpose';
+    if (seen.has('Deny') && seen.has('Warn'))
+      actions?.invalid(`must not contain both Deny and Warn (${why})`);
+  },
+};
+
+function checkPolicyBinding(spec: Cursor<MutatingAdmissionPolicyBindingSpec>): void {
+  spec.need('policyName')?.format(dnsSubdomain);
+  spec.given('paramRef')?.check(checkParamRef);
+  spec.given('matchResources')?.check(checkMatchResources);
+}
+
+function checkParamRef(param: Cursor<ParamRef>): void {
+  const [name, selector] = [param.given('name'), param.given('selector')];
+  name?.format(pathSegment);
+  selector?.check(checkSelector);
+  if (name && selector)
+    for (const field of [name, selector]) field.forbidden('name and selector are mutually exclusive');
+  if (!name && !selector) param.required('one of name or selector must be specified');
+  param.need('parameterNotFoundAction')?.oneOf(['Deny', 'Allow']);
+}

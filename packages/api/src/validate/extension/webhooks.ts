@@ -1,0 +1,46 @@
+import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../generated/types.js';
+import { clientConfigErrors } from '../client-config.js';
+import type { Validator } from '../contract.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { dns1035Label, dnsSubdomain, joined } from '../formats.js';
+import { checkSelector } from '../selectors.js';
+import { checkMatchConditions, checkRule } from './matching.js';
+
+/** Also for validating webhooks, which lack only `reinvocationPolicy`. */
+export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
+  check(configuration) {
+    const names = new Set();
+    for (const webhook of configuration.each('webhooks')) {
+      checkWebhook(webhook);
+      webhook.need('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
+      if (webhook.fields.name) webhook.at('name').unique(names);
+    }
+  },
+};
+
+function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
+  const name = webhook.need('name');
+  if (name?.format(joined(dnsSubdomain)) && name.text.split('.').length < 3)
+    name.invalid('should be a domain with at least three segments separated by dots');
+  webhook.each('rules').forEach(checkRule);
+  webhook.given('failurePolicy')?.oneOf();
+  webhook.given('matchPolicy')?.oneOf();
+  (
+    webhook.given('sideEffects') ?? webhook.need('sideEffects', 'must specify one of None, NoneOnDryRun')
+  )?.oneOf();
+  webhook.given('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
+  checkSelector(webhook.at('namespaceSelector'));
+  checkSelector(webhook.at('objectSelector'));
+  webhook.given('reinvocationPolicy')?.oneOf();
+  const client = webhook.at('clientConfig');
+  webhook.errors.push(...clientConfigErrors(client.fields, client.path));
+  checkMatchConditions(webhook.at('matchConditions'));
+}
+
+function checkReviewVersions(versions: Cursor<string[]>): void {
+  const seen = new Set<string>();
+  for (const version of versions.items())
+    if (repeats(seen, version.text)) version.invalid('duplicate version');
+    else version.format(dns1035Label);
+  if (!seen.has('v1') && !seen.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
+}

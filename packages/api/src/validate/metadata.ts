@@ -1,0 +1,105 @@
+import type { ObjectMeta, OwnerReference } from '../contract.js';
+import type { Condition } from '../generated/types.js';
+import type { Cursor } from './cursor.js';
+import { asPrefix, type Format, labelValue, matching, qualifiedName } from './formats.js';
+
+export type Texts = Record<string, string>;
+
+const annotationsBytesMax = 256 * 1024;
+const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
+
+export function checkMetadata(metadata: Cursor<ObjectMeta>, name: Format): void {
+  metadata.given('generateName')?.format(asPrefix(name));
+  metadata.need('name', 'name or generateName is required')?.format(name);
+  metadata.nonNegative('generation');
+  checkLabelsAndAnnotations(metadata);
+  metadata.given('ownerReferences')?.check(checkOwners);
+  metadata.given('finalizers')?.check(checkFinalizers);
+}
+
+export function checkLabelsAndAnnotations(metadata: Cursor<ObjectMeta>): void {
+  metadata.given('labels')?.check(checkLabels);
+  metadata.given('annotations')?.check(checkAnnotations);
+}
+
+export function checkLabels(labels: Cursor<Texts>): void {
+  for (const [key, value] of Object.entries(labels.value ?? {})) {
+    for (const detail of qualifiedName(key)) labels.invalid(detail, key);
+    for (const detail of labelValue(value)) labels.invalid(detail, value);
+  }
+}
+
+export function checkAnnotations(annotations: Cursor<Texts>): void {
+  for (const key in annotations.value)
+    for (const detail of qualifiedName(key.toLowerCase())) annotations.invalid(detail, key);
+  annotations.maxBytes(annotationsBytesMax, bytesOfEntries(annotations.value));
+}
+
+export function bytesOfEntries(texts: Texts = {}): number {
+  return Object.entries(texts).reduce(
+    (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value),
+    0,
+  );
+}
+
+function checkOwners(owners: Cursor<OwnerReference[]>): void {
+  let controller: string | undefined;
+  for (const item of owners.items()) {
+    const owner = item.reportedAt(owners);
+    const { apiVersion = '', kind, name } = owner.fields;
+    if (!/^([^/]*\/)?[^/]+$/.test(apiVersion)) owner.at('apiVersion').invalid('version must not be empty');
+    for (const field of ['kind', 'name', 'uid'] as const)
+      if (!owner.fields[field]) owner.at(field).invalid('must not be empty');
+    if (apiVersion === 'v1' && kind === 'Event')
+      owner.invalid('/v1, Kind=Event is disallowed from being an owner');
+    if (owner.fields.controller !== true) continue;
+    if (controller !== undefined) {
+      const found = `Found "true" in references for ${controller} and ${kind}/${name}`;
+      owners.invalid(`Only one reference can have Controller set to true. ${found}`);
+    }
+    controller ??= `${kind}/${name}`;
+  }
+}
+
+function checkFinalizers(finalizers: Cursor<string[]>): void {
+  const names = finalizers.value ?? [];
+  for (const name of names) finalizers.holding(name).format(qualifiedName);
+  if (names.includes('orphan') && names.includes('foregroundDeletion'))
+    finalizers.invalid('finalizer orphan and foregroundDeletion cannot be both set');
+}
+
+export const qualifiedFinalizer: Format = (name) =>
+  name.includes('/') || builtInFinalizers.includes(name)
+    ? []
+    : ['name is neither a standard finalizer name nor is it fully qualified'];
+
+const conditionReason = matching(
+  '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?',
+  'a condition reason must start with alphabetic character, optionally followed by a string of ' +
+    "alphanumeric characters or '_,:', and must end with an alphanumeric character or '_'",
+  ['my_name', 'MY_NAME', 'MyName', 'ReasonA,ReasonB', 'ReasonA:ReasonB'],
+);
+
+export const conditionStatuses = ['False', 'True', 'Unknown'];
+
+export function checkConditions(conditions: Cursor<Condition[]>): void {
+  const types = new Set();
+  for (const condition of conditions.items()) {
+    condition.at('type').unique(types);
+    condition.at('type').format(qualifiedName);
+    condition.at('status').oneOf(conditionStatuses);
+    condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
+    condition.need('lastTransitionTime');
+    condition.need('reason')?.format(conditionReason);
+    condition.at('reason').maxBytes(1024);
+    condition.at('message').maxBytes(32 * 1024);
+  }
+}
+
+/** The template of a claim has only labels and annotations. */
+export function checkTemplateMetadata(metadata: Cursor<ObjectMeta>): void {
+  checkLabelsAndAnnotations(metadata);
+  for (const name of Object.keys(metadata.fields))
+    if (name !== 'labels' && name !== 'annotations')
+      metadata.reportedAt(metadata, `.${name.replace('uid', 'uID')}`).forbidden('cannot be set');
+}

@@ -1,0 +1,32 @@
+import type { Cursor } from './cursor.js';
+import { dnsSubdomain, type Format, inAnyCase, matching } from './formats.js';
+
+const urlPath = matching("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
+
+/** Checks a name such as `example.com/controller`. */
+export function checkDomainPath(name: Cursor<string>): void {
+  const [, domain, path] = /^([^/]+)\/(.+)$/s.exec(name.text) ?? [];
+  if (name.text === '') name.required();
+  else if (domain === undefined) name.invalid('must be a domain-prefixed path (such as "acme.io/foo")');
+  else {
+    name.holding(domain).format(dnsSubdomain);
+    name.holding(path).format(urlPath);
+  }
+}
+
+/** Checks the name of a driver for volumes or devices. */
+export function checkDriverName(name: Cursor<string>): void {
+  if (name.text === '') name.required();
+  name.maxBytes(63);
+  name.format(inAnyCase(dnsSubdomain));
+}
+
+/** `*` stands for all values, so it must be alone. Returns whether the list has it. */
+export function checkWildcard(list: Cursor<string[]>, others: string): boolean {
+  const hasWildcard = list.value?.includes('*') === true;
+  if (hasWildcard && list.length > 1) list.invalid(`if '*' is present, must not specify other ${others}`);
+  return hasWildcard;
+}
+
+export const groupVersion: Format = (text) =>
+  text.split('/').length > 2 ? [`unexpected GroupVersion string: ${text}`] : [];

@@ -1,0 +1,64 @@
+import { isIP, networkOf, parseCidr, standardCidr, standardIp } from '../../values/ip.js';
+import type { Cursor } from '../cursor.js';
+import { type Format, portName } from '../formats.js';
+
+const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
+const cidrText = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
+export const protocols = ['SCTP', 'TCP', 'UDP'];
+
+/** Old fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
+export const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [ipText] : []);
+export const legacyCidr: Format = (text) => (parseCidr(standardCidr(text)) === undefined ? [cidrText] : []);
+
+export const strictIp: Format = (text) => {
+  if (legacyIp(text).length > 0) return [ipText];
+  if (isIP(text) === 0) return ['must not have leading 0s'];
+  if (isIP(text) !== isIP(standardIp(text))) return ['must not be an IPv4-mapped IPv6 address'];
+  return canonicalDetails(text, standardIp(text));
+};
+
+export const strictCidr: Format = (text) => {
+  if (legacyCidr(text).length > 0) return [cidrText];
+  const cidr = parseCidr(text);
+  if (cidr === undefined || /\/0\d/.test(text)) return ['must not have leading 0s in IP or prefix length'];
+  if (networkOf(cidr).bits !== cidr.address.bits) return ['must not have bits set beyond the prefix length'];
+  return canonicalDetails(text, standardCidr(text));
+};
+
+/** An address with the length of its network's prefix. */
+export const interfaceAddress: Format = (text) =>
+  legacyCidr(text).length > 0
+    ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
+    : canonicalDetails(text, standardCidr(text));
+
+function canonicalDetails(text: string, canonical: string): string[] {
+  return text === canonical ? [] : [`must be in canonical form ("${canonical}")`];
+}
+
+/** Unlike Kubernetes, this allows loopback addresses, because pods that run as plain processes have them. */
+export const endpointIp: Format = (text) => {
+  const address = standardIp(text);
+  if (isIP(address) === 0) return ['must be a valid IP address'];
+  if (address === '0.0.0.0' || address === '::') return [`may not be unspecified (${text})`];
+  if (/^(169\.254\.|fe[89ab].:)/.test(address))
+    return ['may not be in the link-local range (169.254.0.0/16, fe80::/10)'];
+  return /^(224\.0\.0\.|ff.2:)/.test(address)
+    ? ['may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)']
+    : [];
+};
+
+export const notAnIp: Format = (text) =>
+  legacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
+
+export function checkPort(port: Cursor<number | string>): void {
+  if (typeof port.value === 'string') port.format(portName);
+  else port.between(1, 65_535);
+}
+
+/** Whether the texts are one address or range of each family. */
+export function isDualStack(texts: readonly string[]): boolean {
+  const versions = texts.map(
+    (text) => parseCidr(standardCidr(text))?.address.version ?? isIP(standardIp(text)),
+  );
+  return versions.length === 2 && versions.includes(4) && versions.includes(6);
+}

@@ -1,0 +1,90 @@
+import type { Endpoint, EndpointSlice, EndpointSubset, Endpoints, ForZone } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain, type Format, joined, labelValue, qualifiedName } from '../formats.js';
+import { checkPort, endpointIp, legacyIp, protocols, strictIp } from './addresses.js';
+import { ipFamilyOf } from './service-addresses.js';
+
+const sliceEndpointsMax = 1000;
+const sliceAddressesMax = 100;
+const slicePortsMax = 20_000;
+const hintsMax = 8;
+
+export const endpointsValidator: Validator<Endpoints> = {
+  strictFinalizers: true,
+  check: (endpoints) => endpoints.each('subsets').forEach(checkSubset),
+};
+
+function checkSubset(subset: Cursor<EndpointSubset>): void {
+  const addresses = [...subset.each('addresses'), ...subset.each('notReadyAddresses')];
+  if (addresses.length === 0) subset.required('must specify `addresses` or `notReadyAddresses`');
+  for (const address of addresses) {
+    address.at('ip').format(legacyIp);
+    address.given('hostname')?.format(dnsLabel);
+    address.given('nodeName')?.format(dnsSubdomain);
+    address.at('ip').format(endpointIp);
+  }
+  const ports = subset.each('ports');
+  for (const port of ports) {
+    (ports.length > 1 ? port.need('name') : port.given('name'))?.format(dnsLabel);
+    checkPort(port.at('port'));
+    port.need('protocol')?.oneOf(protocols);
+    port.given('appProtocol')?.format(qualifiedName);
+  }
+}
+
+export const sliceValidator: Validator<EndpointSlice> = {
+  strictFinalizers: true,
+  check(slice, old) {
+    const [type, endpoints, ports] = [slice.at('addressType'), slice.at('endpoints'), slice.at('ports')];
+    slice.need('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
+    const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
+    if (isChanged && endpoints.maxItems(sliceEndpointsMax))
+      for (const endpoint of endpoints.items()) checkEndpoint(endpoint, type.text);
+    const names = new Set();
+    for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
+      if (port.fields.name) port.at('name').format(dnsLabel);
+      port.at('name').unique(names);
+      port.at('protocol').oneOf(protocols);
+      port.given('appProtocol')?.format(qualifiedName);
+    }
+    if (old !== undefined) type.immutable(old.addressType);
+  },
+};
+
+function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
+  endpoint.need('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
+  for (const address of endpoint.each('addresses')) {
+    if (type === 'FQDN') checkFullDomain(address.holding(address.text.replace(/\.$/, '')));
+    else if ((type === 'IPv4' || type === 'IPv6') && address.format(type === 'IPv4' ? legacyIp : strictIp)) {
+      if (ipFamilyOf(address.text) !== type)
+        address.reportedAt(endpoint, '.addresses').invalid(`must be an ${type} address`);
+      address.format(endpointIp);
+    }
+  }
+  endpoint.given('nodeName')?.format(dnsSubdomain);
+  endpoint.given('hostname')?.format(dnsLabel);
+  const hints = endpoint.given('hints');
+  if (hints === undefined) return;
+  checkHints(hints.at('forZones'), labelValue);
+  checkHints(hints.at('forNodes'), dnsSubdomain);
+}
+
+function checkFullDomain(name: Cursor<string>): void {
+  if (name.text === '') name.required();
+  else if (name.format(joined(dnsSubdomain))) {
+    if (!name.text.includes('.'))
+      name.invalid('should be a domain with at least two segments separated by dots');
+    else name.text.split('.').every((label) => name.holding(label).format(joined(dnsLabel)));
+  }
+}
+
+function checkHints(hints: Cursor<ForZone[]>, format: Format): void {
+  if (!hints.maxItems(hintsMax)) return;
+  const names = new Set();
+  for (const hint of hints.items()) {
+    hint.at('name').unique(names);
+    hint.at('name').format(format);
+  }
+}

@@ -1,0 +1,111 @@
+import type {
+  HTTPIngressPath,
+  Ingress,
+  IngressBackend,
+  IngressClass,
+  TypedLocalObjectReference,
+} from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import {
+  dns1035Label,
+  dnsLabel,
+  dnsSubdomain,
+  type Format,
+  pathSegment,
+  wildcardDomain,
+} from '../formats.js';
+import { checkDomainPath } from '../names.js';
+import { checkPort, notAnIp } from './addresses.js';
+import { checkBalancerAddress } from './service.js';
+
+export const ingressClassKey = 'kubernetes.io/ingress.class';
+
+const hostPattern: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
+
+/** Paths that are compared by element have no empty or relative elements. */
+const cleanPath: Format = (path) => [
+  ...['//', '/./', '/../', '%2f', '%2F']
+    .filter((part) => path.includes(part))
+    .map((part) => `must not contain '${part}'`),
+  ...['/..', '/.'].filter((part) => path.endsWith(part)).map((part) => `cannot end with '${part}'`),
+];
+
+export const ingressValidator: Validator<Ingress> = {
+  strictFinalizers: true,
+  check(ingress, old) {
+    const spec = ingress.at('spec');
+    const { rules, defaultBackend, ingressClassName } = spec.fields;
+    if (!rules && !defaultBackend) spec.invalid('either `defaultBackend` or `rules` must be specified', null);
+    spec.given('defaultBackend')?.check(checkBackend);
+    for (const rule of spec.each('rules')) {
+      rule.given('host')?.format(notAnIp);
+      rule.given('host')?.format(hostPattern);
+      rule.given('http')?.need('paths')?.items().forEach(checkRoute);
+    }
+    for (const tls of spec.each('tls')) {
+      for (const host of tls.each('hosts')) host.format(hostPattern);
+      tls.given('secretName')?.format(dnsSubdomain);
+    }
+    spec.given('ingressClassName')?.format(dnsSubdomain);
+    if (old !== undefined || ingressClassName === undefined) return;
+    const annotation = ingress.at('metadata').at('annotations').given(ingressClassKey);
+    annotation
+      ?.reportedAt(`annotations.${ingressClassKey}`)
+      .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
+  },
+  status: (ingress) => ingress.at('status').at('loadBalancer').each('ingress').forEach(checkBalancerAddress),
+};
+
+function checkRoute(route: Cursor<HTTPIngressPath>): void {
+  const [type, path] = [route.at('pathType'), route.at('path')];
+  if (type.value === undefined) {
+    type.required('pathType must be specified');
+    return;
+  }
+  if (type.oneOf()) {
+    const isFree = type.text === 'ImplementationSpecific';
+    if (!path.text.startsWith('/') && !(isFree && path.text === '')) path.invalid('must be an absolute path');
+    if (!isFree) path.format(cleanPath);
+  }
+  checkBackend(route.at('backend'));
+}
+
+function checkBackend(backend: Cursor<IngressBackend>): void {
+  const [service, resource] = [backend.given('service'), backend.given('resource')];
+  if (service && resource) backend.invalid('cannot set both resource and service backends', '');
+  else if (resource) checkTypedReference(resource);
+  else if (service === undefined) backend.invalid('resource or service backend is required', '');
+  else {
+    service.need('name')?.format(dns1035Label);
+    const [name, number] = [service.at('port').given('name'), service.at('port').given('number')];
+    const port = name ?? number;
+    if (name && number) backend.invalid('cannot set both port name & port number', '');
+    else if (port === undefined) backend.required('port name or number is required');
+    else checkPort(port);
+  }
+}
+
+function checkTypedReference(reference: Cursor<TypedLocalObjectReference>): void {
+  reference.given('apiGroup')?.format(dnsSubdomain);
+  reference.need('kind')?.format(pathSegment);
+  reference.need('name')?.format(pathSegment);
+}
+
+export const ingressClassValidator: Validator<IngressClass> = {
+  strictFinalizers: true,
+  check(ingressClass, old) {
+    const controller = ingressClass.at('spec').at('controller');
+    if (old !== undefined) controller.immutable(old.spec?.controller);
+    controller.maxBytes(250);
+    checkDomainPath(controller);
+    const parameters = ingressClass.at('spec').given('parameters');
+    if (parameters === undefined) return;
+    checkTypedReference(parameters);
+    const [scope, namespace] = [parameters.at('scope'), parameters.given('namespace')];
+    const text = `\`parameters.scope\` is set to '${scope.text}'`;
+    if (!scope.oneOf()) return;
+    if (scope.text === 'Cluster') namespace?.forbidden(text);
+    else (namespace ?? parameters.need('namespace', text))?.format(dnsLabel);
+  },
+};

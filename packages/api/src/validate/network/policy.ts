@@ -1,0 +1,58 @@
+import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.js';
+import { containsCidr, parseCidr, standardCidr } from '../../values/ip.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { checkSelector } from '../selectors.js';
+import { checkPort, legacyCidr } from './addresses.js';
+
+export const networkPolicyValidator: Validator<NetworkPolicy> = {
+  strictFinalizers: true,
+  check(policy) {
+    const spec = policy.at('spec');
+    checkSelector(spec.at('podSelector'));
+    for (const rule of spec.each('ingress')) {
+      rule.each('ports').forEach(checkPolicyPort);
+      rule.each('from').forEach(checkPeer);
+    }
+    for (const rule of spec.each('egress')) {
+      rule.each('ports').forEach(checkPolicyPort);
+      rule.each('to').forEach(checkPeer);
+    }
+    const types = spec.at('policyTypes');
+    if (types.length > 2) types.invalid('may not specify more than two policyTypes');
+    else for (const type of types.items()) type.oneOf(['Ingress', 'Egress']);
+  },
+};
+
+function checkPolicyPort(range: Cursor<NetworkPolicyPort>): void {
+  const [port, end] = [range.given('port'), range.given('endPort')];
+  range.given('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
+  if (typeof port?.value !== 'number')
+    end?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
+  port?.check(checkPort);
+  if (typeof port?.value !== 'number' || end === undefined) return;
+  if (end.number < port.value) end.invalid('must be greater than or equal to `port`', port.value);
+  checkPort(end);
+}
+
+function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
+  const { podSelector, namespaceSelector, ipBlock } = peer.fields;
+  checkSelector(peer.at('podSelector'));
+  checkSelector(peer.at('namespaceSelector'));
+  peer.given('ipBlock')?.check(checkBlock);
+  if (!podSelector && !namespaceSelector && !ipBlock) peer.required('must specify a peer');
+  if (ipBlock && (podSelector || namespaceSelector))
+    peer.forbidden('may not specify both ipBlock and another peer');
+}
+
+function checkBlock(block: Cursor<IPBlock>): void {
+  block.need('cidr')?.format(legacyCidr);
+  const outer = parseCidr(standardCidr(block.at('cidr').text));
+  if (outer === undefined) return;
+  for (const except of block.each('except')) {
+    except.format(legacyCidr);
+    const inner = parseCidr(standardCidr(except.text));
+    if (inner !== undefined && !(containsCidr(outer, inner) && inner.prefix > outer.prefix))
+      except.invalid('must be a strict subset of `cidr`');
+  }
+}

@@ -1,0 +1,40 @@
+import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import { dnsSubdomain, pathSegment } from '../formats.js';
+import { isDualStack, legacyCidr, strictCidr, strictIp } from './addresses.js';
+
+export const ipAddressValidator: Validator<IPAddress> = {
+  name: strictIp,
+  strictFinalizers: true,
+  check(address, old) {
+    const parent = address.at('spec').need('parentRef');
+    parent?.given('group')?.format(dnsSubdomain);
+    parent?.need('resource')?.format(pathSegment);
+    parent?.need('name')?.format(pathSegment);
+    parent?.given('namespace')?.format(pathSegment);
+    if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
+  },
+};
+
+export const serviceCidrValidator: Validator<ServiceCIDR> = {
+  strictFinalizers: true,
+  check(object, old) {
+    const spec = object.at('spec');
+    const [list, before] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
+    spec.need('cidrs', 'at least one CIDR required');
+    if (list.length > 2) list.invalid('may only hold up to 2 values', spec.shown);
+    else {
+      for (const cidr of list.items()) cidr.format(strictCidr);
+      if (
+        list.value?.filter((cidr) => legacyCidr(cidr).length === 0).length === 2 &&
+        !isDualStack(list.value ?? [])
+      )
+        list.invalid(
+          'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
+        );
+    }
+    // A second family can be added.
+    if (list.length < before.length) list.immutable(before);
+    else for (const [at, cidr] of list.items().entries()) cidr.immutable(before[at] ?? cidr.value);
+  },
+};

@@ -1,0 +1,83 @@
+import type { FieldError } from '../../contract.js';
+import type { ServiceSpec } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import { isIP, standardIp } from '../../values/ip.js';
+import { errorsAt } from '../common.js';
+import type { Cursor } from '../cursor.js';
+import { legacyIp } from './addresses.js';
+
+export type IpFamily = 'IPv4' | 'IPv6';
+
+/** Returns the family of an IP address as `ipFamilies` and `addressType` name it. */
+export function ipFamilyOf(address: string): IpFamily {
+  return isIP(standardIp(address)) === 6 ? 'IPv6' : 'IPv4';
+}
+
+/** Clients of Kubernetes 1.19 and earlier know only `clusterIP`. */
+export function clusterAddresses({ clusterIP = '', clusterIPs }: ServiceSpec): string[] {
+  return clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
+}
+
+/** Like checkFamilies, for the allocation of addresses, which precedes the validation. */
+export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
+  return errorsAt('spec', spec, checkFamilies);
+}
+
+/** Checks `clusterIP`, `clusterIPs`, `ipFamilies` and `ipFamilyPolicy`, and that they agree. */
+export function checkFamilies(spec: Cursor<ServiceSpec>): void {
+  const { clusterIP = '', ipFamilies = [] } = spec.fields;
+  const addresses = clusterAddresses(spec.fields);
+  const [list, seen] = [spec.at('clusterIPs').holding(addresses), new Set()];
+  if (clusterIP === '' && addresses.length > 0)
+    list.invalid('must be empty when `clusterIP` is not specified');
+  else if (clusterIP !== '' && addresses[0] !== clusterIP) list.invalid('first value must match `clusterIP`');
+  for (const family of spec.each('ipFamilies')) {
+    family.oneOf(['IPv4', 'IPv6']);
+    family.unique(seen);
+  }
+  spec.given('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
+  const isHeadless = addresses[0] === 'None';
+  if (isHeadless && addresses.length > 1) list.invalid("'None' must be the first and only value");
+  const malformed = list
+    .items()
+    .slice(isHeadless ? 1 : 0)
+    .filter((address) => !address.format(legacyIp));
+  if (addresses.length > 2) list.invalid('may only hold up to 2 values');
+  if (malformed.length > 0 || isHeadless) return;
+  if (addresses.length > 1 && new Set(addresses.map(ipFamilyOf)).size < 2)
+    list.invalid('may specify no more than one IP for each IP family');
+  for (const [at, address] of list.items().entries()) {
+    const other = ipFamilyOf(address.text) === 'IPv4' ? 'IPv6' : 'IPv4';
+    if (ipFamilies[at] === other)
+      address.invalid(`expected an ${other} value as indicated by \`ipFamilies[${at}]\``);
+  }
+}
+
+/** Whether two states of a Service have the same addresses, families and policy. */
+export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean {
+  const names = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const;
+  return names.every((name) => deepEqual(spec[name], other[name]));
+}
+
+/**
+ * The first address and the first family stay for the life of a Service. The second ones can be added, and
+ * they are released by the policy SingleStack.
+ */
+export function checkFamilyChanges(spec: Cursor<ServiceSpec>, before: ServiceSpec): void {
+  if (spec.fields.type === 'ExternalName' || before.type === 'ExternalName') return;
+  const checkList = (name: string, list: Cursor<string[]>, old: readonly string[] = []) => {
+    if (old.length === 0) return;
+    const compared = list.length === old.length ? old : old.slice(0, 1);
+    const text = list.length === 0 ? `primary ${name} can not be unset` : 'may not change once set';
+    for (const [at, value] of compared.entries())
+      if (value !== list.value?.[at]) list.reportedAt(list, `[${at}]`).invalid(text);
+    if (list.length > 0 && list.length < old.length)
+      spec
+        .at('ipFamilyPolicy')
+        .immutable('SingleStack', `must be set to 'SingleStack' when releasing the secondary ${name}`);
+  };
+  const [addresses, old] = [clusterAddresses(spec.fields), clusterAddresses(before)];
+  checkList('clusterIP', spec.at('clusterIPs').holding(addresses), old);
+  if (addresses[0] !== 'None' && old[0] !== 'None')
+    checkList('ipFamily', spec.at('ipFamilies'), before.ipFamilies);
+}

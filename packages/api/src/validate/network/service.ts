@@ -1,0 +1,143 @@
+import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dns1035Label, dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
+import { checkLabels, type Texts } from '../metadata.js';
+import { checkPort, endpointIp, legacyCidr, legacyIp, notAnIp, protocols } from './addresses.js';
+import { checkFamilies, checkFamilyChanges, clusterAddresses } from './service-addresses.js';
+
+export const topologyHintsKey = 'service.kubernetes.io/topology-aware-hints';
+export const topologyModeKey = 'service.kubernetes.io/topology-mode';
+const sourceRangesKey = 'service.beta.kubernetes.io/load-balancer-source-ranges';
+const onlyBalancerText = "may only be used when `type` is 'LoadBalancer'";
+const trafficPolicies = ['Cluster', 'Local'];
+
+const hasHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec) =>
+  type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
+
+export const serviceValidator: Validator<Service> = {
+  name: dns1035Label,
+  strictFinalizers: true,
+  check(service, old) {
+    const [spec, annotations] = [service.at('spec'), service.at('metadata').at('annotations')];
+    if (old !== undefined) checkServiceChanges(spec, old.spec ?? {});
+    const hints = annotations.fields[topologyHintsKey];
+    if (hints !== undefined)
+      annotations
+        .given(topologyModeKey)
+        ?.immutable(hints, `must match annotations[${topologyHintsKey}] when both are specified`);
+    checkType(spec);
+    checkServicePorts(spec.at('ports'));
+    checkLabels(spec.at('selector'));
+    spec.at('sessionAffinity').oneOf(['ClientIP', 'None']);
+    if (spec.fields.sessionAffinity === 'ClientIP')
+      spec
+        .at('sessionAffinityConfig')
+        .at('clientIP')
+        .at('timeoutSeconds')
+        .between(1, 86_400, 'must be greater than 0 and less than 86400');
+    if (spec.fields.type !== 'ExternalName') checkFamilies(spec);
+    for (const address of spec.each('externalIPs')) if (address.format(legacyIp)) address.format(endpointIp);
+    spec.at('type').oneOf(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
+    checkPortNumbers(spec);
+    checkBalancer(spec, annotations);
+    checkTraffic(spec);
+  },
+  status(service) {
+    const ingress = service.at('status').at('loadBalancer').given('ingress');
+    if (service.fields.spec?.type === 'LoadBalancer') ingress?.items().forEach(checkBalancerAddress);
+    else ingress?.forbidden("may only be used when `spec.type` is 'LoadBalancer'");
+  },
+};
+
+export function checkBalancerAddress(address: Cursor<LoadBalancerIngress>): void {
+  address.given('ip')?.format(legacyIp);
+  if (address.fields.ip) address.given('ipMode')?.oneOf(['Proxy', 'VIP']);
+  else address.given('ipMode')?.forbidden('may not be specified when `ip` is not set');
+  address.given('hostname')?.format(dnsSubdomain);
+  address.given('hostname')?.format(notAnIp);
+}
+
+function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void {
+  checkFamilyChanges(spec, old);
+  if (spec.fields.type === 'LoadBalancer' && old.type === 'LoadBalancer')
+    spec.at('loadBalancerClass').immutable(old.loadBalancerClass, 'may not change once set');
+  const port = spec.given('healthCheckNodePort');
+  if (hasHealthCheck(spec.fields) && old.healthCheckNodePort && port?.value !== old.healthCheckNodePort)
+    port?.forbidden('field is immutable');
+}
+
+function checkType(spec: Cursor<ServiceSpec>): void {
+  const { type, externalName = '' } = spec.fields;
+  const addresses = clusterAddresses(spec.fields);
+  if (type === 'ExternalName') {
+    const text = 'may not be set for ExternalName services';
+    if (addresses.length > 0) spec.at('clusterIPs').forbidden(text);
+    spec.given('ipFamilies')?.forbidden(text);
+    spec.given('ipFamilyPolicy')?.forbidden(text);
+    // A name may end with a dot, which marks it as complete.
+    spec
+      .holding({ externalName: externalName.replace(/\.$/, '') })
+      .need('externalName')
+      ?.format(dnsSubdomain);
+  } else if (addresses.join() !== 'None') spec.need('ports');
+  else if (type === 'NodePort' || type === 'LoadBalancer')
+    spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
+}
+
+function checkServicePorts(ports: Cursor<ServicePort[]>): void {
+  const names = new Set();
+  for (const port of ports.items()) {
+    const name = ports.length > 1 ? port.need('name') : port.given('name');
+    name?.format(dnsLabel);
+    name?.unique(names);
+    checkPort(port.at('port'));
+    port.need('protocol')?.oneOf(protocols);
+    checkPort(port.at('targetPort'));
+    port.given('appProtocol')?.format(qualifiedName);
+  }
+}
+
+function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
+  const ports = spec.each('ports');
+  const [nodePorts, numbers] = [new Set(), new Set()];
+  if (spec.fields.type === 'ClusterIP')
+    for (const port of ports) port.given('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
+  for (const port of ports)
+    port.given('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
+  for (const item of ports) {
+    const { port, protocol } = item.fields;
+    item.holding({ port, protocol }).unique(numbers, `${port}/${protocol}`);
+  }
+}
+
+function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<Texts>): void {
+  const isBalancer = spec.fields.type === 'LoadBalancer';
+  const ranges = spec.given('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
+  const annotation = annotations.given(sourceRangesKey);
+  if (!isBalancer) (ranges ?? annotation)?.forbidden(onlyBalancerText);
+  const annotated = annotation?.text.trim()
+    ? annotation.text.split(',').map((text) => annotation.holding(text))
+    : [];
+  for (const range of ranges?.items() ?? annotated) range.holding(range.text.trim()).format(legacyCidr);
+  if (isBalancer) spec.given('loadBalancerClass')?.format(qualifiedName);
+  else {
+    spec.given('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
+    spec.given('loadBalancerClass')?.forbidden(onlyBalancerText);
+  }
+}
+
+function checkTraffic(spec: Cursor<ServiceSpec>): void {
+  const { type, externalIPs } = spec.fields;
+  const policy = spec.given('externalTrafficPolicy');
+  if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))
+    policy?.oneOf(trafficPolicies);
+  else policy?.invalid('may only be set for externally-accessible services');
+  if (hasHealthCheck(spec.fields)) spec.given('healthCheckNodePort')?.check(checkPort);
+  else
+    spec
+      .given('healthCheckNodePort')
+      ?.invalid("may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'");
+  spec.given('internalTrafficPolicy')?.oneOf(trafficPolicies);
+  spec.given('trafficDistribution')?.oneOf(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
+}

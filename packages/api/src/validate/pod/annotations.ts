@@ -1,0 +1,85 @@
+import type { ObjectMeta } from '../../contract.js';
+import type { AppArmorProfile, PodSpec } from '../../generated/types.js';
+import { getField } from '../../json/json.js';
+import type { Cursor } from '../cursor.js';
+import { descendingPath } from '../formats.js';
+import type { Texts } from '../metadata.js';
+import { allContainers } from './containers.js';
+
+export const mirrorKey = 'kubernetes.io/config.mirror';
+export const podSeccompKey = 'seccomp.security.alpha.kubernetes.io/pod';
+export const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/';
+export const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
+const deletionCostKey = 'controller.kubernetes.io/pod-deletion-cost';
+
+/** Returns the profile that the value of a deprecated annotation for seccomp or AppArmor stands for. */
+export function annotatedProfile(text = ''): AppArmorProfile | undefined {
+  if (text === 'unconfined') return { type: 'Unconfined' };
+  if (text === 'runtime/default') return { type: 'RuntimeDefault' };
+  return text.startsWith('localhost/')
+    ? { type: 'Localhost', localhostProfile: text.slice('localhost/'.length) }
+    : undefined;
+}
+
+const seccompProfileOf = (text: string) =>
+  annotatedProfile(text === 'docker/default' ? 'runtime/default' : text);
+
+export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<PodSpec>): void {
+  const annotations = metadata.given('annotations');
+  if (annotations === undefined) return;
+  if (!spec.fields.nodeName)
+    annotations.given(mirrorKey)?.invalid('must set spec.nodeName if mirror pod annotation is set');
+  const cost = annotations.given(deletionCostKey);
+  if (
+    cost !== undefined &&
+    !(/^(0|[1-9]\d*|-\d+)$/.test(cost.text) && Number(cost.text) === (Number(cost.text) | 0))
+  )
+    cost.invalid('must be a 32bit integer');
+  let names: ReadonlySet<string | undefined> | undefined;
+  for (const [{ text: key }, value] of annotations.entries()) {
+    if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
+      const [field, profile] = [value.reportedAt(annotations, `.${key}`), seccompProfileOf(value.text)];
+      if (profile === undefined) field.invalid('must be a valid seccomp profile');
+      else field.holding(profile.localhostProfile).format(descendingPath);
+    } else if (key.startsWith(appArmorPrefix)) {
+      const name = key.slice(appArmorPrefix.length);
+      names ??= new Set(allContainers(spec).map(({ fields }) => fields.name));
+      if (!names.has(name)) value.invalid('container not found', name);
+      if (value.text !== '' && annotatedProfile(value.text) === undefined)
+        value.invalid(`invalid AppArmor profile name: ${JSON.stringify(value.text)}`);
+    }
+  }
+}
+
+/** A deprecated annotation must agree with the field that replaces it. */
+export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: Cursor<PodSpec>): void {
+  if (annotations === undefined) return;
+  const compare = (module: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
+    const text = getField(annotations, key);
+    if (text === undefined || profile.value === undefined) return;
+    const annotated = seccompProfileOf(text);
+    if (annotated?.type !== profile.value.type)
+      profile.at('type').forbidden(`${module} type in annotation and field must match`);
+    else if (annotated.localhostProfile !== profile.value.localhostProfile)
+      profile.at('localhostProfile').forbidden(`${module} profile in annotation and field must match`);
+  };
+  const context = spec.at('securityContext');
+  compare('seccomp', podSeccompKey, context.at('seccompProfile'));
+  for (const container of allContainers(spec)) {
+    const own = container.at('securityContext');
+    const appArmor = own.fields.appArmorProfile ?? context.fields.appArmorProfile;
+    compare('seccomp', seccompPrefix + container.fields.name, own.at('seccompProfile'));
+    compare('apparmor', appArmorPrefix + container.fields.name, own.at('appArmorProfile').holding(appArmor));
+  }
+}
+
+export function checkAnnotationChanges(annotations: Cursor<Texts>, old: Texts = {}): void {
+  for (const key of Object.keys({ ...old, ...annotations.value })) {
+    if ((key !== mirrorKey && !key.startsWith(appArmorPrefix)) || annotations.fields[key] === old[key])
+      continue;
+    const verb = old[key] === undefined ? 'add' : 'remove or update';
+    annotations
+      .at(key)
+      .forbidden(`may not ${verb} ${key === mirrorKey ? 'mirror pod annotation' : 'AppArmor annotations'}`);
+  }
+}

@@ -1,0 +1,142 @@
+import { qosClass } from '../../defaults.js';
+import type {
+  EphemeralContainer,
+  NodeSelectorTerm,
+  Pod,
+  PodSpec,
+  ResourceRequirements,
+  Toleration,
+} from '../../generated/types.js';
+import { goDifference } from '../../go/difference.js';
+import { deepEqual, equalityText, getField } from '../../json/json.js';
+import type { Cursor } from '../cursor.js';
+import { requiredTerms } from './scheduling.js';
+
+const mutableText =
+  '`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,' +
+  '`spec.tolerations` (only additions to existing tolerations),' +
+  '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)';
+
+/**
+ * Only images, the deadline, tolerations and scheduling gates can change after the creation. As long as a
+ * pod has scheduling gates, its choice of nodes can be narrowed (KEP-3838).
+ */
+export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
+  const { activeDeadlineSeconds, tolerations, schedulingGates, nodeSelector, affinity } = old.fields;
+  const frozen = { ...spec.value, activeDeadlineSeconds, tolerations, schedulingGates };
+  for (const list of ['containers', 'initContainers'] as const) {
+    if (spec.at(list).length !== old.at(list).length) {
+      spec.at(list).forbidden('pod updates may not add or remove containers');
+      return;
+    }
+    frozen[list] = frozen[list]?.map((container, at) => ({
+      ...container,
+      image: old.fields[list]?.[at]?.image,
+    }));
+  }
+  const deadline = spec.at('activeDeadlineSeconds');
+  if (activeDeadlineSeconds !== undefined) {
+    if (deadline.value === undefined)
+      deadline.invalid('must not update from a positive integer to nil value');
+    deadline.atMost(activeDeadlineSeconds, 'must be less than or equal to previous value');
+  }
+  checkKeptTolerations(spec.at('tolerations'), tolerations);
+  const gates = new Set(schedulingGates?.map(({ name }) => name));
+  for (const name of spec.each('schedulingGates').map((gate) => gate.at('name')))
+    if (!gates.has(name.text))
+      name.forbidden(`only deletion is allowed, but found new scheduling gate '${name.text}'`);
+  if (gates.size > 0) {
+    checkNarrowed(spec, old);
+    frozen.nodeSelector = nodeSelector;
+    if (!deepEqual(frozen.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
+      const restored = { ...frozen.affinity, nodeAffinity: affinity?.nodeAffinity };
+      frozen.affinity = affinity === undefined && deepEqual(restored, {}) ? undefined : restored;
+    }
+  }
+  if (deepEqual(frozen, old.value)) return;
+  const difference = goDifference(old.shown, spec.holding(frozen).shown);
+  // Fields that only an earlier release has stored make no difference.
+  if (difference !== '')
+    spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
+}
+
+function checkKeptTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
+  const timeless = (toleration: Toleration) => equalityText({ ...toleration, tolerationSeconds: undefined });
+  const kept = new Set(tolerations.value?.map(timeless));
+  if (!old.every((toleration) => kept.has(timeless(toleration))))
+    tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
+}
+
+/** A node must match one term, and all of its requirements. So only requirements may be added. */
+function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
+  const selector = spec.at('nodeSelector');
+  if (
+    Object.entries(old.fields.nodeSelector ?? {}).some(
+      ([key, value]) => getField(selector.value, key) !== value,
+    )
+  )
+    selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)');
+  const termsOf = (pod: Cursor<PodSpec>) =>
+    pod.at('affinity').at('nodeAffinity').at(requiredTerms).at('nodeSelectorTerms');
+  const [terms, before] = [termsOf(spec), termsOf(old).value ?? []];
+  if (before.length === 0) return;
+  if (terms.length !== before.length) {
+    terms.invalid('no additions/deletions to non-empty NodeSelectorTerms list are allowed');
+    return;
+  }
+  for (const [at, term] of terms.items().entries()) {
+    const keeps = (list: keyof NodeSelectorTerm) =>
+      (before[at]?.[list] ?? []).every((requirement, index) =>
+        deepEqual(requirement, term.fields[list]?.[index]),
+      );
+    const isNarrower = deepEqual(before[at], {})
+      ? deepEqual(term.value, {})
+      : keeps('matchExpressions') && keeps('matchFields');
+    if (!isNarrower) term.invalid('only additions are allowed (no mutations or deletions)');
+  }
+}
+
+/** Ephemeral containers can be added, but not changed or removed (KEP-277). */
+export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
+  const byName = new Map(list.items().map((container) => [container.fields.name, container]));
+  for (const before of list.holding(old.spec?.ephemeralContainers).items()) {
+    const now = byName.get(before.fields.name);
+    const text = `existing ephemeral containers "${before.fields.name}" may not be`;
+    if (now === undefined) list.forbidden(`${text} removed\n`);
+    else if (!deepEqual(now.value, before.value))
+      list.forbidden(`${text} changed\n${goDifference(before.shown, now.shown)}`);
+  }
+}
+
+/** A resize changes cpu and memory of the containers that keep running (KEP-1287). */
+export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
+  const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
+  if (qosOf(spec.value) !== qosOf(old.spec))
+    spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));
+  const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
+    spec.each(list).map((container, at) => ({
+      resources: container.at('resources'),
+      before: old.spec?.[list]?.[at]?.resources ?? {},
+      ends: list === 'initContainers' && container.fields.restartPolicy !== 'Always',
+      list,
+    })),
+  );
+  for (const { resources, before } of pairs.filter(({ ends }) => !ends))
+    for (const name of ['requests', 'limits'] as const)
+      if (Object.keys(before[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
+        resources.at(name).forbidden(`resource ${name} cannot be removed`);
+  const resizable = { cpu: undefined, memory: undefined };
+  const fixed = ({ limits, requests, claims }: ResourceRequirements) => [
+    { ...limits, ...resizable },
+    { ...requests, ...resizable },
+    claims,
+  ];
+  for (const { resources, before, ends, list } of pairs) {
+    if (ends && !deepEqual(resources.fields, before))
+      spec.forbidden('resources for non-sidecar init containers are immutable');
+    else if (!deepEqual(fixed(resources.fields), fixed(before)))
+      spec.forbidden(
+        `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
+      );
+  }
+}

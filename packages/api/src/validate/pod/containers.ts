@@ -1,0 +1,175 @@
+import type {
+  Container,
+  ContainerPort,
+  ContainerResizePolicy,
+  EphemeralContainer,
+  PodSpec,
+  ResourceClaim,
+} from '../../generated/types.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { dnsLabel, type Format, portName } from '../formats.js';
+import { checkPort, protocols } from '../network/addresses.js';
+import { checkRequirements } from '../resources.js';
+import { checkEnvironment } from './environment.js';
+import { checkBlockDevices, checkMounts, type Volumes } from './mounts.js';
+import { checkHandlers, probeFields } from './probes.js';
+import { checkContainerSecurity } from './security.js';
+
+/** The parts of a pod to which its containers refer. */
+interface Surroundings {
+  readonly spec: Partial<PodSpec>;
+  readonly volumes: Volumes;
+  readonly claims: ReadonlySet<string>;
+}
+
+/** Fields that ephemeral containers cannot have (KEP-277). */
+const notEphemeral = [
+  'ports',
+  'resources',
+  'resizePolicy',
+  'restartPolicy',
+  'restartPolicyRules',
+  ...probeFields,
+  'lifecycle',
+] as const;
+
+export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
+  return [...spec.each('initContainers'), ...spec.each('containers'), ...spec.each('ephemeralContainers')];
+}
+
+export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
+  const { terminationGracePeriodSeconds: graceSeconds, resourceClaims } = spec.fields;
+  const pod = { spec: spec.fields, volumes, claims: new Set(resourceClaims?.map(({ name }) => name)) };
+  const names = new Set<string>();
+  const containers = spec.need('containers')?.items() ?? [];
+  for (const container of containers) {
+    checkContainer(container, pod);
+    container.at('name').unique(names);
+    checkHandlers(container, graceSeconds);
+  }
+  checkHostPorts(containers);
+  for (const container of spec.each('initContainers')) {
+    checkContainer(container, pod);
+    container.at('name').unique(names);
+    // Init containers run one after the other, so they may use the same ports.
+    checkHostPorts([container.reportedAt(spec, '.initContainers[0]')]);
+    if (container.fields.restartPolicy === 'Always') checkHandlers(container, graceSeconds);
+    else
+      for (const name of ['lifecycle', ...probeFields] as const)
+        container.given(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
+  }
+  if (spec.fields.ephemeralContainers !== undefined)
+    checkEphemeral(spec.at('ephemeralContainers'), pod, names);
+}
+
+function checkEphemeral(
+  list: Cursor<EphemeralContainer[]>,
+  pod: Surroundings,
+  targets: ReadonlySet<string>,
+): void {
+  const text = 'cannot be set for an Ephemeral Container';
+  const names = new Set(targets);
+  for (const container of list.items()) {
+    checkContainer(container, pod);
+    container.at('image').format(trimmedImage);
+    container.at('name').unique(names);
+    const target = container.given('targetContainerName');
+    if (target !== undefined && !targets.has(target.text)) target.notFound();
+    for (const name of notEphemeral)
+      if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
+        container.given(name)?.forbidden(text);
+    for (const mount of container.each('volumeMounts')) {
+      mount.given('subPath')?.forbidden(text);
+      mount.given('subPathExpr')?.forbidden(text);
+    }
+  }
+}
+
+export const trimmedImage: Format = (image) =>
+  image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
+
+function checkContainer(container: Cursor<Container>, pod: Surroundings): void {
+  container.need('name')?.format(dnsLabel);
+  container.need('image');
+  container.need('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
+  container.given('ports')?.check(checkContainerPorts);
+  checkEnvironment(container);
+  checkMounts(container, pod.volumes);
+  checkBlockDevices(container, pod.volumes);
+  container.need('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
+  const resources = container.at('resources');
+  checkRequirements(resources);
+  resources.given('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
+  container.given('resizePolicy')?.check((policies) => checkResizePolicies(policies, pod));
+  container.given('securityContext')?.check((context) => checkContainerSecurity(context, pod.spec));
+  checkRestartRules(container);
+}
+
+function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
+  const names = new Set();
+  for (const port of ports.items()) {
+    const [name, number] = [port.given('name'), port.at('containerPort')];
+    if (name?.format(portName)) name.unique(names);
+    if (number.number === 0) number.required();
+    else checkPort(number);
+    port.given('hostPort')?.check(checkPort);
+    port.need('protocol')?.oneOf(protocols);
+  }
+}
+
+function checkHostPorts(containers: readonly Cursor<Container>[]): void {
+  const seen = new Set();
+  for (const container of containers)
+    for (const port of container.each('ports')) {
+      const { hostPort, hostIP = '', protocol } = port.fields;
+      port.given('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seen);
+    }
+}
+
+export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, ofPod: ReadonlySet<string>): void {
+  const [uses, names] = [new Set<string>(), new Set<string>()];
+  for (const claim of claims.items()) {
+    const { name = '', request } = claim.fields;
+    if (name === '') {
+      claim.required();
+      continue;
+    }
+    // A claim is used as a whole, or by its requests.
+    const isNamedAgain = repeats(names, name);
+    if (uses.has(name) || (isNamedAgain && request === undefined)) claim.duplicate(name);
+    else {
+      claim.given('request')?.format(dnsLabel);
+      claim.holding(request === undefined ? name : `${name}/${request}`).unique(uses);
+    }
+    if (ofPod.has(name)) continue;
+    const known = ofPod.size === 0 ? ' which is empty' : `: ${[...ofPod].sort().join(', ')}`;
+    claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${known}`);
+  }
+}
+
+function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }: Surroundings): void {
+  const seen = new Set();
+  for (const policy of policies.items()) {
+    policy.at('resourceName').reportedAt(policy).unique(seen);
+    const resource = policy.at('resourceName').reportedAt(policies);
+    const restart = policy.at('restartPolicy').reportedAt(policies);
+    if (resource.text === '') resource.required();
+    else resource.oneOf(['cpu', 'memory']);
+    if (restart.text === '') restart.required();
+    else restart.oneOf(['NotRequired', 'RestartContainer']);
+    if (spec.restartPolicy === 'Never' && restart.text !== 'NotRequired')
+      restart.invalid("must be 'NotRequired' when `restartPolicy` is 'Never'");
+  }
+}
+
+/** KEP-5307, which Kubernetes 1.34 has behind a feature gate. */
+function checkRestartRules(container: Cursor<Container>): void {
+  container.given('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
+  const rules = container.given('restartPolicyRules');
+  if (rules === undefined) return;
+  container.need('restartPolicy', 'must specify restartPolicy when restart rules are used');
+  for (const rule of rules.items()) {
+    rule.at('action').oneOf(['Restart']);
+    rule.need('exitCodes', 'must be specified')?.at('operator').oneOf(['In', 'NotIn']);
+  }
+}

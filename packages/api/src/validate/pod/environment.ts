@@ -1,0 +1,109 @@
+import type { Container, EnvVar, ObjectFieldSelector, ResourceFieldSelector } from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { asPrefix, configKey, dnsSubdomain, type Format, qualifiedName } from '../formats.js';
+
+const identity = ['metadata.name', 'metadata.namespace', 'metadata.uid'];
+/** The fields of a pod that its containers can read through the downward API. */
+const pathsOf = {
+  variable: [
+    ...identity,
+    'spec.nodeName',
+    'spec.serviceAccountName',
+    'status.hostIP',
+    'status.hostIPs',
+    'status.podIP',
+    'status.podIPs',
+  ],
+  file: ['metadata.annotations', 'metadata.labels', ...identity],
+};
+/** Kubernetes knows these paths, but not every one is allowed everywhere. */
+const knownPaths = new Set([
+  ...pathsOf.variable,
+  ...pathsOf.file,
+  'spec.restartPolicy',
+  'spec.schedulerName',
+  'status.phase',
+]);
+const readableResources = ['limits', 'requests'].flatMap((list) =>
+  ['cpu', 'ephemeral-storage', 'memory'].map((name) => `${list}.${name}`),
+);
+const byteDivisors = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
+const variableSources = [
+  'fieldRef',
+  'resourceFieldRef',
+  'configMapKeyRef',
+  'secretKeyRef',
+  'fileKeyRef',
+] as const;
+const severalText = 'may not have more than one field specified at a time';
+
+const variableName: Format = (name) =>
+  /^[ -<>-~]+$/.test(name)
+    ? []
+    : ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
+
+export function checkEnvironment(container: Cursor<Container>): void {
+  for (const variable of container.each('env')) {
+    variable.need('name')?.format(variableName);
+    if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
+  }
+  for (const source of container.each('envFrom')) {
+    source.given('prefix')?.format(variableName);
+    const references = [source.given('configMapRef'), source.given('secretRef')].filter(
+      (found) => found !== undefined,
+    );
+    for (const reference of references) reference.need('name')?.format(asPrefix(dnsSubdomain));
+    if (references.length === 0)
+      container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
+    if (references.length > 1) container.at('envFrom').invalid(severalText, '');
+  }
+}
+
+function checkVariableSource(variable: Cursor<EnvVar>): void {
+  const source = variable.at('valueFrom');
+  source.given('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
+  source.given('resourceFieldRef')?.check(checkResourceReference);
+  for (const reference of [source.given('configMapKeyRef'), source.given('secretKeyRef')]) {
+    reference?.at('name').format(dnsSubdomain);
+    reference?.need('key')?.format(configKey);
+  }
+  const count = variableSources.filter((name) => source.fields[name] !== undefined).length;
+  if (count === 0)
+    source.invalid(
+      'must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`',
+      '',
+    );
+  else if (variable.fields.value) source.invalid('may not be specified when `value` is not empty', '');
+  else if (count > 1) source.invalid(severalText, '');
+}
+
+export function checkFieldReference(reference: Cursor<ObjectFieldSelector>, use: keyof typeof pathsOf): void {
+  const path = reference.need('fieldPath');
+  if (path === undefined) return;
+  const { apiVersion = 'v1' } = reference.fields;
+  const unconverted = (why: string) => path.invalid(`error converting fieldPath: ${why}`);
+  const [, map, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
+  // `spec.host` is an old name.
+  const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
+  if (apiVersion !== 'v1') unconverted(`unsupported pod version: ${apiVersion}`);
+  else if (map === 'metadata.labels') reference.holding(key).format(qualifiedName);
+  else if (map === 'metadata.annotations') reference.holding(key?.toLowerCase()).format(qualifiedName);
+  else if (map !== undefined) unconverted(`field label does not support subscript: ${name}`);
+  else if (knownPaths.has(name)) path.holding(name).oneOf(pathsOf[use]);
+  else unconverted(`field label not supported: ${name}`);
+}
+
+export function checkResourceReference(reference: Cursor<ResourceFieldSelector>): void {
+  const { resource = '', divisor = '0' } = reference.fields;
+  const isHuge = /^(limits|requests)\.hugepages-/.test(resource);
+  if ((!isHuge && !reference.need('resource')?.oneOf(readableResources)) || divisor === '0') return;
+  const name = isHuge
+    ? 'hugepages'
+    : resource.replace(/^\w+\./, '').replace('ephemeral-', 'local ephemeral ');
+  const allowed = name === 'cpu' ? ['1m', '1'] : byteDivisors;
+  if (allowed.includes(divisor)) return;
+  const listed = allowed.join(name === 'cpu' ? ' and ' : ', ');
+  reference
+    .at('divisor')
+    .invalid(`only divisor's values ${listed} are supported with the ${name} resource`, resource);
+}

@@ -1,0 +1,65 @@
+import type { Container, Volume, VolumeMount } from '../../generated/types.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { descendingPath, withoutBacksteps } from '../formats.js';
+
+/** The valid volumes of a pod, by name. */
+export type Volumes = ReadonlyMap<string, Volume>;
+
+export function checkMounts(container: Cursor<Container>, volumes: Volumes): void {
+  const { volumeMounts, volumeDevices = [], securityContext } = container.fields;
+  if (volumeMounts === undefined) return;
+  const deviceNames = new Set(volumeDevices.map(({ name }) => name));
+  const devicePaths = new Set(volumeDevices.map(({ devicePath }) => devicePath));
+  const paths = new Set<string>();
+  const list = container.at('volumeMounts');
+  for (const mount of list.items()) {
+    const [name, path] = [mount.at('name'), mount.at('mountPath')];
+    if (name.text === '') name.required();
+    if (!volumes.has(name.text)) name.notFound();
+    if (path.text === '') path.required();
+    if (repeats(paths, path.text)) path.invalid('must be unique');
+    if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
+    if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
+    const options = mount.reportedAt(list);
+    options.given('subPath')?.format(descendingPath);
+    if (mount.fields.subPath)
+      mount.given('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
+    options.given('subPathExpr')?.format(descendingPath);
+    const propagation = options.given('mountPropagation');
+    propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
+    if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)
+      propagation.forbidden('Bidirectional mount propagation is available only to privileged containers');
+    checkRecursion(options);
+  }
+}
+
+function checkRecursion(mount: Cursor<VolumeMount>): void {
+  const mode = mount.given('recursiveReadOnly');
+  if (!mode?.oneOf(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
+  const { readOnly, mountPropagation = 'None' } = mount.fields;
+  if (readOnly !== true) mode.forbidden('may only be specified when readOnly is true');
+  if (mountPropagation !== 'None')
+    mode.forbidden('may only be specified when mountPropagation is None or not specified');
+}
+
+export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes): void {
+  const { volumeMounts = [], volumeDevices } = container.fields;
+  if (volumeDevices === undefined) return;
+  const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
+  const mountPaths = new Set(mounts.values());
+  const [names, paths] = [new Set<string>(), new Set<string>()];
+  for (const device of container.each('volumeDevices')) {
+    const [name, path] = [device.at('name'), device.at('devicePath')];
+    const volume = volumes.get(name.text);
+    if (name.text === '') name.required();
+    else if (repeats(names, name.text)) name.invalid('must be unique');
+    if (volume === undefined) name.notFound();
+    else if ((volume.persistentVolumeClaim ?? volume.ephemeral) === undefined)
+      name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode');
+    if (path.text === '') path.required();
+    if (repeats(paths, path.text)) path.invalid('must be unique');
+    if (withoutBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
+    if (mounts.has(name.text)) name.invalid('must not already exist in volumeMounts');
+    if (mountPaths.has(path.text)) path.invalid('must not already exist as a path in volumeMounts');
+  }
+}

@@ -1,0 +1,70 @@
+import type { Pod, PodTemplate } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsSubdomain } from '../formats.js';
+import {
+  checkAnnotatedProfiles,
+  checkAnnotationChanges,
+  checkPodAnnotations,
+  mirrorKey,
+} from './annotations.js';
+import { checkEphemeralChanges, checkResize, checkSpecChanges } from './changes.js';
+import { trimmedImage } from './containers.js';
+import { checkPodSpec, checkPodTemplate } from './spec.js';
+import { checkPodStatus } from './status.js';
+
+export const podValidator: Validator<Pod> = {
+  strictFinalizers: true,
+  check(pod, old) {
+    const [metadata, spec] = [pod.at('metadata'), pod.at('spec')];
+    checkPodAnnotations(metadata, spec);
+    if (metadata.fields.annotations?.[mirrorKey] !== undefined)
+      spec.given('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
+    // Most updates change only the metadata.
+    const isNewSpec = !deepEqual(spec.value, old?.spec);
+    if (isNewSpec) checkOwnSpec(pod);
+    if (old !== undefined) {
+      checkAnnotationChanges(metadata.at('annotations'), old.metadata.annotations);
+      if (isNewSpec) checkSpecChanges(spec, spec.holding(old.spec));
+      return;
+    }
+    spec.given('ephemeralContainers')?.forbidden('cannot be set on create');
+    if (spec.fields.schedulingGates !== undefined)
+      spec.given('nodeName')?.forbidden('cannot be set until all schedulingGates have been cleared');
+    checkAnnotatedProfiles(metadata.fields, spec);
+  },
+  status(pod, old) {
+    checkAnnotationChanges(pod.at('metadata').at('annotations'), old.metadata.annotations);
+    checkPodStatus(pod.at('status'), old);
+  },
+  subresource(pod, old, name) {
+    const spec = pod.at('spec');
+    if (name !== 'resize' && name !== 'ephemeralcontainers') {
+      spec.given('nodeName')?.format(dnsSubdomain);
+      return;
+    }
+    checkOwnSpec(pod);
+    if (name === 'resize') checkResize(spec, old);
+    else checkEphemeralChanges(spec.at('ephemeralContainers'), old);
+  },
+};
+
+/** Templates are checked less strictly than pods. */
+function checkOwnSpec(pod: Cursor<Pod>): void {
+  const spec = pod.at('spec');
+  checkPodSpec(spec, pod.fields.metadata?.name);
+  if (!spec.fields.serviceAccountName)
+    for (const volume of spec.each('volumes'))
+      for (const source of volume.at('projected').each('sources'))
+        source
+          .given('serviceAccountToken')
+          ?.forbidden('must not be specified when serviceAccountName is not set');
+  for (const list of ['containers', 'initContainers'] as const)
+    for (const container of spec.each(list)) container.at('image').format(trimmedImage);
+}
+
+export const podTemplateValidator: Validator<PodTemplate> = {
+  strictFinalizers: true,
+  check: (object) => checkPodTemplate(object.at('template')),
+};

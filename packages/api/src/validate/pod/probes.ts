@@ -1,0 +1,58 @@
+import type { Container, HTTPGetAction, LifecycleHandler, Probe } from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { matching } from '../formats.js';
+import { checkPort } from '../network/addresses.js';
+
+type Handler = LifecycleHandler & Pick<Probe, 'grpc'>;
+
+const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
+export const probeFields = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
+const headerName = matching(
+  '[-A-Za-z0-9]+',
+  "a valid HTTP header must consist of alphanumeric characters or '-'",
+  ['X-Header-Name'],
+);
+
+/** Checks the hooks and probes of a container that runs as long as its pod. */
+export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): void {
+  const lifecycle = container.given('lifecycle');
+  for (const hook of [lifecycle?.given('postStart'), lifecycle?.given('preStop')])
+    if (hook !== undefined) checkHandler(hook, graceSeconds);
+  for (const name of probeFields) {
+    const probe = container.given(name);
+    if (probe === undefined) continue;
+    checkHandler(probe, graceSeconds);
+    probe.nonNegative(
+      'initialDelaySeconds',
+      'timeoutSeconds',
+      'periodSeconds',
+      'successThreshold',
+      'failureThreshold',
+    );
+    const grace = probe.given('terminationGracePeriodSeconds');
+    grace?.atLeast(1, 'must be greater than 0');
+    if (name === 'readinessProbe') grace?.invalid('must not be set for readinessProbes');
+    else probe.at('successThreshold').between(1, 1, 'must be 1');
+  }
+}
+
+function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
+  const [type, ...others] = handlerTypes.filter((name) => handler.fields[name] !== undefined);
+  if (type === undefined) handler.required('must specify a handler type');
+  else if (type === 'exec') handler.at(type).need('command');
+  else if (type === 'httpGet') checkHttpGet(handler.at(type));
+  else if (type === 'sleep') {
+    const sleep = handler.at(type);
+    const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
+    sleep.at('seconds').reportedAt(sleep).between(0, graceSeconds, text);
+  } else checkPort(handler.at(type).at('port'));
+  for (const other of others) handler.at(other).forbidden('may not specify more than 1 handler type');
+}
+
+function checkHttpGet(action: Cursor<HTTPGetAction>): void {
+  action.need('path');
+  checkPort(action.at('port'));
+  action.at('scheme').oneOf(['HTTP', 'HTTPS']);
+  for (const { name } of action.fields.httpHeaders ?? [])
+    action.at('httpHeaders').holding(name).format(headerName);
+}

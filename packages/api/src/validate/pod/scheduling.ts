@@ -1,0 +1,97 @@
+import type {
+  Affinity,
+  PodAffinityTerm,
+  Toleration,
+  TopologySpreadConstraint,
+} from '../../generated/types.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { anyText, dnsLabel, joined, labelValue, qualifiedName } from '../formats.js';
+import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
+
+export const requiredTerms = 'requiredDuringSchedulingIgnoredDuringExecution';
+export const preferredTerms = 'preferredDuringSchedulingIgnoredDuringExecution';
+export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
+export const taintValue = joined(labelValue, ';');
+const weightText = 'must be in the range 1-100';
+
+export function checkAffinity(affinity: Cursor<Affinity>): void {
+  const ofNodes = affinity.at('nodeAffinity');
+  ofNodes.given(requiredTerms)?.check(checkNodeSelector);
+  for (const term of ofNodes.each(preferredTerms)) {
+    term.at('weight').between(1, 100, weightText);
+    checkNodeTerm(term.at('preference'), anyText);
+  }
+  for (const ofPods of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
+    ofPods.each(requiredTerms).forEach(checkPodTerm);
+    for (const term of ofPods.each(preferredTerms)) {
+      term.at('weight').between(1, 100, weightText);
+      checkPodTerm(term.at('podAffinityTerm'));
+    }
+  }
+}
+
+function checkPodTerm(term: Cursor<PodAffinityTerm>): void {
+  checkSelector(term.at('labelSelector'));
+  checkSelector(term.at('namespaceSelector'));
+  for (const name of term.each('namespaces')) name.reportedAt(term, '.namespace').format(dnsLabel);
+  checkLabelKeys(term);
+  term.need('topologyKey', 'can not be empty');
+  term.at('topologyKey').format(qualifiedName);
+}
+
+/** The selector of a pod already has one requirement for each key, so only a second one is an error. */
+function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys } = term.fields;
+  for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)
+    if (labelSelector === undefined)
+      term.given(name)?.forbidden('must not be specified when labelSelector is not set');
+    else for (const key of term.each(name)) key.format(qualifiedName);
+  const positions = new Map(matchLabelKeys.map((key, at) => [key, at]));
+  const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
+  for (const { key } of labelSelector?.matchExpressions ?? [])
+    if (repeats(selected, key) && positions.has(key))
+      term
+        .reportedAt(term, `[${positions.get(key)}]`)
+        .invalid('exists in both matchLabelKeys and labelSelector', key);
+  const mismatched = new Set(mismatchLabelKeys);
+  for (const key of term.each('matchLabelKeys'))
+    if (mismatched.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
+}
+
+export function checkSpread(list: Cursor<TopologySpreadConstraint[]>): void {
+  const pairOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
+    `{${fields.topologyKey}, ${fields.whenUnsatisfiable}}`;
+  const constraints = list.items();
+  const lastOfPair = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
+  for (const constraint of constraints) {
+    const [action, domains] = [constraint.at('whenUnsatisfiable'), constraint.given('minDomains')];
+    constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
+    constraint.need('topologyKey', 'can not be empty');
+    action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
+    if (lastOfPair.get(pairOf(constraint)) !== constraint)
+      constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(pairOf(constraint));
+    domains?.atLeast(1, 'must be greater than zero');
+    if (action.text !== 'DoNotSchedule')
+      domains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
+    constraint.given('nodeAffinityPolicy')?.oneOf(['Honor', 'Ignore']);
+    constraint.given('nodeTaintsPolicy')?.oneOf(['Honor', 'Ignore']);
+    checkLabelKeys(constraint);
+    checkSelector(constraint.at('labelSelector'));
+  }
+}
+
+export function checkToleration(toleration: Cursor<Toleration>): void {
+  const { key, value, effect, tolerationSeconds } = toleration.fields;
+  const operator = toleration.at('operator');
+  toleration.given('key')?.format(qualifiedName);
+  if (key === undefined && operator.text !== 'Exists')
+    operator.invalid(
+      'operator must be Exists when `key` is empty, which means "match all values and all keys"',
+    );
+  if (tolerationSeconds !== undefined && effect !== 'NoExecute')
+    toleration.at('effect').invalid("effect must be 'NoExecute' when `tolerationSeconds` is set");
+  if (operator.text === 'Equal' || operator.text === '') operator.holding(value).format(taintValue);
+  else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
+    operator.invalid("value must be empty when `operator` is 'Exists'", value);
+  toleration.given('effect')?.oneOf(taintEffects);
+}

@@ -1,0 +1,91 @@
+import type {
+  AppArmorProfile,
+  PodSpec,
+  SeccompProfile,
+  SecurityContext,
+  Sysctl,
+} from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { descendingPath } from '../formats.js';
+import { checkWindowsOptions } from './windows.js';
+
+const sysctlForm = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
+const sysctlName = new RegExp(sysctlForm);
+const ipcSysctls = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
+const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
+
+/** Checks the number of a user or group. */
+export function checkId(id: Cursor<number>): void {
+  id.between(0, 2 ** 31 - 1);
+}
+
+export function checkPodSecurity(spec: Cursor<PodSpec>): void {
+  const context = spec.at('securityContext');
+  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.given(name)?.check(checkId);
+  context.each('supplementalGroups').forEach(checkId);
+  if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
+    context
+      .reportedAt(context, '.shareProcessNamespace')
+      .invalid('ShareProcessNamespace and HostPID cannot both be enabled', true);
+  context.given('sysctls')?.check((sysctls) => checkSysctls(sysctls, spec.fields));
+  context.given('fsGroupChangePolicy')?.oneOf(['Always', 'OnRootMismatch']);
+  context.given('seccompProfile')?.check(checkSeccomp);
+  context.given('windowsOptions')?.check(checkWindowsOptions);
+  context.given('appArmorProfile')?.check(checkAppArmor);
+  context.given('supplementalGroupsPolicy')?.oneOf(['Merge', 'Strict']);
+  context.given('seLinuxChangePolicy')?.oneOf(['Recursive']);
+}
+
+function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
+  const seen = new Set();
+  for (const sysctl of sysctls.items()) {
+    const name = sysctl.need('name');
+    if (name === undefined) continue;
+    if (name.text.length <= 253 && sysctlName.test(name.text)) name.unique(seen);
+    else name.invalid(`must have at most 253 characters and match regex ${sysctlForm}`);
+    if (hostNetwork && /^net[./]/.test(name.text))
+      name.invalid("may not be specified when 'hostNetwork' is true");
+    if (hostIPC && ipcSysctls.test(name.text)) name.invalid("may not be specified when 'hostIPC' is true");
+  }
+}
+
+function checkSeccomp(profile: Cursor<SeccompProfile>): void {
+  profile.need('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
+  const path = profile.given('localhostProfile');
+  if (profile.fields.type !== 'Localhost')
+    path?.invalid('can only be set when seccomp type is Localhost', profile.shown);
+  else if (path === undefined) profile.need('localhostProfile', 'must be set when seccomp type is Localhost');
+  else path.format(descendingPath);
+}
+
+function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
+  if (!profile.need('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes)) return;
+  if (profile.fields.type !== 'Localhost') {
+    profile.given('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
+    return;
+  }
+  const name = profile.need('localhostProfile', 'must be set when AppArmor type is Localhost');
+  if (name?.text !== name?.text.trim()) name?.invalid('must not be padded with whitespace');
+  name?.maxBytes(4095);
+}
+
+export function checkContainerSecurity(
+  context: Cursor<SecurityContext>,
+  { hostUsers }: Partial<PodSpec>,
+): void {
+  const { procMount, allowPrivilegeEscalation, privileged, capabilities } = context.fields;
+  context.given('runAsUser')?.check(checkId);
+  context.given('runAsGroup')?.check(checkId);
+  context.given('procMount')?.oneOf(['Default', 'Unmasked']);
+  if (procMount === 'Unmasked' && hostUsers !== false)
+    context.at('procMount').invalid('`hostUsers` must be false to use `Unmasked`');
+  context.given('seccompProfile')?.check(checkSeccomp);
+  if (allowPrivilegeEscalation === false) {
+    const text = 'cannot set `allowPrivilegeEscalation` to false and';
+    if (privileged) context.invalid(`${text} \`privileged\` to true`);
+    if (capabilities?.add?.includes('CAP_SYS_ADMIN'))
+      context.invalid(`${text} \`capabilities.Add\` CAP_SYS_ADMIN`);
+  }
+  context.given('windowsOptions')?.check(checkWindowsOptions);
+  context.given('appArmorProfile')?.check(checkAppArmor);
+}

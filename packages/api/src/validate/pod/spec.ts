@@ -1,0 +1,162 @@
+import type {
+  Container,
+  PodResourceClaim,
+  PodSchedulingGate,
+  PodSpec,
+  PodTemplateSpec,
+} from '../../generated/types.js';
+import { getField } from '../../json/json.js';
+import { containerResources, isPodLevelResource } from '../../shared/quota.js';
+import { compareQuantities } from '../../values/quantity.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
+import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
+import { legacyIp } from '../network/addresses.js';
+import { checkOverhead, checkRequirements, isHugePage, resourceName } from '../resources.js';
+import { checkAnnotatedProfiles, checkPodAnnotations } from './annotations.js';
+import { allContainers, checkContainers, checkUsedClaims } from './containers.js';
+import { checkAffinity, checkSpread, checkToleration } from './scheduling.js';
+import { checkPodSecurity } from './security.js';
+import { checkVolumes } from './volumes.js';
+import { checkHostProcesses, checkOperatingSystem } from './windows.js';
+
+export const preemptionPolicies = ['PreemptLowerPriority', 'Never'];
+
+export function checkPodTemplate(template: Cursor<PodTemplateSpec>): void {
+  const [metadata, spec] = [template.at('metadata').reportedAt(template), template.at('spec')];
+  checkLabelsAndAnnotations(metadata);
+  checkPodAnnotations(metadata, spec);
+  checkPodSpec(spec);
+  checkAnnotatedProfiles(metadata.fields, spec);
+  spec.given('ephemeralContainers')?.forbidden('ephemeral containers not allowed in pod template');
+}
+
+/** A template has no `podName`. */
+export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
+  const volumes = checkVolumes(spec.at('volumes'), podName);
+  const containers = allContainers(spec);
+  spec.given('resourceClaims')?.check(checkPodClaims);
+  checkContainers(spec, volumes);
+  if (spec.fields.resources !== undefined) checkPodResources(spec);
+  if (spec.fields.hostNetwork) checkHostNetwork(spec);
+  spec.need('restartPolicy')?.oneOf(['Always', 'OnFailure', 'Never']);
+  spec.need('dnsPolicy')?.oneOf(['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']);
+  spec.given('nodeSelector')?.check(checkLabels);
+  checkPodSecurity(spec);
+  spec.given('affinity')?.check(checkAffinity);
+  checkDns(spec);
+  for (const gate of spec.each('readinessGates')) gate.at('conditionType').format(qualifiedName);
+  spec.given('schedulingGates')?.check(checkGates);
+  spec.given('topologySpreadConstraints')?.check(checkSpread);
+  checkHostProcesses(spec, containers);
+  if (spec.fields.hostUsers === false) checkOwnUsers(spec, containers);
+  spec.given('hostnameOverride')?.maxBytes(64);
+  spec.given('hostnameOverride')?.format(dnsSubdomain);
+  spec.given('serviceAccountName')?.format(dnsSubdomain);
+  spec.given('nodeName')?.format(dnsSubdomain);
+  spec.given('activeDeadlineSeconds')?.between(1, 2 ** 31 - 1);
+  spec.given('hostname')?.format(dnsLabel);
+  spec.given('subdomain')?.format(dnsLabel);
+  spec.each('tolerations').forEach(checkToleration);
+  for (const alias of spec.each('hostAliases')) {
+    alias.at('ip').format(legacyIp);
+    for (const name of alias.each('hostnames')) name.format(dnsSubdomain);
+  }
+  spec.given('priorityClassName')?.format(dnsSubdomain);
+  spec.given('runtimeClassName')?.format(dnsSubdomain);
+  if (spec.fields.preemptionPolicy !== undefined) spec.need('preemptionPolicy')?.oneOf(preemptionPolicies);
+  spec.given('overhead')?.check(checkOverhead);
+  if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
+}
+
+function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
+  const names = new Set();
+  for (const claim of claims.items()) {
+    if (claim.need('name')?.unique(names)) claim.at('name').format(dnsLabel);
+    const [own, template] = [claim.given('resourceClaimName'), claim.given('resourceClaimTemplateName')];
+    if (own && template)
+      claim.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified');
+    if (!own && !template)
+      claim.invalid('must specify one of: `resourceClaimName`, `resourceClaimTemplateName`');
+    own?.format(dnsSubdomain);
+    template?.format(dnsSubdomain);
+  }
+}
+
+/** `spec.resources` must cover the containers, because quotas and the scheduler count it (KEP-2837). */
+function checkPodResources(spec: Cursor<PodSpec>): void {
+  const resources = spec.at('resources');
+  if (spec.fields.os?.name === 'windows') {
+    resources.forbidden('may not be set for a windows pod');
+    return;
+  }
+  resources.given('claims')?.forbidden('claims may not be set for Resources at pod-level');
+  checkRequirements(resources, (name) => {
+    if (name.format(resourceName) && !isPodLevelResource(name.text))
+      name.unsupported(['cpu', 'hugepages-', 'memory']);
+  });
+  checkUsedClaims(resources.at('claims'), new Set(spec.fields.resourceClaims?.map(({ name }) => name)));
+  for (const list of ['requests', 'limits'] as const) {
+    const sums = containerResources({ containers: [], ...spec.value }, list);
+    for (const [name, amount] of resources.at(list).entries()) {
+      const sum = list === 'requests' || isHugePage(name.text) ? getField(sums, name.text) : undefined;
+      if (sum !== undefined && compareQuantities(sum, amount.text) > 0)
+        amount.invalid(`must be greater than or equal to aggregate container ${list} of ${sum}`);
+    }
+  }
+  for (const [at, container] of spec.each('containers').entries())
+    for (const [name, amount] of container.at('resources').at('limits').entries()) {
+      const limit = getField(resources.fields.limits, name.text);
+      if (limit !== undefined && compareQuantities(amount.text, limit) > 0)
+        amount
+          .reportedAt(resources, `.containers[${at}][${name.text}].limits`)
+          .invalid(`must be less than or equal to pod limits of ${limit}`);
+    }
+}
+
+function checkHostNetwork(spec: Cursor<PodSpec>): void {
+  for (const port of spec.each('containers').flatMap((container) => container.each('ports')))
+    port
+      .given('hostPort')
+      ?.immutable(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
+}
+
+function checkDns(spec: Cursor<PodSpec>): void {
+  if (spec.fields.dnsPolicy === 'None') {
+    const servers = spec
+      .need('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
+      ?.need('nameservers', 'must provide at least one DNS nameserver when `dnsPolicy` is None');
+    if (servers === undefined) return;
+  }
+  const config = spec.given('dnsConfig');
+  if (config === undefined) return;
+  const [servers, searches] = [config.at('nameservers'), config.at('searches')];
+  if (servers.length > 3) servers.invalid('must not have more than 3 nameservers');
+  for (const server of servers.items()) server.format(legacyIp);
+  if (searches.length > 32) searches.invalid('must not have more than 32 search paths');
+  if ((searches.value ?? []).join(' ').length > 2048)
+    searches.invalid('must not have more than 2048 characters (including spaces) in the search list');
+  for (const search of searches.items())
+    if (search.text !== '.') search.holding(search.text.replace(/\.$/, '')).format(searchDomain);
+  for (const option of config.each('options')) if (!option.fields.name) option.required('must not be empty');
+}
+
+function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
+  const names = new Set();
+  for (const gate of gates.items()) {
+    const name = gate.at('name').reportedAt(gate);
+    name.format(qualifiedName);
+    name.unique(names);
+  }
+}
+
+/** A pod with a user namespace shares no other namespace with its node. */
+function checkOwnUsers(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+  const fields = [
+    spec.given('hostNetwork'),
+    spec.given('hostPID')?.reportedAt(spec, '.HostPID'),
+    spec.given('hostIPC')?.reportedAt(spec, '.HostIPC'),
+    ...containers.map((container) => container.given('volumeDevices')),
+  ];
+  for (const field of fields) field?.forbidden('when `hostUsers` is false');
+}

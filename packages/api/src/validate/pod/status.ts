@@ -1,0 +1,80 @@
+import { qosClass } from '../../defaults.js';
+import type { Pod, PodIP, PodResourceClaimStatus, PodStatus } from '../../generated/types.js';
+import { fieldErrors } from '../../status-errors.js';
+import type { Cursor } from '../cursor.js';
+import { dnsSubdomain, qualifiedName } from '../formats.js';
+import { isDualStack, legacyIp } from '../network/addresses.js';
+import { checkId } from './security.js';
+
+const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
+
+export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
+  for (const condition of status.each('conditions')) {
+    condition.at('type').reportedAt(condition, '.Type').format(qualifiedName);
+    condition.given('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
+  }
+  status.given('nominatedNodeName')?.format(dnsSubdomain);
+  status.given('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
+  const qos = status.at('qosClass');
+  // An earlier release may have stored another class than kubelets work out.
+  if (qos.value !== old.status?.qosClass && qos.value !== qosClass({ containers: [], ...old.spec }))
+    qos.invalid('field is immutable');
+  checkRestarts(status, old);
+  status.given('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
+  status.given('podIPs')?.check(checkPodAddresses);
+  status.each('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
+  status.given('hostIPs')?.check(checkPodAddresses);
+  for (const list of statusLists)
+    for (const container of status.each(list)) {
+      const user = container.given('user')?.given('linux');
+      if (user !== undefined)
+        [user.at('uid'), user.at('gid'), ...user.each('supplementalGroups')].forEach(checkId);
+    }
+}
+
+/** A regular container that has ended stays so, unless its policy or a failed probe restarts it. */
+function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
+  const ended = old.status?.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
+  if (ended.length === 0) return;
+  const containers = new Map(old.spec?.containers.map((container) => [container.name, container]));
+  const exitCodes = new Map(ended.map(({ name, state }) => [name, state?.terminated?.exitCode]));
+  for (const current of status.each('containerStatuses')) {
+    const { name = '', state } = current.fields;
+    if (!exitCodes.has(name) || state?.terminated !== undefined) continue;
+    const {
+      restartPolicy = old.spec?.restartPolicy,
+      restartPolicyRules,
+      livenessProbe,
+      startupProbe,
+    } = containers.get(name) ?? {};
+    const mayHaveFailed = exitCodes.get(name) !== 0 || (livenessProbe ?? startupProbe) !== undefined;
+    const restarts = restartPolicy === 'Always' || (restartPolicy === 'OnFailure' && mayHaveFailed);
+    if (!restarts && restartPolicyRules === undefined)
+      current.at('state').forbidden('may not be transitioned to non-terminated state');
+  }
+}
+
+function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: Pod): void {
+  const [known, seen] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
+  for (const claim of claims.items()) {
+    const name = claim.at('name');
+    if (!known.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
+    name.unique(seen);
+    claim.given('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
+  }
+}
+
+function checkPodAddresses(list: Cursor<PodIP[]>): void {
+  const addresses = list.items().map((item) => item.at('ip').reportedAt(item));
+  const malformed = addresses.map((address) => address.format(legacyIp)).indexOf(false);
+  if (addresses.length < 2) return;
+  if (malformed >= 0)
+    list.errors.push(
+      fieldErrors.internal(
+        list.path,
+        `failed to check for dual stack with error:invalid IP[${malformed}]: ${addresses[malformed]?.text}`,
+      ),
+    );
+  if (!isDualStack(addresses.map(({ text }) => text)))
+    list.invalid('may specify no more than one IP for each IP family');
+}

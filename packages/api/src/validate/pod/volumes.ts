@@ -1,0 +1,177 @@
+import type {
+  ConfigMapVolumeSource,
+  DownwardAPIVolumeFile,
+  KeyToPath,
+  PersistentVolumeClaimTemplate,
+  ProjectedVolumeSource,
+  Volume,
+} from '../../generated/types.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { descendingPath, dnsLabel, dnsSubdomain, type Format } from '../formats.js';
+import { checkTemplateMetadata } from '../metadata.js';
+import { checkDriverName } from '../names.js';
+import { checkClaimSpec } from '../storage/claim.js';
+import {
+  checkInitiator,
+  checkIscsi,
+  needing,
+  type SourceChecks,
+  sharedSources,
+  sourceUnion,
+} from '../storage/sources.js';
+import { checkFieldReference, checkResourceReference } from './environment.js';
+import type { Volumes } from './mounts.js';
+
+/** The kubelet keeps names that begin with `..` for itself. */
+const filePath: Format = (path) =>
+  /^\.\.(?!\/)/.test(path) ? [...descendingPath(path), "must not start with '..'"] : descendingPath(path);
+
+/** In Kubernetes' order, which decides which of several sources is reported. */
+const sourceChecks: SourceChecks<Volume> = {
+  emptyDir: (source) => {
+    if (source.fields.sizeLimit?.startsWith('-'))
+      source.at('sizeLimit').forbidden('SizeLimit field must be a valid resource quantity');
+  },
+  hostPath: sharedSources.hostPath,
+  gitRepo: (source) => {
+    source.need('repository');
+    source.at('directory').format(descendingPath);
+  },
+  gcePersistentDisk: sharedSources.gcePersistentDisk,
+  awsElasticBlockStore: sharedSources.awsElasticBlockStore,
+  secret: (source) => {
+    source.need('secretName');
+    checkKeys(source);
+  },
+  nfs: sharedSources.nfs,
+  iscsi: (source) => checkIscsi(source, 'must be valid format starting with iqn, eui, or naa'),
+  glusterfs: needing('endpoints', 'path'),
+  flocker: sharedSources.flocker,
+  persistentVolumeClaim: needing('claimName'),
+  rbd: needing('monitors', 'image'),
+  cinder: (source) => {
+    source.need('volumeID');
+    source.given('secretRef')?.need('name');
+  },
+  cephfs: needing('monitors'),
+  quobyte: sharedSources.quobyte,
+  downwardAPI: (source) => {
+    source.given('defaultMode')?.check(checkMode);
+    for (const item of source.each('items')) checkDownwardFile(item.reportedAt(source));
+  },
+  fc: sharedSources.fc,
+  flexVolume: sharedSources.flexVolume,
+  configMap: (source) => {
+    source.need('name');
+    checkKeys(source);
+  },
+  azureFile: needing('secretName', 'shareName'),
+  vsphereVolume: needing('volumePath'),
+  photonPersistentDisk: needing('pdID'),
+  portworxVolume: needing('volumeID'),
+  azureDisk: sharedSources.azureDisk,
+  storageos: sharedSources.storageos,
+  projected: checkProjected,
+  scaleIO: needing('gateway', 'system', 'volumeName'),
+  csi: (source) => {
+    checkDriverName(source.at('driver'));
+    source.given('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').format(dnsSubdomain);
+  },
+  ephemeral: (source) => source.need('volumeClaimTemplate')?.check(checkClaimTemplate),
+  image: needing('reference'),
+};
+const checkSource = sourceUnion(sourceChecks);
+
+/** Returns the valid volumes. */
+export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
+  const valid = new Map<string, Volume>();
+  const claimOf = (name: string) => `${podName}-${name}`;
+  const ownClaims = new Set(
+    list.value?.filter(({ ephemeral }) => podName && ephemeral).map(({ name }) => claimOf(name)),
+  );
+  for (const volume of list.items()) {
+    const name = volume.at('name');
+    const isValid = volume.passes(() => {
+      checkSource(volume);
+      checkInitiator(volume.fields.iscsi, name);
+      if (podName && name.text && volume.fields.ephemeral)
+        for (const detail of dnsSubdomain(claimOf(name.text)))
+          name.invalid(`PVC name "${claimOf(name.text)}": ${detail}`);
+      volume.need('name')?.format(dnsLabel);
+      if (valid.has(name.text)) name.duplicate();
+    });
+    if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
+    const claim = volume.given('persistentVolumeClaim')?.at('claimName');
+    if (claim !== undefined && ownClaims.has(claim.text))
+      claim.invalid('must not reference a PVC that gets created for an ephemeral volume');
+  }
+  return valid;
+}
+
+function checkMode(mode: Cursor<number>): void {
+  mode.between(0, 0o777, 'must be a number between 0 and 0777 (octal), both inclusive');
+}
+
+function checkFilePath(path: Cursor<string>): void {
+  if (path.text === '') path.required();
+  else path.format(filePath);
+}
+
+function checkKeys(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
+  source.given('defaultMode')?.check(checkMode);
+  source.each('items').forEach(checkKeyFile);
+}
+
+function checkKeyFile(file: Cursor<KeyToPath>): void {
+  file.need('key');
+  checkFilePath(file.at('path'));
+  file.given('mode')?.check(checkMode);
+}
+
+function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
+  checkFilePath(file.at('path'));
+  const [field, resource] = [file.given('fieldRef'), file.given('resourceFieldRef')];
+  if (field !== undefined) {
+    checkFieldReference(field, 'file');
+    if (resource !== undefined)
+      file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
+  } else if (resource === undefined) file.required('one of fieldRef and resourceFieldRef is required');
+  else if (resource.need('containerName')) checkResourceReference(resource);
+  file.given('mode')?.check(checkMode);
+}
+
+function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
+  projected.given('defaultMode')?.check(checkMode);
+  const paths = new Set<string>();
+  const takePath = ({ path = '' }, shown = path) => {
+    if (path !== '' && repeats(paths, path)) projected.invalid('conflicting duplicate paths', shown);
+  };
+  for (const source of projected.each('sources')) {
+    for (const keys of [source.given('secret'), source.given('configMap')]) {
+      keys?.need('name');
+      for (const file of keys?.each('items') ?? []) {
+        checkKeyFile(file);
+        takePath(file.fields, keys?.fields.name ?? '');
+      }
+    }
+    for (const file of source.given('downwardAPI')?.each('items') ?? []) {
+      checkDownwardFile(file.reportedAt(source, '.downwardAPI'));
+      takePath(file.fields);
+    }
+    const token = source.given('serviceAccountToken');
+    token?.at('expirationSeconds').check(checkTokenLifetime);
+    token?.reportedAt(projected).at('path').check(checkFilePath);
+    if (Object.keys(source.fields).length > 1)
+      source.forbidden('may not specify more than 1 volume type per source');
+  }
+}
+
+export function checkTokenLifetime(seconds: Cursor<number>): void {
+  seconds.atLeast(600, 'may not specify a duration less than 10 minutes');
+  seconds.atMost(2 ** 32, 'may not specify a duration larger than 2^32 seconds');
+}
+
+function checkClaimTemplate(template: Cursor<PersistentVolumeClaimTemplate>): void {
+  checkTemplateMetadata(template.at('metadata'));
+  checkClaimSpec(template.at('spec'));
+}

@@ -1,0 +1,103 @@
+import type {
+  Container,
+  PodSecurityContext,
+  PodSpec,
+  WindowsSecurityContextOptions,
+} from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { dnsSubdomain, type Format } from '../formats.js';
+
+const netBiosDomain = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
+const dnsDomain = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
+
+const windowsUser: Format = (name) => {
+  const [user = '', domain, ...more] = name.split('\\').reverse();
+  if (name === '') return ['runAsUserName cannot be an empty string'];
+  if (/\p{Cc}/u.test(name)) return ['runAsUserName cannot contain control characters'];
+  if (more.length > 0) return ['runAsUserName cannot contain more than one backslash'];
+  const rules = [
+    [(domain ?? '').length >= 256, 'Domain length must be under 256 characters'],
+    [
+      domain !== undefined && !netBiosDomain.test(domain) && !dnsDomain.test(domain),
+      "Domain doesn't match the NetBios nor the DNS format",
+    ],
+    [user === '', 'User cannot be empty'],
+    [user.length > 104, 'User length must not be longer than 104 characters'],
+    [/^[. ]+$/.test(user), 'User cannot contain only periods or spaces'],
+    [/["/:;|=,+*?<>@[\]]/.test(user), 'User cannot contain the following characters: "/\\:;|=,+*?<>@[]'],
+  ] as const;
+  return rules.filter(([isBroken]) => isBroken).map(([, text]) => `runAsUserName's ${text}`);
+};
+
+export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOptions>): void {
+  options.given('gmsaCredentialSpecName')?.format(dnsSubdomain);
+  const credentials = options.at('gmsaCredentialSpec');
+  if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
+  if (credentials.text.length > 64 * 1024)
+    credentials.invalid('gmsaCredentialSpec size must be under 64 KiB');
+  options.given('runAsUserName')?.format(windowsUser);
+}
+
+export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+  const ofPod = spec.fields.securityContext?.windowsOptions?.hostProcess;
+  let count = 0;
+  for (const container of containers) {
+    const own = container.given('securityContext')?.given('windowsOptions')?.given('hostProcess');
+    if (ofPod !== undefined)
+      own?.immutable(ofPod, `pod hostProcess value must be identical if both are specified, was ${ofPod}`);
+    if (own?.value ?? ofPod) count += 1;
+  }
+  if (count === 0) return;
+  if (count < containers.length)
+    spec.invalid(
+      'If pod contains any hostProcess containers then all containers must be HostProcess containers',
+      '',
+    );
+  if (!spec.fields.hostNetwork)
+    spec.at('hostNetwork').invalid('hostNetwork must be true if pod contains any hostProcess containers');
+}
+
+const linuxFields = [
+  'appArmorProfile',
+  'seLinuxOptions',
+  'seccompProfile',
+  'capabilities',
+  'readOnlyRootFilesystem',
+  'privileged',
+  'allowPrivilegeEscalation',
+  'procMount',
+  'runAsUser',
+  'runAsGroup',
+] as const;
+
+/** A pod that names its operating system has no fields of the other one. */
+export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+  const [os, context] = [spec.at('os'), spec.at('securityContext')];
+  const contexts = containers.map((container) => container.at('securityContext'));
+  os.need('name')?.reportedAt(os).oneOf(['linux', 'windows']);
+  if (os.fields.name === 'linux')
+    for (const options of [
+      context.given('windowsOptions'),
+      ...contexts.map((own) => own.given('windowsOptions')),
+    ])
+      options?.forbidden('windows options cannot be set for a linux pod');
+  if (os.fields.name !== 'windows') return;
+  const ofContext = (...names: (keyof PodSecurityContext)[]) => names.map((name) => context.given(name));
+  const fields = [
+    ...ofContext('appArmorProfile', 'seLinuxOptions'),
+    spec.given('hostUsers'),
+    spec.given('hostPID'),
+    spec.given('hostIPC'),
+    ...ofContext('seccompProfile', 'fsGroup', 'fsGroupChangePolicy', 'sysctls'),
+    spec.given('shareProcessNamespace'),
+    ...ofContext(
+      'runAsUser',
+      'runAsGroup',
+      'supplementalGroups',
+      'supplementalGroupsPolicy',
+      'seLinuxChangePolicy',
+    ),
+    ...contexts.flatMap((own) => linuxFields.map((name) => own.given(name))),
+  ];
+  for (const field of fields) field?.forbidden('cannot be set for a windows pod');
+}

@@ -1,0 +1,59 @@
+import type {
+  LabelSelector,
+  LabelSelectorRequirement,
+  NodeSelector,
+  NodeSelectorTerm,
+} from '../generated/types.js';
+import type { Cursor } from './cursor.js';
+import { dnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
+import { checkLabels } from './metadata.js';
+
+export const notAnOperator = 'not a valid selector operator';
+
+/** Returns whether the selector is valid. */
+export function checkSelector(selector: Cursor<LabelSelector>): boolean {
+  return selector.passes(() => {
+    selector.given('matchLabels')?.check(checkLabels);
+    for (const requirement of selector.each('matchExpressions')) {
+      checkOperator(requirement);
+      requirement.at('key').format(qualifiedName);
+      for (const value of requirement.each('values')) value.format(labelValue);
+    }
+  });
+}
+
+function checkOperator(requirement: Cursor<LabelSelectorRequirement>): void {
+  const { operator } = requirement.fields;
+  if (operator === 'In' || operator === 'NotIn')
+    requirement.need('values', "must be specified when `operator` is 'In' or 'NotIn'");
+  else if (operator === 'Exists' || operator === 'DoesNotExist')
+    requirement
+      .given('values')
+      ?.forbidden("may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
+  else requirement.at('operator').invalid(notAnOperator);
+}
+
+export function checkNodeSelector(selector: Cursor<NodeSelector>): void {
+  selector.need('nodeSelectorTerms', 'must have at least one node selector term');
+  for (const term of selector.each('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
+}
+
+export function checkNodeTerm(term: Cursor<NodeSelectorTerm>, valueFormat: Format): void {
+  for (const requirement of term.each('matchExpressions')) {
+    const values = requirement.at('values');
+    if (!['Gt', 'Lt'].includes(requirement.at('operator').text)) checkOperator(requirement);
+    else if (values.length !== 1)
+      values.required("must be specified single value when `operator` is 'Lt' or 'Gt'");
+    requirement.at('key').format(qualifiedName);
+    for (const value of values.items()) value.format(valueFormat);
+  }
+  for (const requirement of term.each('matchFields')) {
+    const [operator, values] = [requirement.at('operator'), requirement.at('values')];
+    if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(notAnOperator);
+    else if (values.length !== 1)
+      values.required("must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
+    if (requirement.fields.key !== 'metadata.name')
+      requirement.at('key').invalid('not a valid field selector key');
+    else for (const value of values.items()) value.format(dnsSubdomain);
+  }
+}

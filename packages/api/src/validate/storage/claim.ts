@@ -1,0 +1,134 @@
+import type {
+  PersistentVolumeClaim,
+  PersistentVolumeClaimSpec,
+  TypedObjectReference,
+} from '../../generated/types.js';
+import { goDifference } from '../../go/difference.js';
+import { deepClone, deepEqual } from '../../json/json.js';
+import { compareQuantities, quantityValue } from '../../values/quantity.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
+import { isNativeResource, positiveAmount } from '../resources.js';
+import { checkSelector } from '../selectors.js';
+
+export const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
+const resizeStates = [
+  'ControllerResizeInProgress',
+  'ControllerResizeInfeasible',
+  'NodeResizeInProgress',
+  'NodeResizeInfeasible',
+  'NodeResizePending',
+];
+
+export const claimValidator: Validator<PersistentVolumeClaim> = {
+  strictFinalizers: true,
+  check(claim, old) {
+    checkClaimSpec(claim.at('spec'));
+    if (old !== undefined) checkClaimChanges(claim, old);
+  },
+  status(claim) {
+    const status = claim.at('status');
+    for (const [, amount] of status.at('capacity').entries()) checkStoredAmount(amount);
+    const states = status.at('allocatedResourceStatuses');
+    for (const [name, state] of states.entries()) {
+      checkClaimResource(name.reportedAt(states));
+      if (!resizeStates.includes(state.text)) name.reportedAt(states).unsupported(resizeStates);
+    }
+    const amounts = status.at('allocatedResources');
+    for (const [name, amount] of amounts.entries())
+      if (checkClaimResource(name.reportedAt(amounts))) checkStoredAmount(amount);
+  },
+};
+
+function checkClaimResource(name: Cursor<string>): boolean {
+  return name.format(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
+}
+
+export function checkStoredAmount(amount: Cursor<string>): void {
+  if (amount.text.startsWith('-'))
+    amount.invalid('must be a valid resource quantity', Math.floor(quantityValue(amount.text)));
+}
+
+export function checkAccessModes(list: Cursor<string[]>): void {
+  const modes = new Set(
+    list
+      .items()
+      .filter((mode) => mode.reportedAt(list).oneOf())
+      .map(({ text }) => text),
+  );
+  if (modes.has('ReadWriteOncePod') && modes.size > 1)
+    list.forbidden('may not use ReadWriteOncePod with other access modes');
+}
+
+export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
+  const { storageClassName, volumeAttributesClassName, dataSource, dataSourceRef } = spec.fields;
+  spec.need('accessModes', 'at least 1 access mode is required');
+  checkSelector(spec.at('selector'));
+  checkAccessModes(spec.at('accessModes'));
+  spec.at('resources').at('requests').reportedAt(spec, '.resources').need('storage')?.format(positiveAmount);
+  if (storageClassName) spec.at('storageClassName').format(dnsSubdomain);
+  spec.given('volumeMode')?.oneOf();
+  spec.given('dataSource')?.check(checkDataSource);
+  spec.given('dataSourceRef')?.check(checkDataSource);
+  // Kubernetes prints a path as the value, which has no fields.
+  if (dataSource && dataSourceRef?.namespace)
+    spec.invalid('may not be specified when dataSourceRef.namespace is specified', {});
+  else if (dataSource && dataSourceRef && !deepEqual(dataSource, { ...dataSourceRef, namespace: undefined }))
+    spec.invalid('must match dataSourceRef', {});
+  if (volumeAttributesClassName) spec.at('volumeAttributesClassName').format(dnsSubdomain);
+}
+
+function checkDataSource(source: Cursor<TypedObjectReference>): void {
+  const { apiGroup, kind = '', namespace } = source.fields;
+  source.need('name');
+  source.need('kind');
+  if (apiGroup) source.at('apiGroup').format(dnsSubdomain);
+  else if (kind !== 'PersistentVolumeClaim')
+    source.invalid("must be 'PersistentVolumeClaim' when referencing the default apiGroup", kind);
+  if (namespace) source.at('namespace').format(dnsLabel);
+}
+
+/** A claim may get its volume, and a class if it had none. A bound claim may grow. */
+function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
+  const spec = claim.at('spec');
+  const [now, before] = [deepClone(spec.fields), { ...old.spec }];
+  before.volumeName ??= now.volumeName;
+  const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
+  const annotated = old.metadata.annotations?.[classAnnotation];
+  const getsClass =
+    before.storageClassName === undefined && now.storageClassName === (annotated ?? now.storageClassName);
+  if (getsClass) before.storageClassName = now.storageClassName;
+  if (!getsClass || annotation.value !== undefined)
+    annotation
+      .holding(annotation.text)
+      .reportedAt(`metadata.annotations.${classAnnotation}`)
+      .immutable(annotated ?? '');
+  const [size = '0', oldSize = '0'] = [now, before].map(({ resources }) => resources?.requests?.storage);
+  const isBound = old.status?.phase === 'Bound';
+  if (isBound) now.volumeAttributesClassName = before.volumeAttributesClassName;
+  if (now.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
+    now.resources.requests.storage = oldSize;
+  if (!deepEqual(now, before)) {
+    const text =
+      'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
+    spec.forbidden(`${text}\n${goDifference(spec.holding(before).shown, spec.holding(now).shown)}`);
+  }
+  if (
+    compareQuantities(size, oldSize) < 0 &&
+    compareQuantities(size, old.status?.capacity?.storage ?? '0') <= 0
+  )
+    spec
+      .reportedAt('spec.resources.requests.storage')
+      .forbidden('field can not be less than status.capacity');
+  spec.at('volumeMode').reportedAt('volumeMode').immutable(before.volumeMode);
+  const attributes = spec.at('volumeAttributesClassName');
+  if (
+    old.status?.currentVolumeAttributesClassName !== undefined &&
+    before.volumeAttributesClassName &&
+    !attributes.value
+  )
+    attributes.forbidden(
+      `update to ${attributes.value === undefined ? 'nil' : 'empty string'} is forbidden when status.currentVolumeAttributesClassName is not nil`,
+    );
+}

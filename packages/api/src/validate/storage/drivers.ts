@@ -1,0 +1,160 @@
+import type {
+  CSIDriver,
+  CSINode,
+  CSIStorageCapacity,
+  StorageClass,
+  TopologySelectorTerm,
+  VolumeAttachment,
+  VolumeAttributesClass,
+} from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import { type Cursor, repeats } from '../cursor.js';
+import { dnsSubdomain, qualifiedName } from '../formats.js';
+import { bytesOfEntries, type Texts } from '../metadata.js';
+import { checkDriverName } from '../names.js';
+import { checkTokenLifetime } from '../pod/volumes.js';
+import { nonNegativeAmount } from '../resources.js';
+import { checkSelector } from '../selectors.js';
+import { checkInlineVolume } from './volume.js';
+
+const parametersBytesMax = 256 * 1024;
+const parametersMax = 512;
+
+export const storageClassValidator: Validator<StorageClass> = {
+  strictFinalizers: true,
+  check(storageClass, old) {
+    storageClass.need('provisioner')?.check(checkProvisioner);
+    checkParameters(storageClass.at('parameters'));
+    if (storageClass.fields.reclaimPolicy) storageClass.at('reclaimPolicy').oneOf();
+    storageClass.at('volumeBindingMode').oneOf();
+    checkTopologies(storageClass.at('allowedTopologies'));
+    if (old === undefined) return;
+    forbidChanges(storageClass, old, ['parameters', 'provisioner', 'reclaimPolicy']);
+    storageClass.at('volumeBindingMode').immutable(old.volumeBindingMode);
+  },
+};
+
+export const attributesClassValidator: Validator<VolumeAttributesClass> = {
+  strictFinalizers: true,
+  check(attributes, old) {
+    attributes.need('driverName')?.check(checkProvisioner);
+    attributes.need('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
+    if (old !== undefined) forbidChanges(attributes, old, ['driverName', 'parameters']);
+  },
+};
+
+function forbidChanges<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
+  for (const name of names)
+    if (!deepEqual(object.fields[name], old[name]))
+      object.at(name).forbidden(`updates to ${name} are forbidden.`);
+}
+
+function checkProvisioner(name: Cursor<string>): void {
+  name.holding(name.text.toLowerCase()).format(qualifiedName);
+}
+
+function checkParameters(parameters: Cursor<Texts>): void {
+  const keys = Object.keys(parameters.fields);
+  if (!parameters.maxBytes(parametersMax, keys.length)) return;
+  if (keys.includes('')) parameters.invalid('field can not be empty.', '');
+  parameters.maxBytes(parametersBytesMax, bytesOfEntries(parameters.value));
+}
+
+function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
+  const seen = new Set<string>();
+  for (const term of terms.items()) {
+    const [expressions, keys] = [term.at('matchLabelExpressions'), new Set()];
+    for (const expression of expressions.items()) {
+      const values = new Set();
+      for (const value of expression.need('values')?.items() ?? []) value.unique(values);
+      expression.at('key').format(qualifiedName);
+      expression.at('key').unique(keys);
+    }
+    const sorted = (expressions.value ?? [])
+      .map(({ key, values }) => JSON.stringify([key, [...values].sort()]))
+      .sort();
+    if (repeats(seen, sorted.join()) || sorted.length === 0) expressions.duplicate('');
+  }
+}
+
+export const driverValidator: Validator<CSIDriver> = {
+  strictFinalizers: true,
+  check(driver, old) {
+    const spec = driver.at('spec');
+    spec.given('fsGroupPolicy')?.oneOf();
+    const audiences = new Set();
+    for (const request of spec.each('tokenRequests'))
+      if (request.at('audience').unique(audiences))
+        request.given('expirationSeconds')?.check(checkTokenLifetime);
+    const modes = spec.at('volumeLifecycleModes');
+    for (const mode of modes.items()) mode.reportedAt(modes).oneOf(['Persistent', 'Ephemeral']);
+    if (old === undefined) return;
+    spec.at('attachRequired').reportedAt('spec.attachedRequired').immutable(old.spec.attachRequired);
+    modes.immutable(old.spec.volumeLifecycleModes);
+  },
+};
+
+export const csiNodeValidator: Validator<CSINode> = {
+  strictFinalizers: true,
+  check(node, old) {
+    const [drivers, names] = [node.at('spec').at('drivers'), new Set()];
+    for (const driver of drivers.items()) {
+      checkDriverName(driver.at('name'));
+      if ((driver.need('nodeID')?.text ?? '').length > 256)
+        driver.at('nodeID').invalid('must be 256 characters or less');
+      driver.at('allocatable').nonNegative('count');
+      driver.at('name').unique(names);
+      const keys = new Set();
+      for (const key of driver.each('topologyKeys').map((item) => item.reportedAt(driver))) {
+        if (key.text === '') key.required();
+        key.unique(keys);
+        key.format(qualifiedName);
+      }
+    }
+    const before = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
+    for (const driver of drivers.items())
+      driver.reportedAt(drivers).immutable(before.get(driver.at('name').text) ?? driver.value);
+  },
+};
+
+export const capacityValidator: Validator<CSIStorageCapacity> = {
+  strictFinalizers: true,
+  check(capacity, old) {
+    checkSelector(capacity.at('nodeTopology'));
+    capacity.at('storageClassName').format(dnsSubdomain);
+    capacity.given('capacity')?.format(nonNegativeAmount);
+    if (old === undefined) return;
+    capacity.at('nodeTopology').immutable(old.nodeTopology);
+    capacity.at('storageClassName').immutable(old.storageClassName);
+  },
+};
+
+export const attachmentValidator: Validator<VolumeAttachment> = {
+  strictFinalizers: true,
+  check(attachment, old) {
+    const spec = attachment.at('spec');
+    const source = spec.at('source');
+    const [name, inline] = [source.given('persistentVolumeName'), source.given('inlineVolumeSpec')];
+    const text = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
+    spec.need('attacher');
+    if (name && inline) source.forbidden(text);
+    else if (inline) checkInlineVolume(inline);
+    else if (name) source.need('persistentVolumeName', 'must specify non empty persistentVolumeName');
+    else source.required(text);
+    spec.at('nodeName').format(dnsSubdomain);
+    if (old !== undefined) spec.immutable(old.spec);
+    else {
+      checkDriverName(spec.at('attacher'));
+      name?.format(dnsSubdomain);
+    }
+  },
+  status(attachment) {
+    const status = attachment.at('status');
+    status
+      .at('attachmentMetadata')
+      .maxBytes(parametersBytesMax, bytesOfEntries(status.fields.attachmentMetadata));
+    for (const error of [status.at('attachError'), status.at('detachError')])
+      error.at('message').maxBytes(1024);
+  },
+};

@@ -1,0 +1,143 @@
+import type { ISCSIVolumeSource, Volume } from '../../generated/types.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, type Format, withoutBacksteps } from '../formats.js';
+
+/** A check for each member of a union of volume sources. */
+export type SourceChecks<T> = {
+  readonly [K in keyof T & string]?: (source: Cursor<NonNullable<T[K]>>, volume: Cursor<T>) => void;
+};
+
+const misspelled = new Map([
+  ['cephfs', 'cephFS'],
+  ['downwardAPI', 'downwarAPI'],
+]);
+
+/** Returns the check that an object has exactly one source, and that this one is valid. */
+export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
+  const order = Object.keys(checks);
+  const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
+  return (volume) => {
+    const [first, ...others] = Object.keys(volume.fields)
+      .filter(isSource)
+      .sort((a, b) => order.indexOf(a) - order.indexOf(b));
+    if (first === undefined) volume.required('must specify a volume type');
+    else
+      checks[first]?.(
+        first === 'gcePersistentDisk'
+          ? volume.at(first).reportedAt(volume, '.persistentDisk')
+          : volume.at(first),
+        volume,
+      );
+    for (const name of others)
+      volume
+        .reportedAt(volume, `.${misspelled.get(name) ?? name}`)
+        .forbidden('may not specify more than 1 volume type');
+  };
+}
+
+/** Returns the check of a source that only has required fields. */
+export function needing<T>(...names: readonly NoInfer<keyof T & string>[]): (source: Cursor<T>) => void {
+  return (source) => {
+    for (const name of names) source.need(name);
+  };
+}
+
+const partitionText = 'must be between 1 and 255, inclusive';
+const azureDisks = {
+  managed: [
+    '/subscriptions/',
+    '{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}',
+  ],
+  blob: ['https://', '{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd'],
+} as const;
+
+/** Sources that pods and PersistentVolumes check in the same way. */
+export const sharedSources = {
+  hostPath: (source) => {
+    if (source.need('path') === undefined) return;
+    source.at('path').format(withoutBacksteps);
+    source.given('type')?.oneOf();
+  },
+  gcePersistentDisk: (source) => {
+    source.need('pdName');
+    source.at('partition').between(0, 255, partitionText);
+  },
+  awsElasticBlockStore: (source) => {
+    source.need('volumeID');
+    source.at('partition').between(0, 255, partitionText);
+  },
+  nfs: (source) => {
+    source.need('server');
+    source.need('path');
+    if (!source.fields.path?.startsWith('/')) source.at('path').invalid('must be an absolute path');
+  },
+  flocker: (source) => {
+    const { datasetName, datasetUUID } = source.fields;
+    if (!datasetName && !datasetUUID) source.required('one of datasetName and datasetUUID is required');
+    if (datasetName && datasetUUID)
+      source.invalid('datasetName and datasetUUID can not be specified simultaneously', 'resource');
+    if (datasetName?.includes('/')) source.at('datasetName').invalid("must not contain '/'");
+  },
+  quobyte: (source) => {
+    const text = 'must be a host:port pair or multiple pairs separated by commas';
+    const [registry, tenant] = [source.need('registry', text), source.at('tenant')];
+    if (registry !== undefined && tenant.text.length > 64)
+      tenant.required('must be a UUID and may not exceed a length of 64 characters');
+    else if (registry?.text.split(',').some((pair) => !/^(\[[^\]]*\]|[^:]*):[^:]*$/.test(pair)))
+      registry.invalid(text);
+    source.need('volume');
+  },
+  fc: (source) => {
+    if (source.fields.wwids === undefined)
+      source.need('targetWWNs', 'must specify either targetWWNs or wwids, but not both');
+    else source.given('targetWWNs')?.invalid('targetWWNs and wwids can not be specified simultaneously');
+    if (source.fields.targetWWNs !== undefined)
+      source.need('lun', 'lun is required if targetWWNs is specified')?.between(0, 255);
+  },
+  flexVolume: (source) => {
+    source.need('driver');
+    for (const [key] of source.at('options').entries())
+      if (/^([^/]*\.)?(kubernetes|k8s)\.io(\/|$)/i.test(key.text))
+        key.invalid('kubernetes.io and k8s.io namespaces are reserved');
+  },
+  azureDisk: (source) => {
+    source.need('diskName');
+    source.need('diskURI');
+    source.given('cachingMode')?.oneOf();
+    source.given('kind')?.oneOf();
+    const [prefix, rest] = azureDisks[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
+    if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + rest]);
+  },
+  storageos: (source) => {
+    source.need('volumeName')?.format(dnsLabel);
+    source.given('volumeNamespace')?.format(dnsLabel);
+    source.given('secretRef')?.need('name');
+  },
+} satisfies SourceChecks<Volume>;
+
+const iscsiName = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
+
+/** `prefixText` is the message for a name of an unknown sort. */
+export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {
+  const format: Format = (name) => {
+    if (iscsiName.test(name)) return [];
+    return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : prefixText];
+  };
+  source.need('targetPortal');
+  source.need('iqn')?.format(format);
+  source.at('lun').between(0, 255);
+  if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.need('secretRef');
+  source.given('initiatorName')?.reportedAt(source, '.initiatorname').format(format);
+}
+
+/** The names of the volume and the portal become the name of an interface. */
+export function checkInitiator(
+  source: ISCSIVolumeSource | undefined,
+  field: Cursor<string>,
+  volumeName = field.text,
+): void {
+  if (source?.initiatorName !== undefined && `${volumeName}:${source.targetPortal}`.length > 64)
+    field.invalid(
+      'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.',
+    );
+}

@@ -1,0 +1,185 @@
+import type { PersistentVolume, PersistentVolumeSpec, VolumeNodeAffinity } from '../../generated/types.js';
+import { goDifference } from '../../go/difference.js';
+import { goStruct } from '../../go/values.js';
+import { deepClone, deepEqual } from '../../json/json.js';
+import { betaLabels } from '../../values/beta-labels.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, dnsSubdomain, withoutBacksteps } from '../formats.js';
+import type { Texts } from '../metadata.js';
+import { checkDriverName } from '../names.js';
+import { positiveAmount } from '../resources.js';
+import { checkNodeSelector } from '../selectors.js';
+import { checkAccessModes, checkStoredAmount } from './claim.js';
+import {
+  checkInitiator,
+  checkIscsi,
+  needing,
+  type SourceChecks,
+  sharedSources,
+  sourceUnion,
+} from './sources.js';
+
+const inlineText = 'in the context of inline volumes';
+
+/** In Kubernetes' order, which decides which of several sources is reported. */
+const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
+  hostPath: sharedSources.hostPath,
+  gcePersistentDisk: sharedSources.gcePersistentDisk,
+  awsElasticBlockStore: sharedSources.awsElasticBlockStore,
+  glusterfs: (source) => {
+    source.need('endpoints');
+    source.need('path');
+    const namespace = source.given('endpointsNamespace');
+    if (namespace?.text === '')
+      namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
+    else namespace?.format(dnsLabel);
+  },
+  flocker: sharedSources.flocker,
+  nfs: sharedSources.nfs,
+  rbd: needing('monitors', 'image'),
+  quobyte: sharedSources.quobyte,
+  cephfs: needing('monitors'),
+  iscsi: (source) => {
+    checkIscsi(source, 'must be valid format');
+    source.given('secretRef')?.need('name');
+  },
+  cinder: (source) => {
+    source.need('volumeID');
+    source.given('secretRef')?.check(needing('name', 'namespace'));
+  },
+  fc: sharedSources.fc,
+  flexVolume: sharedSources.flexVolume,
+  azureFile: (source) => {
+    source.check(needing('secretName', 'shareName'));
+    if (source.fields.secretNamespace === '') source.need('secretNamespace');
+  },
+  vsphereVolume: needing('volumePath'),
+  photonPersistentDisk: needing('pdID'),
+  portworxVolume: needing('volumeID'),
+  azureDisk: sharedSources.azureDisk,
+  scaleIO: needing('gateway', 'system', 'volumeName'),
+  local: (source, spec) => {
+    source.need('path')?.format(withoutBacksteps);
+    spec.need('nodeAffinity', 'Local volume requires node affinity');
+  },
+  storageos: (source) => {
+    sharedSources.storageos(source);
+    source.given('secretRef')?.need('namespace');
+  },
+  csi: (source) => {
+    checkDriverName(source.at('driver'));
+    source.need('volumeHandle');
+    for (const step of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
+      const secret = source.given(`${step}SecretRef`);
+      secret?.need('name')?.format(dnsSubdomain);
+      secret?.need('namespace')?.format(dnsLabel);
+    }
+  },
+};
+const checkSource = sourceUnion(sourceChecks);
+
+export const volumeValidator: Validator<PersistentVolume> = {
+  strictFinalizers: true,
+  check(volume, old) {
+    const spec = volume.at('spec');
+    spec.need('accessModes')?.check(checkAccessModes);
+    checkCapacity(spec.at('capacity'));
+    spec.given('persistentVolumeReclaimPolicy')?.oneOf();
+    spec
+      .given('nodeAffinity')
+      ?.need('required', 'must specify required node constraints')
+      ?.check(checkNodeSelector);
+    checkInitiator(
+      spec.fields.iscsi,
+      spec.at('iscsi').at('targetPortal').reportedAt('spec.iscsi.targetportal'),
+      volume.fields.metadata?.name,
+    );
+    checkSources(spec);
+    if (
+      /^\/+$/.test(spec.fields.hostPath?.path ?? '') &&
+      spec.fields.persistentVolumeReclaimPolicy === 'Recycle'
+    )
+      spec.at('persistentVolumeReclaimPolicy').forbidden("may not be 'recycle' for a hostPath mount of '/'");
+    spec.given('storageClassName')?.format(dnsSubdomain);
+    spec.given('volumeMode')?.oneOf();
+    checkAttributesClass(spec);
+    if (old !== undefined) checkVolumeChanges(spec, old.spec ?? {});
+  },
+};
+
+function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
+  const names = Object.keys(sourceChecks);
+  // Kubernetes accepts a flexVolume beside a source that it checks earlier.
+  const isBeside = names.slice(0, names.indexOf('flexVolume')).some((name) => name in spec.fields);
+  const { flexVolume: _flexVolume, ...others } = spec.fields;
+
+  checkSource(isBeside ? spec.holding(others) : spec);
+  if (isBeside) spec.given('flexVolume')?.check(sharedSources.flexVolume);
+}
+
+function checkCapacity(capacity: Cursor<Texts>): void {
+  if (capacity.value === undefined) capacity.required();
+  if (Object.keys(capacity.fields).join() !== 'storage') capacity.unsupported(['storage']);
+  for (const [, amount] of capacity.entries()) {
+    checkStoredAmount(amount);
+    amount.format(positiveAmount);
+  }
+}
+
+function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
+  if (spec.fields.volumeAttributesClassName === undefined) return;
+  spec.need('volumeAttributesClassName', 'an empty string is disallowed')?.format(dnsSubdomain);
+  spec.need('csi', 'has to be specified when using volumeAttributesClassName');
+}
+
+function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
+  const now = deepClone(spec.fields);
+  // A volume from before the expansion of volumes may get this secret.
+  if (old.csi?.controllerExpandSecretRef === undefined) delete now.csi?.controllerExpandSecretRef;
+  const sourceOf = (value: PersistentVolumeSpec) =>
+    goStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
+  const difference = goDifference(sourceOf(old), sourceOf(now));
+  const field = 'spec.persistentvolumesource';
+  if (difference !== '')
+    spec.reportedAt(field).forbidden(`${field} is immutable after creation\n${difference}`);
+  spec.at('volumeMode').reportedAt('volumeMode').immutable(old.volumeMode);
+  if (
+    old.nodeAffinity !== undefined &&
+    !deepEqual(now.nodeAffinity, withStableLabels(old.nodeAffinity, now.nodeAffinity))
+  )
+    spec
+      .at('nodeAffinity')
+      .reportedAt('nodeAffinity')
+      .immutable(old.nodeAffinity, 'field is immutable, except for updating from beta label to GA');
+  if (old.volumeAttributesClassName !== undefined && now.volumeAttributesClassName === undefined)
+    spec.at('volumeAttributesClassName').forbidden('update from non-nil value to nil is forbidden');
+}
+
+/** Returns `old` with those keys of `now` that replace deprecated ones. An empty key has its own error. */
+function withStableLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
+  const requirementsOf = (affinity?: VolumeNodeAffinity) =>
+    affinity?.required?.nodeSelectorTerms.flatMap(({ matchExpressions = [] }) => matchExpressions) ?? [];
+  const [copy, current] = [deepClone(old), requirementsOf(now)];
+  for (const [at, requirement] of requirementsOf(copy).entries()) {
+    const stable = betaLabels.get(requirement.key)?.stable ?? '';
+    if (current[at]?.key === stable) requirement.key = stable;
+  }
+  return copy;
+}
+
+/** Checks the volume in a VolumeAttachment. */
+export function checkInlineVolume(spec: Cursor<PersistentVolumeSpec>): void {
+  const text = `may not be specified ${inlineText}`;
+  spec.given('claimRef')?.forbidden(text);
+  spec.given('capacity')?.forbidden(text);
+  spec.need('csi', `has to be specified ${inlineText}`);
+  spec.need('accessModes')?.check(checkAccessModes);
+  if (spec.fields.persistentVolumeReclaimPolicy !== 'Retain')
+    spec.given('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineText}`);
+  spec.given('nodeAffinity')?.forbidden(text);
+  checkSources(spec);
+  spec.given('storageClassName')?.forbidden(text);
+  if (spec.fields.volumeMode !== 'Filesystem')
+    spec.given('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineText}`);
+}

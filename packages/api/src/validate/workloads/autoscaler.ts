@@ -1,0 +1,114 @@
+import type {
+  CrossVersionObjectReference,
+  HorizontalPodAutoscaler,
+  HPAScalingRules,
+  MetricSpec,
+  MetricTarget,
+} from '../../generated/types.js';
+import { quantityValue } from '../../values/quantity.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, pathSegment } from '../formats.js';
+import { groupVersion } from '../names.js';
+import { containerResource, nonNegativeAmount } from '../resources.js';
+
+export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
+  strictFinalizers: true,
+  check(autoscaler) {
+    const spec = autoscaler.at('spec');
+    const { minReplicas = 1, metrics = [] } = spec.fields;
+    spec.given('minReplicas')?.atLeast(1);
+    spec.at('maxReplicas').atLeast(1, 'must be greater than 0');
+    spec.at('maxReplicas').atLeast(minReplicas, 'must be greater than or equal to `minReplicas`');
+    const target = spec.at('scaleTargetRef');
+    checkReference(target);
+    if (target.fields.kind !== 'ReplicationController' && /^\/?[^/]*$/.test(target.at('apiVersion').text))
+      target.at('apiVersion').invalid('apiVersion must specify API group');
+    spec.each('metrics').forEach(checkMetric);
+    if (minReplicas === 0 && !metrics.some(({ type }) => type === 'Object' || type === 'External'))
+      spec
+        .at('metrics')
+        .forbidden('must specify at least one Object or External metric to support scaling to zero replicas');
+    spec.at('behavior').given('scaleUp')?.check(checkScalingRules);
+    spec.at('behavior').given('scaleDown')?.check(checkScalingRules);
+  },
+  status: (autoscaler) => autoscaler.at('status').nonNegative('currentReplicas', 'desiredReplicas'),
+};
+
+function checkReference(reference: Cursor<CrossVersionObjectReference>): void {
+  reference.need('kind')?.format(pathSegment);
+  reference.need('name')?.format(pathSegment);
+  reference.at('apiVersion').format(groupVersion);
+}
+
+const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
+
+function checkMetric(metric: Cursor<MetricSpec>): void {
+  metric.need('type', 'must specify a metric source type');
+  const type = metric.at('type');
+  type.oneOf();
+  const present = sourceNames.filter((name) => metric.fields[name] !== undefined);
+  const [first] = present;
+  if (first === 'resource' || first === 'containerResource') checkResourceMetric(metric, first);
+  else if (first !== undefined) checkCustomMetric(metric, first);
+  // Kubernetes reports an unknown type twice.
+  const expected = type.oneOf()
+    ? sourceNames.find((name) => name.toLowerCase() === type.text.toLowerCase())
+    : undefined;
+  if (expected !== undefined) metric.need(expected, 'must populate information for the given metric source');
+  if (present.length > 1)
+    for (const name of present)
+      if (name !== expected) metric.at(name).forbidden('must populate the given metric source only');
+}
+
+function checkResourceMetric(metric: Cursor<MetricSpec>, name: 'resource' | 'containerResource'): void {
+  const resource = metric.at(name).need('name', 'must specify a resource name');
+  if (name === 'containerResource') {
+    resource?.format(containerResource);
+    metric.at(name).need('container', 'must specify a container')?.format(dnsLabel);
+  }
+  const target = metric.at(name).at('target');
+  checkTarget(target);
+  if (target.fields.averageValue === undefined)
+    target.need('averageUtilization', 'must set either a target raw value or a target utilization');
+  else if (target.fields.averageUtilization !== undefined)
+    target.at('averageValue').forbidden('may not set both a target raw value and a target utilization');
+}
+
+const targetTexts = {
+  object: 'must set either a target value or averageValue',
+  external: 'must set either a target value for metric or a per-pod target',
+  pods: 'must specify a positive target averageValue',
+};
+
+function checkCustomMetric(metric: Cursor<MetricSpec>, name: keyof typeof targetTexts): void {
+  if (name === 'object') checkReference(metric.at(name).at('describedObject'));
+  metric.at(name).at('metric').need('name', 'must specify a metric name')?.format(pathSegment);
+  const target = metric.at(name).at('target');
+  checkTarget(target);
+  if (name === 'pods' || target.fields.value === undefined) target.need('averageValue', targetTexts[name]);
+  if (name === 'external' && target.fields.averageValue !== undefined)
+    target.given('value')?.forbidden('may not set both a target value for metric and a per-pod target');
+}
+
+function checkTarget(target: Cursor<MetricTarget>): void {
+  target.need('type', 'must specify a metric target type');
+  if (!['Utilization', 'Value', 'AverageValue'].includes(target.at('type').text))
+    target.at('type').invalid('must be either Utilization, Value, or AverageValue');
+  for (const amount of [target.given('value'), target.given('averageValue')])
+    if (quantityValue(amount?.text) <= 0) amount?.invalid('must be positive');
+  target.given('averageUtilization')?.atLeast(1, 'must be greater than 0');
+}
+
+function checkScalingRules(rules: Cursor<HPAScalingRules>): void {
+  rules.at('stabilizationWindowSeconds').atLeast(0, 'must be greater than or equal to zero');
+  rules.at('stabilizationWindowSeconds').atMost(3_600);
+  rules.given('selectPolicy')?.oneOf();
+  for (const policy of rules.need('policies', 'must specify at least one Policy')?.items() ?? []) {
+    policy.at('type').oneOf();
+    policy.at('value').atLeast(1, 'must be greater than zero');
+    policy.at('periodSeconds').atLeast(1, 'must be greater than zero');
+    policy.at('periodSeconds').atMost(1_800);
+  }
+  rules.given('tolerance')?.format(nonNegativeAmount);
+}

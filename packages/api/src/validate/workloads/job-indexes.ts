@@ -1,0 +1,32 @@
+import type { Cursor } from '../cursor.js';
+
+export type Interval = readonly [from: number, to: number];
+
+/** Returns the intervals in a text such as `1,3-5`, or an error message. */
+function parseIndexes(text: string, completions: number): Interval[] | string {
+  const intervals: Interval[] = [];
+  let last = -1;
+  for (const part of text.split(',')) {
+    const [low = '', high, ...more] = part.split('-');
+    if (more.length > 0)
+      return `the fragment "${part}" violates the requirement that an index interval can have at most two parts separated by '-'`;
+    for (const bound of [low, ...(high === undefined ? [] : [high])])
+      if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;
+    const [from, to] = [Number(low), Number(high ?? low)];
+    for (const index of [from, to]) if (index >= completions) return `too large index: "${index}"`;
+    if (from <= last) return `non-increasing order, previous: ${last}, current: ${from}`;
+    if (high !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
+    intervals.push([from, to]);
+    last = to;
+  }
+  return intervals;
+}
+
+/** Returns the intervals in a field, or none if it is malformed. */
+export function checkIndexes<T>(object: Cursor<T>, name: keyof T & string, completions: number): Interval[] {
+  const field = object.at(name);
+  const parsed = field.text === '' ? [] : parseIndexes(field.text, completions);
+  if (typeof parsed !== 'string') return parsed;
+  field.invalid(`error parsing ${name}: ${parsed}`);
+  return [];
+}

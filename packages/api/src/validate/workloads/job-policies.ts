@@ -1,0 +1,76 @@
+import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodSpec } from '../../generated/types.js';
+import { omittedValue } from '../../status-errors.js';
+import type { Cursor } from '../cursor.js';
+import { qualifiedName } from '../formats.js';
+import { allContainers } from '../pod/containers.js';
+import { checkIndexes } from './job-indexes.js';
+
+const rulesMax = 20;
+
+/** KEP-3329. */
+export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
+  const rules = spec.at('podFailurePolicy').at('rules');
+  if (!rules.maxItems(rulesMax)) return;
+  for (const rule of rules.items()) {
+    const { action, onExitCodes, onPodConditions } = rule.fields;
+    rule.need('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.oneOf();
+    if (action === 'FailIndex' && spec.fields.backoffLimitPerIndex === undefined)
+      rule.at('action').invalid('requires the backoffLimitPerIndex to be set');
+    if (onExitCodes !== undefined) checkExitCodes(rule.at('onExitCodes'), spec.at('template').at('spec'));
+    rule.at('onPodConditions').maxItems(rulesMax);
+    for (const pattern of rule.each('onPodConditions')) {
+      pattern.at('type').format(qualifiedName);
+      pattern.need('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
+    }
+    if (onExitCodes && onPodConditions)
+      rule.invalid('specifying both OnExitCodes and OnPodConditions is not supported', omittedValue);
+    if (!onExitCodes && !onPodConditions)
+      rule.invalid('specifying one of OnExitCodes and OnPodConditions is required', omittedValue);
+  }
+}
+
+function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, pod: Cursor<PodSpec>): void {
+  const { containerName, operator, values = [] } = codes.fields;
+  codes.need('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
+  if (!allContainers(pod).some(({ fields }) => fields.name === containerName))
+    codes
+      .given('containerName')
+      ?.invalid('must be one of the container or initContainer names in the pod template');
+  const [list, seen] = [codes.at('values'), new Set()];
+  if (list.length === 0) list.invalid('at least one value is required');
+  list.maxItems(255);
+  for (const code of list.items()) {
+    if (code.value === 0 && operator === 'In') code.invalid('must not be 0 for the In operator');
+    code.unique(seen);
+  }
+  if (values.some((value, at) => value < (values[at - 1] ?? value))) list.invalid('must be ordered');
+}
+
+/** KEP-3998. */
+export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
+  const { completions = 0 } = spec.fields;
+  const rules = spec
+    .given('successPolicy')
+    ?.need('rules', 'at least one rules must be specified when the successPolicy is specified');
+  rules?.maxItems(rulesMax);
+  for (const rule of rules?.items() ?? []) {
+    const [indexes, count] = [rule.given('succeededIndexes'), rule.given('succeededCount')];
+    if (!indexes && !count)
+      rule.required('at least one of succeededCount or succeededIndexes must be specified');
+    indexes?.maxBytes(64 * 1024);
+    const total = checkIndexes(rule, 'succeededIndexes', completions).reduce(
+      (sum, [from, to]) => sum + to - from + 1,
+      0,
+    );
+    count?.atLeast(0);
+    count?.atMost(
+      completions,
+      `must be less than or equal to ${completions} (the number of specified completions)`,
+    );
+    if (indexes)
+      count?.atMost(
+        total,
+        `must be less than or equal to ${total} (the number of indexes in the specified succeededIndexes field)`,
+      );
+  }
+}

@@ -1,0 +1,95 @@
+import type { Job, JobSpec, JobStatus } from '../../generated/types.js';
+import { omittedValue } from '../../status-errors.js';
+import type { Cursor } from '../cursor.js';
+import { checkIndexes } from './job-indexes.js';
+
+function has(status: JobStatus | undefined, type: string, value = 'True'): boolean {
+  return (status?.conditions ?? []).some(
+    (condition) => condition.type === type && condition.status === value,
+  );
+}
+
+function cannot(status: Cursor<JobStatus>, text: string): void {
+  status.at('conditions').invalid(`cannot ${text}`, omittedValue);
+}
+
+/** Checks a change of a Job's status, which controllers other than the built-in one may write (KEP-4368). */
+export function checkJobStatus(job: Cursor<Job>, old: Job): void {
+  const [status, spec] = [job.at('status'), job.at('spec').fields];
+  status.nonNegative('active', 'succeeded', 'failed', 'ready', 'terminating');
+  const [uncounted, seen] = [status.at('uncountedTerminatedPods'), new Set()];
+  for (const uid of [...uncounted.each('succeeded'), ...uncounted.each('failed')])
+    if (uid.text === '') uid.invalid('must not be empty');
+    else uid.unique(seen);
+  checkOutcome(status);
+  const isFinished = has(status.value, 'Complete') || has(status.value, 'Failed');
+  if (isFinished) {
+    status.at('active').atMost(0, 'active>0 is invalid for finished job');
+    if (!spec.suspend || spec.completions !== 0)
+      status.need('startTime', 'startTime is required for finished job');
+    if (seen.size > 0) uncounted.invalid('must be empty for finished job');
+  }
+  checkFinishedIndexes(status, spec);
+  if (isFinished) status.at('terminating').atMost(0, 'terminating>0 is invalid for finished job');
+  status.given('ready')?.atMost(status.at('active').number, 'cannot set more ready pods than active');
+  if (has(status.value, 'SuccessCriteriaMet')) {
+    for (const type of ['Failed', 'FailureTarget'])
+      if (has(status.value, type)) cannot(status, `set SuccessCriteriaMet=True and ${type}=true conditions`);
+  } else if (has(status.value, 'Complete') && spec.successPolicy !== undefined)
+    cannot(status, 'set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True');
+  checkTransitions(status, old);
+}
+
+/** A Job ends with SuccessCriteriaMet and Complete, or with FailureTarget and Failed. */
+function checkOutcome(status: Cursor<JobStatus>): void {
+  const is = (type: string) => has(status.value, type);
+  const end = status.given('completionTime');
+  if (is('Complete')) {
+    for (const type of ['Failed', 'FailureTarget'].filter(is))
+      cannot(status, `set Complete=True and ${type}=true conditions`);
+    status.need('completionTime', 'completionTime is required for Complete jobs');
+  } else end?.invalid('cannot set completionTime when there is no Complete=True condition');
+  if (end !== undefined && end.text < status.at('startTime').text)
+    end.invalid('must be equal to or after `startTime`');
+  if (is('Failed') && !is('FailureTarget'))
+    cannot(status, 'set Failed=True condition without the FailureTarget=true condition');
+  if (is('Complete') && !is('SuccessCriteriaMet'))
+    cannot(status, 'set Complete=True condition without the SuccessCriteriaMet=true condition');
+}
+
+function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>): void {
+  const { completionMode, backoffLimitPerIndex, completions } = spec;
+  if (completionMode !== 'Indexed')
+    status
+      .given('completedIndexes')
+      ?.invalid('cannot set non-empty completedIndexes when non-indexed completion mode');
+  if (backoffLimitPerIndex === undefined)
+    status
+      .given('failedIndexes')
+      ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
+  if (completions === undefined) return;
+  // The intervals within one list do not overlap.
+  const sorted = [
+    ...checkIndexes(status, 'completedIndexes', completions),
+    ...checkIndexes(status, 'failedIndexes', completions),
+  ].sort(([a], [b]) => a - b);
+  const shared = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
+  if (shared !== undefined)
+    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${shared}`);
+}
+
+function checkTransitions(status: Cursor<JobStatus>, { spec, status: before = {} }: Job): void {
+  const loses = (type: string) => has(before, type) && !has(status.value, type);
+  for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(loses))
+    cannot(status, `disable the terminal ${type}=True condition`);
+  status.at('failed').atLeast(before.failed ?? 0, 'cannot decrease the failed counter');
+  const canShrink = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
+  if (!canShrink)
+    status.at('succeeded').atLeast(before.succeeded ?? 0, 'cannot decrease the succeeded counter');
+  if (before.completionTime !== undefined) status.given('completionTime')?.immutable(before.completionTime);
+  const canRestart =
+    spec?.suspend === true || (has(before, 'Suspended') && has(status.value, 'Suspended', 'False'));
+  if (before.startTime !== undefined && status.fields.startTime !== before.startTime && !canRestart)
+    status.at('startTime').required('startTime cannot be removed for unsuspended job');
+  if (loses('SuccessCriteriaMet')) cannot(status, 'disable the SuccessCriteriaMet=True condition');
+}

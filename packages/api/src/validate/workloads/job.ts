@@ -1,0 +1,178 @@
+import type { ObjectMeta } from '../../contract.js';
+import type { CronJob, Job, JobSpec, PodTemplateSpec } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import { matchesSelector } from '../../selectors/selectors.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel } from '../formats.js';
+import type { Texts } from '../metadata.js';
+import { checkDomainPath } from '../names.js';
+import { checkPodTemplate } from '../pod/spec.js';
+import { checkSelector } from '../selectors.js';
+import { checkFailurePolicy, checkSuccessPolicy } from './job-policies.js';
+import { checkJobStatus } from './job-status.js';
+import { checkSelected } from './parts.js';
+import { scheduleError } from './schedule.js';
+import { timeZoneError } from './time-zone.js';
+
+const indexedParallelismMax = 100_000;
+/** The status lists the failed indexes, so Jobs with more completions have further limits (KEP-3850). */
+const manyCompletions = 100_000;
+const manyFailuresMax = 10_000;
+/** The names of its Jobs have 11 more characters for the time, and at most 63 in total. */
+const cronJobNameMax = 52;
+
+export const jobValidator: Validator<Job> = {
+  strictFinalizers: true,
+  check(job, old) {
+    const [spec, name] = [job.at('spec'), job.at('metadata').at('name')];
+    const { manualSelector, selector, completionMode, completions = 0 } = spec.fields;
+    if (manualSelector !== true && selector !== undefined)
+      checkGeneratedSelector(spec, job.at('metadata').fields, old);
+    checkJobSpec(spec);
+    // Otherwise the apiserver generates the selector.
+    if (manualSelector || selector || old?.spec?.selector) {
+      spec.need('selector');
+      if (checkSelector(spec.at('selector'))) checkSelected(selector, spec.at('template'));
+    }
+    const lastHost = `${name.text}-${completions - 1}`;
+    if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastHost).length > 0)
+      name.invalid(`will not able to create pod with invalid DNS label: ${lastHost}`);
+    if (old !== undefined) checkJobChanges(spec, old);
+  },
+  status: (job, old) => checkJobStatus(job, old),
+};
+
+/** The labels that the server adds to the template of a Job without a manual selector. */
+export function generatedJobLabels({ name = '', uid = '' }: Partial<ObjectMeta>): Texts {
+  return {
+    'controller-uid': uid,
+    'job-name': name,
+    'batch.kubernetes.io/controller-uid': uid,
+    'batch.kubernetes.io/job-name': name,
+  };
+}
+
+function checkGeneratedSelector(
+  spec: Cursor<JobSpec>,
+  metadata: Partial<ObjectMeta>,
+  old: Job | undefined,
+): void {
+  const [labels, expected] = [spec.at('template').at('metadata').at('labels'), generatedJobLabels(metadata)];
+  for (const [key, value] of Object.entries(expected)) {
+    // Jobs from before Kubernetes 1.27 lack the labels with a prefix.
+    if (old !== undefined && key.includes('/') && old.spec?.template.metadata?.labels?.[key] === undefined)
+      continue;
+    const label = labels.at(key);
+    if (label.value === undefined) label.required(`must be '${value}'`);
+    else if (label.value !== value) label.invalid(`must be '${value}'`, labels.shown);
+  }
+  if (!matchesSelector(spec.at('selector').fields, expected))
+    spec.at('selector').invalid('`selector` not auto-generated');
+}
+
+function checkJobSpec(spec: Cursor<JobSpec>): void {
+  const { completionMode, podFailurePolicy, maxFailedIndexes } = spec.fields;
+  const indexedText = 'requires indexed completion mode';
+  spec.nonNegative(
+    'parallelism',
+    'completions',
+    'activeDeadlineSeconds',
+    'backoffLimit',
+    'ttlSecondsAfterFinished',
+    'backoffLimitPerIndex',
+    'maxFailedIndexes',
+  );
+  if (maxFailedIndexes !== undefined) spec.need('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
+  spec.given('managedBy')?.check(checkDomainPath);
+  spec.given('managedBy')?.maxBytes(63);
+  spec.given('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
+  if (completionMode === 'Indexed') checkIndexed(spec);
+  else if ((completionMode ?? 'NonIndexed') === 'NonIndexed') {
+    spec.given('backoffLimitPerIndex')?.invalid(indexedText);
+    spec.given('maxFailedIndexes')?.invalid(indexedText);
+  }
+  checkFailurePolicy(spec);
+  if (completionMode === 'Indexed') checkSuccessPolicy(spec);
+  else spec.given('successPolicy')?.invalid(indexedText);
+  spec.given('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
+  checkPodTemplate(spec.at('template'));
+  const restart = spec.at('template').at('spec').at('restartPolicy');
+  // `Always` is reported as missing, because it is usually the default.
+  if (restart.text === 'Always') restart.required('valid values: "OnFailure", "Never"');
+  else if (restart.oneOf(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
+    restart.immutable('Never', 'only "Never" is supported when podFailurePolicy is specified');
+}
+
+function checkIndexed(spec: Cursor<JobSpec>): void {
+  const completions = spec.need('completions', 'when completion mode is Indexed');
+  spec
+    .at('parallelism')
+    .atMost(
+      indexedParallelismMax,
+      `must be less than or equal to ${indexedParallelismMax} when completion mode is Indexed`,
+    );
+  if (completions === undefined) return;
+  spec.given('maxFailedIndexes')?.atMost(completions.number, 'must be less than or equal to completions');
+  spec.given('maxFailedIndexes')?.atMost(manyCompletions);
+  if (completions.number <= manyCompletions || spec.fields.backoffLimitPerIndex === undefined) return;
+  spec.need('maxFailedIndexes', `must be specified when completions is above ${manyCompletions}`);
+  const text = `must be less than or equal to ${manyFailuresMax} when completions are above ${manyCompletions}`;
+  for (const name of ['parallelism', 'maxFailedIndexes'] as const)
+    spec.at(name).atMost(manyFailuresMax, `${text} and used with backoff limit per index`);
+}
+
+function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): void {
+  const completions = spec.at('completions');
+  // An indexed Job can be scaled if completions and parallelism change together (KEP-3715).
+  if (spec.fields.completionMode !== 'Indexed') completions.immutable(old?.completions);
+  else if (completions.value !== undefined && completions.value !== spec.fields.parallelism)
+    completions.immutable(old?.completions, 'can only be modified in tandem with spec.parallelism');
+  spec.at('selector').immutable(old?.selector);
+  const template = spec.at('template');
+  const isUnstarted = old?.suspend === true && status?.startTime === undefined;
+  if (!isUnstarted || !deepEqual(withoutPlacement(template.fields), withoutPlacement(old.template)))
+    template.immutable(old?.template);
+  for (const name of [
+    'completionMode',
+    'podFailurePolicy',
+    'backoffLimitPerIndex',
+    'managedBy',
+    'successPolicy',
+  ] as const)
+    spec.at(name).immutable(old?.[name]);
+}
+
+/** Leaves out the fields that can change until a suspended Job starts (KEP-2926). */
+function withoutPlacement({ metadata, spec }: PodTemplateSpec): object {
+  const affinity = { ...spec?.affinity, nodeAffinity: undefined };
+  return {
+    metadata: { ...metadata, labels: undefined, annotations: undefined },
+    spec: { ...spec, affinity, nodeSelector: undefined, tolerations: undefined, schedulingGates: undefined },
+  };
+}
+
+export const cronJobValidator: Validator<CronJob> = {
+  strictFinalizers: true,
+  check(cronJob) {
+    const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
+    spec.need('schedule')?.format(cronSchedule);
+    spec.nonNegative('startingDeadlineSeconds');
+    spec.given('timeZone')?.format((zone) => [timeZoneError(zone) ?? []].flat());
+    spec.at('concurrencyPolicy').oneOf();
+    const job = spec.at('jobTemplate').at('spec');
+    checkJobSpec(job);
+    job.given('selector')?.invalid('`selector` will be auto-generated');
+    if (job.fields.manualSelector) job.at('manualSelector').unsupported(['nil', 'false']);
+    spec.nonNegative('successfulJobsHistoryLimit', 'failedJobsHistoryLimit');
+    if (name.text.length > cronJobNameMax) name.invalid(`must be no more than ${cronJobNameMax} characters`);
+  },
+};
+
+function cronSchedule(text: string): string[] {
+  const error = scheduleError(text.replace(/^(CRON_)?TZ=\S* +/, ''));
+  return [
+    ...(error === undefined ? [] : [error]),
+    ...(text.includes('TZ') ? ['cannot use TZ or CRON_TZ in schedule, use timeZone field instead'] : []),
+  ];
+}

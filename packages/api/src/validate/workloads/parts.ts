@@ -1,0 +1,64 @@
+import type { LabelSelector, PodTemplateSpec, ReplicaSetStatus } from '../../generated/types.js';
+import { deepEqual } from '../../json/json.js';
+import { matchesSelector } from '../../selectors/selectors.js';
+import type { Cursor } from '../cursor.js';
+import { matching } from '../formats.js';
+
+const percentage = matching(
+  '[0-9]+%',
+  "a valid percent string must be a numeric string followed by an ending '%'",
+  ['1%', '93%'],
+);
+
+/** Checks a number of pods, or a percentage of them. */
+export function checkShare(share: Cursor<number | string>): void {
+  if (typeof share.value === 'string') share.format(percentage);
+  else share.atLeast(0);
+}
+
+export function checkAtMostAll(share: Cursor<number | string>): void {
+  if (share.text.endsWith('%') && amountOf(share) > 100) share.invalid('must not be greater than 100%');
+}
+
+/** Returns the number or the percentage, and 0 for a malformed text. */
+export function amountOf({ value = 0 }: Cursor<number | string>): number {
+  return typeof value === 'number' ? value : Number(/^(\d+)%?$/.exec(value)?.[1] ?? 0);
+}
+
+/** An absent selector selects nothing. */
+export function checkSelected(selector: LabelSelector | undefined, template: Cursor<PodTemplateSpec>): void {
+  const labels = template.at('metadata').at('labels');
+  if (selector === undefined || !matchesSelector(selector, labels.value))
+    labels.invalid('`selector` does not match template `labels`');
+}
+
+/** Checks a template whose pods run until they are deleted. */
+export function checkLasting(template: Cursor<PodTemplateSpec>, kind: string): void {
+  const spec = template.at('spec');
+  spec.at('restartPolicy').oneOf(['Always']);
+  spec.given('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);
+}
+
+export function checkNotEmpty(selector: Cursor<LabelSelector>, kind: string): void {
+  if (deepEqual(selector.value, {})) selector.invalid(`empty selector is invalid for ${kind}`);
+}
+
+type Counts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { replicas?: number };
+
+/** Each of `parts` counts some of the replicas. */
+export function checkReplicaCounts<T extends Counts>(
+  status: Cursor<T>,
+  parts: readonly (keyof T & string)[],
+  readyName = 'readyReplicas',
+): void {
+  for (const name of parts)
+    status.at(name).atMost(status.at('replicas').number, 'cannot be greater than status.replicas');
+  status
+    .at('availableReplicas')
+    .atMost(status.at('readyReplicas').number, `cannot be greater than ${readyName}`);
+}
+
+export function checkCollisionCount(count: Cursor<number>, old: number | undefined): void {
+  if (old !== undefined && (count.value === undefined || count.value < old))
+    count.invalid('cannot be decremented', count.number);
+}

@@ -1,0 +1,106 @@
+import type {
+  Deployment,
+  DeploymentStrategy,
+  ReplicaSet,
+  ReplicaSetSpec,
+  ReplicaSetStatus,
+  ReplicationController,
+} from '../../generated/types.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { checkPodTemplate } from '../pod/spec.js';
+import { checkSelector } from '../selectors.js';
+import {
+  amountOf,
+  checkAtMostAll,
+  checkCollisionCount,
+  checkLasting,
+  checkNotEmpty,
+  checkReplicaCounts,
+  checkSelected,
+  checkShare,
+} from './parts.js';
+
+export const deploymentValidator: Validator<Deployment> = {
+  strictFinalizers: true,
+  check(deployment, old) {
+    const spec = deployment.at('spec');
+    spec.nonNegative('replicas');
+    checkReplicated(spec);
+    checkStrategy(spec.at('strategy'));
+    spec.nonNegative('minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds');
+    spec
+      .given('progressDeadlineSeconds')
+      ?.atLeast(spec.at('minReadySeconds').number + 1, 'must be greater than minReadySeconds');
+    if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
+  },
+  status(deployment, old) {
+    const status = deployment.at('status');
+    const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
+    status.nonNegative('observedGeneration', 'replicas', ...parts, 'unavailableReplicas', 'collisionCount');
+    checkReplicaCounts(status, parts);
+    checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
+  },
+};
+
+function checkReplicated(spec: Cursor<ReplicaSetSpec>): void {
+  const [selector, template] = [spec.at('selector'), spec.at('template')];
+  spec.need('selector');
+  checkNotEmpty(selector, 'deployment');
+  if (!checkSelector(selector)) {
+    selector.invalid('invalid label selector');
+    return;
+  }
+  checkSelected(selector.value, template);
+  checkPodTemplate(template);
+  checkLasting(template, 'ReplicaSet');
+}
+
+function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
+  const { type } = strategy.fields;
+  if (type === 'Recreate')
+    strategy.given('rollingUpdate')?.forbidden("may not be specified when strategy `type` is 'Recreate'");
+  else if (type !== 'RollingUpdate') strategy.unsupported(['Recreate', 'RollingUpdate']);
+  else {
+    const rolling = strategy.at('rollingUpdate');
+    const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
+    checkShare(unavailable);
+    checkShare(surge);
+    if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
+      unavailable.invalid('may not be 0 when `maxSurge` is 0');
+    checkAtMostAll(unavailable);
+  }
+}
+
+export const replicaSetValidator: Validator<ReplicaSet> = {
+  strictFinalizers: true,
+  check(set, old) {
+    const spec = set.at('spec');
+    spec.nonNegative('replicas', 'minReadySeconds');
+    checkReplicated(spec);
+    if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
+  },
+  status: (set) => checkSetStatus(set.at('status')),
+};
+
+export const replicationControllerValidator: Validator<ReplicationController> = {
+  strictFinalizers: true,
+  check(controller) {
+    const spec = controller.at('spec');
+    spec.nonNegative('minReadySeconds');
+    spec.need('selector');
+    spec.nonNegative('replicas');
+    const template = spec.need('template');
+    if (template === undefined) return;
+    checkSelected({ matchLabels: spec.fields.selector }, template);
+    checkPodTemplate(template);
+    checkLasting(template, 'ReplicationController');
+  },
+  status: (controller) => checkSetStatus(controller.at('status')),
+};
+
+function checkSetStatus(status: Cursor<ReplicaSetStatus>): void {
+  const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  status.nonNegative('replicas', ...parts, 'observedGeneration');
+  checkReplicaCounts(status, parts);
+}

@@ -1,0 +1,173 @@
+import type {
+  ControllerRevision,
+  DaemonSet,
+  PodDisruptionBudget,
+  RollingUpdateDaemonSet,
+  StatefulSet,
+  StatefulSetSpec,
+  StatefulSetUpdateStrategy,
+} from '../../generated/types.js';
+import { deepEqual, isObject } from '../../json/json.js';
+import type { Validator } from '../contract.js';
+import type { Cursor } from '../cursor.js';
+import { dnsLabel, pathSegment } from '../formats.js';
+import { checkConditions } from '../metadata.js';
+import { checkPodTemplate } from '../pod/spec.js';
+import { checkSelector } from '../selectors.js';
+import { checkClaimSpec } from '../storage/claim.js';
+import {
+  amountOf,
+  checkAtMostAll,
+  checkCollisionCount,
+  checkLasting,
+  checkNotEmpty,
+  checkReplicaCounts,
+  checkSelected,
+  checkShare,
+} from './parts.js';
+
+export const daemonSetValidator: Validator<DaemonSet> = {
+  strictFinalizers: true,
+  check(set, old) {
+    const spec = set.at('spec');
+    const [selector, template] = [spec.at('selector'), spec.at('template')];
+    if (old !== undefined) selector.immutable(old.spec?.selector);
+    if (checkSelector(selector)) checkSelected(selector.value, template);
+    checkNotEmpty(selector, 'daemonset');
+    checkPodTemplate(template);
+    checkLasting(template, 'DaemonSet');
+    spec.nonNegative('minReadySeconds');
+    const strategy = spec.at('updateStrategy');
+    if (strategy.fields.type === 'RollingUpdate') checkDaemonRollout(strategy.at('rollingUpdate'));
+    else if (strategy.fields.type !== 'OnDelete') strategy.unsupported(['RollingUpdate', 'OnDelete']);
+    spec.nonNegative('revisionHistoryLimit');
+  },
+  status(set, old) {
+    const status = set.at('status');
+    status.nonNegative(
+      'currentNumberScheduled',
+      'numberMisscheduled',
+      'desiredNumberScheduled',
+      'numberReady',
+      'observedGeneration',
+      'updatedNumberScheduled',
+      'numberAvailable',
+      'numberUnavailable',
+      'collisionCount',
+    );
+    checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
+  },
+};
+
+function checkDaemonRollout(rolling: Cursor<RollingUpdateDaemonSet>): void {
+  const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
+  [unavailable, surge].forEach(checkShare);
+  [unavailable, surge].forEach(checkAtMostAll);
+  if (amountOf(unavailable) !== 0 && amountOf(surge) !== 0)
+    surge.invalid('may not be set when maxUnavailable is non-zero');
+  if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
+    unavailable.required('cannot be 0 when maxSurge is 0');
+}
+
+const fixedFields = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
+const fixedText =
+  "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', " +
+  "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
+
+export const statefulSetValidator: Validator<StatefulSet> = {
+  name: dnsLabel,
+  strictFinalizers: true,
+  check(set, old) {
+    const spec = set.at('spec');
+    const policy = spec.at('podManagementPolicy');
+    if (!['OrderedReady', 'Parallel'].includes(policy.text))
+      policy.invalid("must be 'OrderedReady' or 'Parallel'");
+    checkStatefulRollout(spec.at('updateStrategy'));
+    for (const name of ['whenDeleted', 'whenScaled'] as const)
+      spec.at('persistentVolumeClaimRetentionPolicy').at(name).oneOf(['Retain', 'Delete']);
+    if (old === undefined)
+      for (const claim of spec.each('volumeClaimTemplates')) checkClaimSpec(claim.at('spec'));
+    spec.nonNegative('replicas', 'minReadySeconds');
+    spec.at('ordinals').nonNegative('start');
+    if (old === undefined && spec.fields.serviceName) spec.at('serviceName').format(dnsLabel);
+    checkStatefulTemplate(spec);
+    if (old !== undefined && fixedFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
+      spec.forbidden(fixedText);
+  },
+  status(set, old) {
+    const status = set.at('status');
+    const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
+    status.nonNegative('replicas', ...parts, 'observedGeneration', 'collisionCount');
+    checkReplicaCounts(status, parts, 'status.readyReplicas');
+    checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
+  },
+};
+
+function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void {
+  const rolling = strategy.given('rollingUpdate');
+  if (strategy.fields.type === 'OnDelete')
+    rolling?.invalid("only allowed for updateStrategy 'RollingUpdate'");
+  else if (strategy.fields.type !== 'RollingUpdate')
+    strategy.invalid("must be 'RollingUpdate' or 'OnDelete'");
+  else rolling?.nonNegative('partition');
+  const unavailable = rolling?.given('maxUnavailable');
+  if (unavailable === undefined) return;
+  checkShare(unavailable);
+  if (amountOf(unavailable) === 0) unavailable.invalid('cannot be 0');
+  checkAtMostAll(unavailable);
+}
+
+/** Checks the template as the controller uses it: with the claims as volumes, and without host names. */
+function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
+  const [selector, template] = [spec.at('selector'), spec.at('template')];
+  spec.need('selector');
+  checkNotEmpty(selector, 'statefulset');
+  if (checkSelector(selector)) {
+    const claims = new Set(spec.fields.volumeClaimTemplates?.map(({ metadata }) => metadata?.name ?? ''));
+    const volumes = [
+      ...[...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+      ...(template.fields.spec?.volumes ?? []).filter(({ name }) => !claims.has(name)),
+    ];
+    const pod = {
+      containers: [],
+      ...template.fields.spec,
+      volumes,
+      hostname: undefined,
+      subdomain: undefined,
+    };
+    checkSelected(selector.value, template);
+    checkPodTemplate(template.holding({ ...template.value, spec: pod }));
+  } else selector.invalid('');
+  checkLasting(template, 'StatefulSet');
+}
+
+export const revisionValidator: Validator<ControllerRevision> = {
+  strictFinalizers: true,
+  check(revision, old) {
+    revision.nonNegative('revision');
+    if (old !== undefined) revision.at('data').immutable(old.data);
+    else if (revision.need('data', 'data is mandatory') && !isObject(revision.fields.data))
+      revision.at('data').required('data must be a valid JSON object');
+  },
+};
+
+export const budgetValidator: Validator<PodDisruptionBudget> = {
+  name: pathSegment,
+  check(budget) {
+    const spec = budget.at('spec');
+    const shares = [spec.given('minAvailable'), spec.given('maxUnavailable')].filter(
+      (share) => share !== undefined,
+    );
+    if (shares.length > 1) spec.invalid('minAvailable and maxUnavailable cannot be both set');
+    for (const share of shares) {
+      checkShare(share);
+      checkAtMostAll(share);
+    }
+    checkSelector(spec.at('selector'));
+    spec.given('unhealthyPodEvictionPolicy')?.oneOf();
+  },
+  status(budget) {
+    checkConditions(budget.at('status').at('conditions'));
+    budget.at('status').nonNegative('disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods');
+  },
+};

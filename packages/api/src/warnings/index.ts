@@ -1,0 +1,37 @@
+import type { KindInfo, KubeObject } from '../contract.js';
+import { Cursor } from '../validate/cursor.js';
+import { qualifiedFinalizer } from '../validate/metadata.js';
+import { clusterWarners } from './cluster.js';
+import type { Warner } from './contract.js';
+import { networkWarners } from './network.js';
+import { storageWarners } from './storage.js';
+import { workloadWarners } from './workloads.js';
+
+const warners: Readonly<Record<string, Warner<KubeObject>>> = {
+  ...workloadWarners,
+  ...networkWarners,
+  ...storageWarners,
+  ...clusterWarners,
+};
+
+/** Returns Kubernetes' warnings about a valid object. `old` is the object that an update replaces. */
+export function warningsFor(
+  kind: KindInfo,
+  object: KubeObject,
+  old?: KubeObject,
+  subresource = '',
+): string[] {
+  if (kind.custom !== undefined) return subresource === '' ? finalizerWarnings(object, old) : [];
+  const [warner, root] = [warners[kind.kind], new Cursor(object, kind.schema)];
+  if (subresource === '') return [...(warner?.warnings?.(root, old) ?? [])];
+  return subresource === 'status' ? [...(warner?.status?.(root) ?? [])] : [];
+}
+
+function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): string[] {
+  const known = new Set(old?.metadata.finalizers);
+  const advice =
+    'prefer a domain-qualified finalizer name including a path (/) to avoid accidental conflicts with other finalizer writers';
+  return (metadata.finalizers ?? [])
+    .filter((name) => !known.has(name) && qualifiedFinalizer(name).length > 0)
+    .map((name) => `metadata.finalizers: "${name}": ${advice}`);
+}

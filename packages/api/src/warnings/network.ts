@@ -1,0 +1,116 @@
+import type { EndpointSlice, Endpoints, Ingress, NetworkPolicy, Service } from '../generated/types.js';
+import type { Cursor } from '../validate/cursor.js';
+import { ingressClassKey } from '../validate/network/ingress.js';
+import { topologyHintsKey, topologyModeKey } from '../validate/network/service.js';
+import { formatIp, isIP, networkOf, parseCidr, standardCidr, standardIp } from '../values/ip.js';
+import type { Warner } from './contract.js';
+
+const futureText = 'will be considered invalid in a future Kubernetes release';
+
+export function ipWarnings(address: Cursor<string>): string[] {
+  const [text, standard] = [address.text, standardIp(address.text)];
+  if (text === standard) return [];
+  return isIP(text) === isIP(standard)
+    ? [`${address.path}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${standard}")`]
+    : [`${address.path}: non-standard IP address "${text}" ${futureText}: use "${standard}"`];
+}
+
+export function cidrWarnings(range: Cursor<string>): string[] {
+  const cidr = parseCidr(standardCidr(range.text));
+  if (cidr === undefined) return [];
+  const network = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
+  const single = `${formatIp(cidr.address)}/${cidr.address.version === 4 ? 32 : 128}`;
+  const texts: string[] = [];
+  if (networkOf(cidr).bits !== cidr.address.bits)
+    texts.push(
+      `CIDR value "${range.text}" is ambiguous in this context (should be "${network}" or "${single}"?)`,
+    );
+  if (parseCidr(range.text)?.address.version !== cidr.address.version)
+    texts.push(`non-standard CIDR value "${range.text}" ${futureText}: use "${network}"`);
+  if (texts.length === 0 && range.text !== network)
+    texts.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${network}")`);
+  return texts.map((text) => `${range.path}: ${text}`);
+}
+
+function balancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {
+  return object
+    .at('status')
+    .at('loadBalancer')
+    .each('ingress')
+    .flatMap((address) => ipWarnings(address.at('ip').reportedAt(address)));
+}
+
+const service: Warner<Service> = {
+  *warnings(object) {
+    const spec = object.at('spec');
+    const { type, clusterIP, loadBalancerIP, externalIPs, externalName, sessionAffinity } = spec.fields;
+    if (object.at('metadata').at('annotations').given(topologyHintsKey))
+      yield `annotation ${topologyHintsKey} is deprecated, please use ${topologyModeKey} instead`;
+    if (clusterIP === 'None') {
+      if (loadBalancerIP) yield 'spec.loadBalancerIP is ignored for headless services';
+      if (externalIPs) yield 'spec.externalIPs is ignored for headless services';
+      if (sessionAffinity !== 'None') yield 'spec.SessionAffinity is ignored for headless services';
+    }
+    yield* [...spec.each('clusterIPs'), ...spec.each('externalIPs'), spec.at('loadBalancerIP')].flatMap(
+      ipWarnings,
+    );
+    yield* spec.each('loadBalancerSourceRanges').flatMap(cidrWarnings);
+    if (type === 'ExternalName' && externalIPs)
+      yield 'spec.externalIPs is ignored when spec.type is "ExternalName"';
+    if (type !== 'ExternalName' && externalName)
+      yield 'spec.externalName is ignored when spec.type is not "ExternalName"';
+  },
+  status: balancerWarnings,
+};
+
+const ingress: Warner<Ingress> = {
+  *warnings(object, old) {
+    if (
+      old === undefined &&
+      object.at('metadata').at('annotations').given(ingressClassKey) &&
+      !object.at('spec').given('ingressClassName')
+    )
+      yield `annotation "${ingressClassKey}" is deprecated, please use 'spec.ingressClassName' instead`;
+  },
+  status: balancerWarnings,
+};
+
+const endpoints: Warner<Endpoints> = {
+  warnings: (object) =>
+    object
+      .each('subsets')
+      .flatMap((subset) => [...subset.each('addresses'), ...subset.each('notReadyAddresses')])
+      .flatMap((address) => ipWarnings(address.at('ip'))),
+};
+
+const slice: Warner<EndpointSlice> = {
+  warnings(object, old) {
+    if (object.fields.addressType === 'FQDN')
+      return old === undefined ? ['spec.addressType: FQDN endpoints are deprecated'] : [];
+    return object
+      .each('endpoints')
+      .flatMap((endpoint) => endpoint.each('addresses'))
+      .flatMap(ipWarnings);
+  },
+};
+
+const policy: Warner<NetworkPolicy> = {
+  warnings(object) {
+    const spec = object.at('spec');
+    const peers = [
+      ...spec.each('ingress').flatMap((rule) => rule.each('from')),
+      ...spec.each('egress').flatMap((rule) => rule.each('to')),
+    ];
+    return peers
+      .flatMap((peer) => [peer.at('ipBlock').at('cidr'), ...peer.at('ipBlock').each('except')])
+      .flatMap(cidrWarnings);
+  },
+};
+
+export const networkWarners = {
+  Endpoints: endpoints,
+  EndpointSlice: slice,
+  Ingress: ingress,
+  NetworkPolicy: policy,
+  Service: service,
+};

@@ -1,0 +1,25 @@
+import type { NodeSelectorTerm } from '../generated/types.js';
+import type { Cursor } from '../validate/cursor.js';
+import { labelValue } from '../validate/formats.js';
+import { betaLabels } from '../values/beta-labels.js';
+
+/** Returns undefined for a label of nodes that is not deprecated. */
+function deprecationOf(key: string): string | undefined {
+  if (key === 'node-role.kubernetes.io/master') return 'use "node-role.kubernetes.io/control-plane" instead';
+  const label = betaLabels.get(key);
+  return label && `deprecated since ${label.since}; use "${label.stable}" instead`;
+}
+
+/** `subject` precedes the advice, unless the path names the key already. */
+export function labelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
+  const text = deprecationOf(key.text);
+  return text === undefined ? [] : [`${key.path}: ${subject}${text}`];
+}
+
+export function* nodeTermWarnings(term: Cursor<NodeSelectorTerm>): Iterable<string> {
+  for (const requirement of term.each('matchExpressions')) {
+    yield* labelWarnings(requirement.at('key'));
+    for (const value of requirement.each('values'))
+      for (const detail of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${detail}`;
+  }
+}

@@ -1,0 +1,50 @@
+import type { Volume, VolumeProjection } from '../generated/types.js';
+
+/** Each file is compared with all earlier ones, so only this many of a volume are. */
+const filesMax = 200;
+
+interface VolumeFile {
+  readonly path: string;
+  /** The source in a projected volume. */
+  readonly source?: string;
+}
+
+/** Finds files of a volume that have the same path, or of which one is the folder of another. */
+export function overlapWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): string[] {
+  const about = (source: string, files: readonly VolumeFile[] = []) =>
+    overlaps(files.slice(0, filesMax)).map(
+      (text) => `volume "${name}" (${source}): overlapping paths: ${text}`,
+    );
+  if (configMap) return about(`ConfigMap "${configMap.name}"`, configMap.items);
+  if (secret) return about(`Secret "${secret.secretName}"`, secret.items);
+  if (downwardAPI) return about('DownwardAPI', downwardAPI.items);
+  const sources = projected?.sources ?? [];
+  const hasEmpty = sources.some((source) => Object.keys(source).length === 0);
+  return [
+    ...(hasEmpty ? [`volume "${name}" (Projected) has no sources provided`] : []),
+    ...about('Projected', sources.flatMap(filesOf)),
+  ];
+}
+
+function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection): VolumeFile[] {
+  const from = (source: string, files: readonly VolumeFile[] = []) =>
+    files.map(({ path }) => ({ path, source }));
+  if (configMap) return from(`ConfigMap "${configMap.name}"`, configMap.items);
+  if (secret) return from(`Secret "${secret.name}"`, secret.items);
+  return serviceAccountToken
+    ? from('ServiceAccountToken', [serviceAccountToken])
+    : from('DownwardAPI', downwardAPI?.items);
+}
+
+function overlaps(files: readonly VolumeFile[]): string[] {
+  const shown = ({ path, source }: VolumeFile) =>
+    source === undefined ? `"${path}"` : `"${path}" (${source})`;
+  const contains = ({ path }: VolumeFile, inner: VolumeFile) =>
+    inner.path.startsWith(path) && (inner.path[path.length] ?? '/') === '/';
+  const texts: string[] = [];
+  for (const [at, file] of files.entries())
+    for (const earlier of files.slice(0, at))
+      if (texts.length < filesMax && (contains(file, earlier) || contains(earlier, file)))
+        texts.push(`${shown(file)} with ${shown(earlier)}`);
+  return texts;
+}

@@ -1,0 +1,145 @@
+import type { Affinity, Container, ContainerPort, PodSpec, PodTemplateSpec } from '../generated/types.js';
+import { deepEqual } from '../json/json.js';
+import { type Cursor, repeats } from '../validate/cursor.js';
+import {
+  annotatedProfile,
+  appArmorPrefix,
+  podSeccompKey,
+  seccompPrefix,
+} from '../validate/pod/annotations.js';
+import { allContainers } from '../validate/pod/containers.js';
+import { preferredTerms, requiredTerms } from '../validate/pod/scheduling.js';
+import { ipWarnings } from './network.js';
+import { labelWarnings, nodeTermWarnings } from './node-labels.js';
+import { overlapWarnings } from './overlaps.js';
+import { claimWarnings, fractionWarnings, sourceWarnings } from './storage.js';
+
+const deadAnnotations = Object.entries({
+  'scheduler.alpha.kubernetes.io/critical-pod': 'v1.16+; use the "priorityClassName" field',
+  'security.alpha.kubernetes.io/sysctls': 'v1.11+; use the "sysctls" field',
+  'security.alpha.kubernetes.io/unsafe-sysctls': 'v1.11+; use the "sysctls" field',
+});
+const nullSelectorText = 'labelSelector: a null labelSelector results in matching no pod';
+const seccompText = 'non-functional in v1.27+; use the "seccompProfile" field instead';
+
+export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
+  const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
+  yield* placementWarnings(spec);
+  for (const [key, text] of deadAnnotations)
+    if (annotations.given(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
+  for (const volume of spec.each('volumes')) {
+    yield* sourceWarnings(volume);
+    if (volume.fields.ephemeral)
+      yield* claimWarnings(volume.at('ephemeral').at('volumeClaimTemplate').at('spec'));
+  }
+  for (const volume of spec.fields.volumes ?? []) yield* overlapWarnings(volume);
+  yield* repetitionWarnings(spec);
+  yield* fractionWarnings(spec.at('overhead'));
+  if (annotations.given(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
+    yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
+  const containers = allContainers(spec);
+  for (const container of containers) {
+    if (annotations.value !== undefined) yield* profileWarnings(pod, container.fields);
+    yield* fractionWarnings(container.at('resources').at('limits'));
+    yield* fractionWarnings(container.at('resources').at('requests'));
+    yield* variableWarnings(container);
+  }
+  const ports = containers.flatMap((container) => container.each('ports'));
+  yield* portWarnings(ports);
+  const grace = spec.at('terminationGracePeriodSeconds');
+  if (grace.number < 0)
+    yield `${grace.path}: must be >= 0; negative values are invalid and will be treated as 1`;
+  if (spec.fields.affinity) yield* neighbourWarnings(spec.at('affinity'));
+  for (const server of spec.at('dnsConfig').each('nameservers')) yield* ipWarnings(server);
+  for (const alias of spec.each('hostAliases')) yield* ipWarnings(alias.at('ip'));
+}
+
+function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
+  for (const [key] of spec.at('nodeSelector').entries()) yield* labelWarnings(key, '');
+  const affinity = spec.at('affinity').at('nodeAffinity');
+  for (const term of affinity.at(requiredTerms).each('nodeSelectorTerms')) yield* nodeTermWarnings(term);
+  for (const term of affinity.each(preferredTerms)) yield* nodeTermWarnings(term.at('preference'));
+  for (const constraint of spec.each('topologySpreadConstraints')) {
+    yield* labelWarnings(constraint.at('topologyKey'));
+    if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorText}`;
+  }
+}
+
+function neighbourWarnings(affinity: Cursor<Affinity>): string[] {
+  return [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]
+    .flatMap((rules) => [
+      ...rules.each(requiredTerms),
+      ...rules.each(preferredTerms).map((term) => term.at('podAffinityTerm')),
+    ])
+    .filter(({ fields }) => fields.labelSelector === undefined)
+    .map(({ path }) => `${path}.${nullSelectorText}`);
+}
+
+function* repetitionWarnings(spec: Cursor<PodSpec>): Iterable<string> {
+  const [addresses, names] = [new Set(), new Set()];
+  for (const ip of spec.each('hostAliases').map((alias) => alias.at('ip')))
+    if (repeats(addresses, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
+  const secrets = spec.each('imagePullSecrets').map((secret) => secret.at('name'));
+  for (const name of secrets)
+    if (repeats(names, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
+  for (const name of secrets) if (name.text === '') yield `${name.path}: invalid empty name ""`;
+}
+
+function* profileWarnings(
+  pod: Cursor<PodTemplateSpec>,
+  { name, securityContext }: Partial<Container>,
+): Iterable<string> {
+  const annotations = pod.at('metadata').at('annotations');
+  const [seccomp, appArmor] = [
+    annotations.given(seccompPrefix + name),
+    annotations.given(appArmorPrefix + name),
+  ];
+  if (seccomp && !securityContext?.seccompProfile) yield `${seccomp.path}: ${seccompText}`;
+  // The field of a new pod is copied from its annotation, so it counts only in a template.
+  const profile =
+    (pod.path === '' ? undefined : securityContext?.appArmorProfile) ??
+    pod.fields.spec?.securityContext?.appArmorProfile;
+  if (appArmor && !deepEqual(profile, annotatedProfile(appArmor.text)))
+    yield `${appArmor.path}: deprecated since v1.30; use the "appArmorProfile" field instead`;
+}
+
+function* variableWarnings(container: Cursor<Container>): Iterable<string> {
+  const names = new Set();
+  for (const variable of container.each('env')) {
+    const { name, value = '' } = variable.fields;
+    const extendsItself = value.includes(`$(${name})`) && value !== `$(${name})`;
+    if (repeats(names, name) && !extendsItself)
+      yield `${variable.path}: hides previous definition of "${name}", which may be dropped when using apply`;
+  }
+}
+
+/** A port is compared with at most this many earlier ones of the same number. */
+const comparedPortsMax = 16;
+
+function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string> {
+  const byNumber = new Map<string, Cursor<ContainerPort>[]>();
+  const byName = new Map<string, Cursor<ContainerPort>>();
+  for (const port of ports) {
+    const { name = '', containerPort, protocol, hostIP, hostPort } = port.fields;
+    if (hostIP && !hostPort)
+      yield `${port.path}: hostIP set without hostPort: {Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
+    const earlier = byNumber.get(`${containerPort}/${protocol}`) ?? [];
+    for (const other of earlier) {
+      const conflict = conflictOf(port.fields, other.fields);
+      if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${other.path}`;
+    }
+    if (earlier.length < comparedPortsMax) byNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
+    const first = byName.get(name)?.path;
+    if (first !== undefined)
+      yield `${port.path}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`;
+    else if (name !== '') byName.set(name, port);
+  }
+}
+
+function conflictOf(port: Partial<ContainerPort>, other: Partial<ContainerPort>): string | undefined {
+  if (port.hostIP === other.hostIP && port.hostPort === other.hostPort) return 'duplicate';
+  if (!port.hostPort || !other.hostPort) return 'overlapping';
+  return port.hostPort === other.hostPort && !port.hostIP !== !other.hostIP
+    ? 'dangerously ambiguous'
+    : undefined;
+}

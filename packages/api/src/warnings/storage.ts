@@ -1,0 +1,87 @@
+import type { KubeObject } from '../contract.js';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  PersistentVolumeClaimSpec,
+  StorageClass,
+} from '../generated/types.js';
+import type { Cursor } from '../validate/cursor.js';
+import type { Texts } from '../validate/metadata.js';
+import { isFractional } from '../validate/resources.js';
+import { classAnnotation } from '../validate/storage/claim.js';
+import type { Warner } from './contract.js';
+import { labelWarnings, nodeTermWarnings } from './node-labels.js';
+
+const deprecatedSources = new Map([
+  ['cephfs', 'v1.28, non-functional in v1.31+'],
+  ['flocker', 'v1.22, non-functional in v1.25+'],
+  ['gitRepo', 'v1.11, and disabled by default in v1.33+'],
+  ['glusterfs', 'v1.25, non-functional in v1.26+'],
+  ['photonPersistentDisk', 'v1.11, non-functional in v1.16+'],
+  ['quobyte', 'v1.22, non-functional in v1.25+'],
+  ['rbd', 'v1.28, non-functional in v1.31+'],
+  ['scaleIO', 'v1.16, non-functional in v1.22+'],
+  ['storageos', 'v1.22, non-functional in v1.25+'],
+]);
+
+export function sourceWarnings(volume: Cursor<object>): string[] {
+  return Object.keys(volume.fields)
+    .filter((name) => deprecatedSources.has(name))
+    .map(
+      (name) =>
+        `${volume.path}.${name.replace('storageos', 'storageOS')}: deprecated in ${deprecatedSources.get(name)}`,
+    );
+}
+
+export function fractionWarnings(amounts: Cursor<Texts>, names = ['memory', 'ephemeral-storage']): string[] {
+  return names
+    .filter((name) => isFractional(amounts.value?.[name] ?? '0'))
+    .map(
+      (name) =>
+        `${amounts.at(name).path}: fractional byte value "${amounts.at(name).text}" is invalid, must be an integer`,
+    );
+}
+
+export function claimWarnings(spec: Cursor<PersistentVolumeClaimSpec>): string[] {
+  return (['requests', 'limits'] as const).flatMap((list) =>
+    fractionWarnings(spec.at('resources').at(list), ['storage']),
+  );
+}
+
+function classWarnings({ fields }: Cursor<KubeObject>): string[] {
+  if (fields.metadata?.annotations?.[classAnnotation] === undefined) return [];
+  return [
+    `metadata.annotations[${classAnnotation}]: deprecated since v1.8; use "storageClassName" attribute instead`,
+  ];
+}
+
+const claim: Warner<PersistentVolumeClaim> = {
+  warnings: (object) => [...classWarnings(object), ...claimWarnings(object.at('spec'))],
+};
+
+const volume: Warner<PersistentVolume> = {
+  *warnings(object) {
+    const spec = object.at('spec');
+    yield* classWarnings(object);
+    if (spec.fields.persistentVolumeReclaimPolicy === 'Recycle')
+      yield 'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ' +
+        'Instead, the recommended approach is to use dynamic provisioning.';
+    for (const term of spec.at('nodeAffinity').at('required').each('nodeSelectorTerms'))
+      yield* nodeTermWarnings(term);
+    if (!spec.fields.flocker && !spec.fields.quobyte) yield* sourceWarnings(spec);
+  },
+};
+
+const storageClass: Warner<StorageClass> = {
+  warnings: (object) =>
+    object
+      .each('allowedTopologies')
+      .flatMap((term) => term.each('matchLabelExpressions'))
+      .flatMap((expression) => labelWarnings(expression.at('key'), '')),
+};
+
+export const storageWarners = {
+  PersistentVolume: volume,
+  PersistentVolumeClaim: claim,
+  StorageClass: storageClass,
+};

@@ -1,0 +1,84 @@
+import type { KubeObject } from '../contract.js';
+import type { CronJob, Pod, PodTemplate, PodTemplateSpec, StatefulSet } from '../generated/types.js';
+import { deepEqual } from '../json/json.js';
+import type { Cursor } from '../validate/cursor.js';
+import { dnsLabel } from '../validate/formats.js';
+import type { Warner } from './contract.js';
+import { ipWarnings } from './network.js';
+import { podWarnings } from './pod.js';
+import { claimWarnings } from './storage.js';
+
+type Workload = KubeObject & { spec?: { template?: PodTemplateSpec } };
+
+function nameWarnings(object: Cursor<KubeObject>, use = 'Pod names and hostnames'): string[] {
+  const details = dnsLabel(object.at('metadata').at('name').text).join(' ');
+  return details === ''
+    ? []
+    : [
+        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${details}]`,
+      ];
+}
+
+/** An update gets the warnings again if it changes the spec. */
+function workloadWarnings(object: Cursor<Workload>, old: Workload | undefined): Iterable<string> {
+  return deepEqual(object.fields.spec, old?.spec) ? [] : podWarnings(object.at('spec').at('template'));
+}
+
+const namingPods: Warner<Workload> = {
+  warnings: (object, old) => [
+    ...(old === undefined ? nameWarnings(object) : []),
+    ...workloadWarnings(object, old),
+  ],
+};
+
+/** Kubernetes warns about the old template of an updated ReplicationController. */
+const replicationController: Warner<Workload> = {
+  warnings: (object, old) =>
+    old === undefined
+      ? [...nameWarnings(object), ...workloadWarnings(object, old)]
+      : workloadWarnings(object.holding(old), object.value),
+};
+
+const pod: Warner<Pod> = {
+  warnings: (object, old) =>
+    old === undefined ? [...nameWarnings(object, "the Pod's hostname"), ...podWarnings(object)] : [],
+  status: (object) =>
+    [...object.at('status').each('podIPs'), ...object.at('status').each('hostIPs')].flatMap((item) =>
+      ipWarnings(item.at('ip')),
+    ),
+};
+
+const podTemplate: Warner<PodTemplate> = {
+  warnings: (object, old) =>
+    deepEqual(object.fields.template, old?.template) ? [] : podWarnings(object.at('template')),
+};
+
+const statefulSet: Warner<StatefulSet> = {
+  *warnings(object, old) {
+    yield* workloadWarnings(object, old);
+    for (const claim of object.at('spec').each('volumeClaimTemplates'))
+      yield* claimWarnings(claim.at('spec').reportedAt(claim));
+    if (object.at('spec').at('revisionHistoryLimit').number < 0)
+      yield 'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended';
+  },
+};
+
+const cronJob: Warner<CronJob> = {
+  *warnings(object, old) {
+    if (old === undefined) yield* nameWarnings(object);
+    if (!deepEqual(object.fields.spec, old?.spec))
+      yield* podWarnings(object.at('spec').at('jobTemplate').at('spec').at('template'));
+  },
+};
+
+export const workloadWarners = {
+  CronJob: cronJob,
+  DaemonSet: { warnings: workloadWarnings },
+  Deployment: namingPods,
+  Job: namingPods,
+  Pod: pod,
+  PodTemplate: podTemplate,
+  ReplicaSet: namingPods,
+  ReplicationController: replicationController,
+  StatefulSet: statefulSet,
+};

@@ -1,0 +1,46 @@
+import t from 'tap';
+import { applyLateRules, deepClone, deploymentKind, replicaSetKind, validate } from '../src/index.js';
+import { accepted, texts } from './support.js';
+
+const container = { name: 'c', image: 'i', lifecycle: { stopSignal: 'SIGINT' } };
+const volume = {
+  name: 'v',
+  downwardAPI: { items: [{ path: 'a', fieldRef: { fieldPath: 'metadata.name' } }] },
+};
+const workload = (pod: object = {}, metadata: object = {}) => ({
+  metadata: { name: 'a', ...metadata },
+  spec: {
+    selector: { matchLabels: { a: 'b' } },
+    template: {
+      metadata: { labels: { a: 'b' } },
+      spec: { containers: [container], volumes: [volume], ...pod },
+    },
+  },
+});
+
+t.test('a new object loses disabled fields and gets all defaults', async (t) => {
+  const object = accepted(deploymentKind, workload());
+  applyLateRules(deploymentKind, object);
+  t.notMatch(JSON.stringify(object.spec), 'stopSignal');
+  t.match(JSON.stringify(object.spec), '"apiVersion":"v1"');
+});
+
+t.test('a template of an earlier release does not change, nor does its copy in a ReplicaSet', async (t) => {
+  const stored = accepted(deploymentKind, workload());
+  const updated = deepClone(stored);
+  applyLateRules(deploymentKind, updated, stored);
+  t.same(updated, stored);
+  const set = accepted(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
+  const created = deepClone(set);
+  applyLateRules(replicaSetKind, created);
+  t.same(created, set);
+});
+
+t.test('an update may keep a stored fault, but not add one', async (t) => {
+  const stored = accepted(deploymentKind, workload({ hostname: 'a.b' }));
+  t.same(validate(deploymentKind, deepClone(stored), stored), []);
+  const worse = accepted(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));
+  t.same(texts(validate(deploymentKind, worse, stored)), [
+    'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
+  ]);
+});

@@ -1,0 +1,37 @@
+import { deepEqual, type PersistentVolumeClaim, type PersistentVolumeClaimSpec } from '@kubelab/api';
+import type { Strategy } from '../strategy.js';
+
+/** `dataSource` and its successor `dataSourceRef` have the same content (KEP-1495). */
+export const claimStrategy: Strategy = {
+  defaultStatus: (claim: PersistentVolumeClaim) => {
+    claim.status = { ...claim.status, phase: claim.status?.phase || 'Pending' };
+  },
+  prepareCreate: ({ spec = {} }: PersistentVolumeClaim) => {
+    dropUnusedSources(spec);
+    completeSources(spec);
+  },
+  prepareUpdate: ({ spec = {} }: PersistentVolumeClaim, { spec: old = {} }: PersistentVolumeClaim) => {
+    // Earlier releases stored only the field that the client had set.
+    if (deepEqual([spec.dataSource, spec.dataSourceRef], [old.dataSource, old.dataSourceRef])) return;
+    if (!old.dataSource && !old.dataSourceRef) dropUnusedSources(spec);
+    completeSources(spec);
+  },
+};
+
+/** Sources in other namespaces are disabled, and `dataSource` alone names only claims and snapshots. */
+function dropUnusedSources(spec: PersistentVolumeClaimSpec): void {
+  if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
+  const { apiGroup = '', kind } = spec.dataSource ?? {};
+  const isKnown = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot'].includes(
+    `${apiGroup}/${kind}`,
+  );
+  if (!isKnown && spec.dataSourceRef === undefined) delete spec.dataSource;
+}
+
+function completeSources(spec: PersistentVolumeClaimSpec): void {
+  if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
+  else if (spec.dataSourceRef !== undefined) {
+    const { namespace, ...source } = spec.dataSourceRef;
+    if (!namespace) spec.dataSource = source;
+  }
+}

@@ -1,0 +1,101 @@
+import {
+  type DeviceClaim,
+  type DeviceClass,
+  type DeviceSelector,
+  deepEqual,
+  type FieldError,
+  fieldErrors,
+  type KubeObject,
+  type ResourceClaimTemplate,
+  type ResourceResourceClaim,
+} from '@kubelab/api';
+import { CompileError, compileDeviceSelector, formatType } from '@kubelab/api/cel';
+import type { Strategy } from '../strategy.js';
+
+const adminLabel = 'resource.kubernetes.io/admin-access';
+const adminText = `admin access to devices requires the \`${adminLabel}: true\` label on the containing namespace`;
+
+export type FindNamespace = (name: string) => Promise<KubeObject | undefined>;
+
+export const deviceClassStrategy: Strategy = {
+  validate: ({ spec }: DeviceClass, old: DeviceClass | undefined) =>
+    deepEqual(spec.selectors, old?.spec.selectors) ? [] : selectorErrors(spec.selectors, 'spec'),
+};
+
+export function resourceClaimStrategy(findNamespace: FindNamespace): Strategy {
+  return {
+    defaultStatus: ({ status }: ResourceResourceClaim) => {
+      for (const { tolerations = [] } of status?.allocation?.devices?.results ?? [])
+        for (const toleration of tolerations) toleration.operator ||= 'Equal';
+    },
+    validate: (claim: ResourceResourceClaim, old: ResourceResourceClaim | undefined) => {
+      if (old === undefined) return requestErrors(claim, claim.spec.devices, 'spec', findNamespace);
+      const results = old.status?.allocation ? [] : (claim.status?.allocation?.devices?.results ?? []);
+      return adminErrors(claim, results, 'status.allocation.devices.results', findNamespace);
+    },
+  };
+}
+
+export function claimTemplateStrategy(findNamespace: FindNamespace): Strategy {
+  return {
+    validate: (template: ResourceClaimTemplate, old) =>
+      old === undefined
+        ? requestErrors(template, template.spec.spec.devices, 'spec.spec', findNamespace)
+        : [],
+  };
+}
+
+async function requestErrors(
+  object: KubeObject,
+  claim: DeviceClaim | undefined,
+  field: string,
+  findNamespace: FindNamespace,
+): Promise<FieldError[]> {
+  const { requests = [] } = claim ?? {};
+  const exact = requests.map(({ exactly }) => exactly ?? {});
+  return [
+    ...(await adminErrors(object, exact, 'spec.devices.requests', findNamespace)),
+    ...requests.flatMap(({ exactly, firstAvailable = [] }, at) => [
+      ...selectorErrors(exactly?.selectors, `${field}.devices.requests[${at}].exactly`),
+      ...firstAvailable.flatMap(({ selectors }, index) =>
+        selectorErrors(selectors, `${field}.devices.requests[${at}].firstAvailable[${index}]`),
+      ),
+    ]),
+  ];
+}
+
+/** Admin access reaches devices that others use, so the namespace must allow it (KEP-5018). */
+async function adminErrors(
+  { metadata }: KubeObject,
+  uses: readonly { readonly adminAccess?: boolean }[],
+  field: string,
+  findNamespace: FindNamespace,
+): Promise<FieldError[]> {
+  const at = uses.findIndex(({ adminAccess }) => adminAccess);
+  if (at < 0) return [];
+  const namespace = await findNamespace(metadata.namespace ?? '');
+  return namespace?.metadata.labels?.[adminLabel] === 'true'
+    ? []
+    : [fieldErrors.forbidden(`${field}[${at}].adminAccess`, adminText)];
+}
+
+function selectorErrors(selectors: readonly DeviceSelector[] | undefined, field: string): FieldError[] {
+  return (selectors ?? []).flatMap(({ cel: { expression = '' } = {} }, at) => {
+    const error = expressionError(expression);
+    return error === undefined
+      ? []
+      : [fieldErrors.invalid(`${field}.selectors[${at}].cel.expression`, expression, error)];
+  });
+}
+
+function expressionError(expression: string): string | undefined {
+  try {
+    const type = formatType(compileDeviceSelector(expression).type);
+    return type === 'bool' || type === 'dyn'
+      ? undefined
+      : `must evaluate to bool or the unknown type, not ${type}`;
+  } catch (error) {
+    if (error instanceof CompileError) return `compilation failed: ${error.message}`;
+    throw error;
+  }
+}

@@ -1,0 +1,45 @@
+import {
+  fromStored,
+  type KubeObject,
+  knownKind,
+  type ServiceAccount,
+  type StorageClass,
+  toStored,
+} from '@kubelab/api';
+import type { Strategy } from '../strategy.js';
+
+/* Strategies that adjust a single field. */
+
+function keepSecretNames(account: ServiceAccount): void {
+  if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name = '' }) => ({ name }));
+}
+
+export const serviceAccountStrategy: Strategy = {
+  prepareCreate: keepSecretNames,
+  prepareUpdate: keepSecretNames,
+};
+
+export const limitRangeStrategy: Strategy = {
+  prepareCreate: ({ metadata }) => {
+    metadata.name ||= metadata.uid ?? '';
+  },
+};
+
+/** Charts render an empty policy, which earlier releases stored as `Delete`. */
+export const storageClassStrategy: Strategy = {
+  prepareUpdate: (object: StorageClass, old: StorageClass) => {
+    if (object.reclaimPolicy === '' && old.reclaimPolicy === 'Delete') object.reclaimPolicy = 'Delete';
+  },
+};
+
+/** The default metric of the stored version shows in `autoscaling/v1`. */
+function showDefaultMetric(object: KubeObject): void {
+  if (object.apiVersion !== 'autoscaling/v1') return;
+  const kind = knownKind('autoscaling', 'v1', object.kind);
+  object.spec = fromStored(kind, toStored(kind, object)).spec;
+}
+
+export const autoscalerStrategy: Strategy = {
+  prepareCreate: showDefaultMetric,
+  prepareUpdate: showDefaultMetric,
+};

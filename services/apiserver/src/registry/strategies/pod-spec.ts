@@ -1,0 +1,59 @@
+import {
+  annotatedProfile,
+  appArmorPrefix,
+  containerResources,
+  deepEqual,
+  getField,
+  isPodLevelResource,
+  type ObjectMeta,
+  type PodAffinityTerm,
+  type PodSpec,
+} from '@kubelab/api';
+
+/* Changes of a new pod's spec, in place. They are no defaults, because the spec of a stored pod is fixed. */
+
+/** A pod with limits of its own requests as much as its containers do, or else its limits (KEP-2837). */
+export function defaultPodRequests(spec: PodSpec): void {
+  const { resources } = spec;
+  if (resources?.limits === undefined) return;
+  // Requests of huge pages are always equal to their limits.
+  const needed = Object.entries(containerResources(spec, 'requests')).filter(
+    ([name]) => name === 'cpu' || name === 'memory',
+  );
+  const limits = Object.entries(resources.limits).filter(([name]) => isPodLevelResource(name));
+  resources.requests = { ...Object.fromEntries([...limits, ...needed]), ...resources.requests };
+}
+
+/** Adds the pod's own values of matchLabelKeys and mismatchLabelKeys to the selectors (KEP-3633). */
+export function mergeLabelKeys(
+  { affinity, topologySpreadConstraints = [] }: PodSpec,
+  { labels }: ObjectMeta,
+): void {
+  const terms: PodAffinityTerm[] = [...topologySpreadConstraints];
+  for (const rules of [affinity?.podAffinity, affinity?.podAntiAffinity]) {
+    for (const term of rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []) terms.push(term);
+    for (const term of rules?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
+      terms.push(term.podAffinityTerm);
+  }
+  const requirements = (operator: string, keys: readonly string[] = []) =>
+    keys.flatMap((key) => {
+      const value = getField(labels, key);
+      return value === undefined ? [] : [{ key, operator, values: [value] }];
+    });
+  for (const { labelSelector, matchLabelKeys, mismatchLabelKeys } of terms)
+    if (labelSelector !== undefined)
+      labelSelector.matchExpressions = [
+        ...(labelSelector.matchExpressions ?? []),
+        ...requirements('In', matchLabelKeys),
+        ...requirements('NotIn', mismatchLabelKeys),
+      ];
+}
+
+export function copyAppArmorAnnotations(spec: PodSpec, { annotations }: ObjectMeta): void {
+  if (annotations === undefined || spec.os?.name === 'windows') return;
+  for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {
+    const appArmorProfile = annotatedProfile(annotations[appArmorPrefix + container.name]);
+    if (appArmorProfile !== undefined && !deepEqual(appArmorProfile, spec.securityContext?.appArmorProfile))
+      container.securityContext = { appArmorProfile, ...container.securityContext };
+  }
+}

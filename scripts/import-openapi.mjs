@@ -75,7 +75,8 @@ function fieldsOf(definition) {
     if (property['x-kubernetes-map-type'] === 'atomic') options.push('atomic');
     const target =
       property.$ref === undefined ? undefined : definitions[property.$ref.replace('#/definitions/', '')];
-    if (target?.['x-kubernetes-map-type'] === 'atomic' && !options.includes('atomic')) options.push('atomic');
+    const mapType = property['x-kubernetes-map-type'] ?? target?.['x-kubernetes-map-type'];
+    if (mapType === 'atomic' && !options.includes('atomic')) options.push('atomic');
     if (property['x-kubernetes-patch-merge-key'] !== undefined)
       options.push(`merge=${property['x-kubernetes-patch-merge-key']}`);
     if (property['x-kubernetes-patch-strategy'] !== undefined)

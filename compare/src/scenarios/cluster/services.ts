@@ -72,6 +72,9 @@ export const serviceScenarios: readonly Scenario[] = [
         service('portless', { clusterIP: 'None', ports: [] }),
         service('external', { type: 'ExternalName', externalName: 'example.com' }),
       );
+      // Kubernetes rewrites a slice without ports in each pass, and only the first one sets a trigger time.
+      await session.settle();
+      await session.patch('services/portless', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('published');
       await session.kubelet.holdTermination(true);
       await session.delete('pods/a');

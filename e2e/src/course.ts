@@ -1,0 +1,75 @@
+/** Takes the course like a learner, in the shell of a tab or of this machine. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExerciseList, ExerciseSummary } from '@kubelab/chaos';
+import type { Test } from 'tap';
+import { root } from './cluster.js';
+import type { Printed } from './guide-shell.js';
+
+export type TypeLine = (line: string) => Promise<Printed>;
+
+const chapterFolder = join(root, 'docs/course');
+/** Readers repeat a command that only looks, until the cluster has reacted. */
+const onlyLooks = /^(kubectl (get|describe|logs|exec)|kubelab (status|which|why|incidents))\b/;
+const looksMax = 40;
+
+export const chapterFiles = readdirSync(chapterFolder).filter((file) => /^\d/.test(file));
+
+export function courseText(file: string): string {
+  return readFileSync(join(chapterFolder, file), 'utf8');
+}
+
+export async function mustType(type: TypeLine, line: string): Promise<string> {
+  const { code, output } = await type(line);
+  if (code !== 0) throw new Error(`'${line}' ended with ${code}:\n${output}`);
+  return output;
+}
+
+export async function expectUnsolved(t: Test, type: TypeLine, message: string): Promise<void> {
+  t.match(await type('kubelab exercise check'), { code: 1, output: /not yet/ }, message);
+}
+
+/** Tries each of the chosen exercises, in one cluster. */
+export async function tryExercises(t: Test, type: TypeLine, isChosen: (exercise: ExerciseSummary) => boolean, idleSeconds = 0): Promise<void> {
+  const { exercises, invalid }: ExerciseList = JSON.parse(await mustType(type, 'kubelab exercise list -o json'));
+  t.same(invalid, []);
+  t.ok(exercises.some(isChosen));
+  for (const { name } of exercises.filter(isChosen))
+    await t.test(name, { timeout: 180_000 }, (t) => tryExercise(t, type, name, idleSeconds));
+  await mustType(type, 'kubelab exercise end');
+  t.notMatch(await mustType(type, 'kubectl get namespaces'), /exercise/);
+}
+
+/** The symptom must not go away by itself within `idleSeconds`. */
+export async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds = 0): Promise<void> {
+  await mustType(type, `kubelab exercise start ${name}`);
+  await mustType(type, `sleep ${idleSeconds}`);
+  await expectUnsolved(t, type, 'the check fails at first');
+  const { solution }: { solution: string[] } = JSON.parse(await mustType(type, 'kubelab exercise solve -o json'));
+  for (const line of solution) await mustType(type, line);
+  t.match(await mustType(type, 'kubelab exercise check --wait 90s'), /Solved/, 'it passes after the solution');
+  // All other goals are reached by now, so only the missing workload can fail the check.
+  await mustType(type, 'kubectl -n exercise scale deployment --all --replicas=0');
+  await expectUnsolved(t, type, 'scaling to zero is no repair');
+  await mustType(type, 'kubectl -n exercise delete deployment --all');
+  await expectUnsolved(t, type, 'deleting the workload is no repair');
+}
+
+/**
+ * Types the commands in a chapter's blocks of one language. A command must fail if its comment begins with
+ * `fails`, and otherwise succeed. It must print the words that its comment has in double quotes.
+ */
+export async function readChapter(t: Test, type: TypeLine, file: string, language: 'sh' | 'bash'): Promise<void> {
+  const blocks = [...courseText(file).matchAll(/^```(\w+)\n(.*?)\n```$/gms)];
+  for (const line of blocks.flatMap(([, own, body = '']) => (own === language ? body.split('\n') : []))) {
+    const [, comment = ''] = line.split(' # ');
+    const quotes = [...comment.matchAll(/"(.*?)"/g)].map(([, quote = '']) => quote);
+    const fits = ({ code, output }: Printed) => (code !== 0) === comment.startsWith('fails') && quotes.every((quote) => output.includes(quote));
+    let printed = await type(line);
+    for (let looks = 1; !fits(printed) && onlyLooks.test(line) && looks < looksMax; looks += 1) {
+      await type('sleep 1');
+      printed = await type(line);
+    }
+    t.ok(fits(printed), line, printed);
+  }
+}

@@ -1,0 +1,7 @@
+import t from 'tap';
+import { tryExercises } from '../src/course.js';
+import { learnerShell } from '../src/learner-shell.js';
+
+/** The exercises that a tab cannot run, and one whose objects chaos-0 may not create. */
+const type = await learnerShell(t, 28_843);
+await tryExercises(t, type, ({ name, runsInTab }) => !runsInTab || name === 'forbidden');

@@ -30,8 +30,15 @@ export async function expectUnsolved(t: Test, type: TypeLine, message: string): 
 }
 
 /** Tries each of the chosen exercises, in one cluster. */
-export async function tryExercises(t: Test, type: TypeLine, isChosen: (exercise: ExerciseSummary) => boolean, idleSeconds = 0): Promise<void> {
-  const { exercises, invalid }: ExerciseList = JSON.parse(await mustType(type, 'kubelab exercise list -o json'));
+export async function tryExercises(
+  t: Test,
+  type: TypeLine,
+  isChosen: (exercise: ExerciseSummary) => boolean,
+  idleSeconds = 0,
+): Promise<void> {
+  const { exercises, invalid }: ExerciseList = JSON.parse(
+    await mustType(type, 'kubelab exercise list -o json'),
+  );
   t.same(invalid, []);
   t.ok(exercises.some(isChosen));
   for (const { name } of exercises.filter(isChosen))
@@ -45,9 +52,15 @@ export async function tryExercise(t: Test, type: TypeLine, name: string, idleSec
   await mustType(type, `kubelab exercise start ${name}`);
   await mustType(type, `sleep ${idleSeconds}`);
   await expectUnsolved(t, type, 'the check fails at first');
-  const { solution }: { solution: string[] } = JSON.parse(await mustType(type, 'kubelab exercise solve -o json'));
+  const { solution }: { solution: string[] } = JSON.parse(
+    await mustType(type, 'kubelab exercise solve -o json'),
+  );
   for (const line of solution) await mustType(type, line);
-  t.match(await mustType(type, 'kubelab exercise check --wait 90s'), /Solved/, 'it passes after the solution');
+  t.match(
+    await mustType(type, 'kubelab exercise check --wait 90s'),
+    /Solved/,
+    'it passes after the solution',
+  );
   // All other goals are reached by now, so only the missing workload can fail the check.
   await mustType(type, 'kubectl -n exercise scale deployment --all --replicas=0');
   await expectUnsolved(t, type, 'scaling to zero is no repair');
@@ -59,12 +72,18 @@ export async function tryExercise(t: Test, type: TypeLine, name: string, idleSec
  * Types the commands in a chapter's blocks of one language. A command must fail if its comment begins with
  * `fails`, and otherwise succeed. It must print the words that its comment has in double quotes.
  */
-export async function readChapter(t: Test, type: TypeLine, file: string, language: 'sh' | 'bash'): Promise<void> {
+export async function readChapter(
+  t: Test,
+  type: TypeLine,
+  file: string,
+  language: 'sh' | 'bash',
+): Promise<void> {
   const blocks = [...courseText(file).matchAll(/^```(\w+)\n(.*?)\n```$/gms)];
   for (const line of blocks.flatMap(([, own, body = '']) => (own === language ? body.split('\n') : []))) {
     const [, comment = ''] = line.split(' # ');
     const quotes = [...comment.matchAll(/"(.*?)"/g)].map(([, quote = '']) => quote);
-    const fits = ({ code, output }: Printed) => (code !== 0) === comment.startsWith('fails') && quotes.every((quote) => output.includes(quote));
+    const fits = ({ code, output }: Printed) =>
+      (code !== 0) === comment.startsWith('fails') && quotes.every((quote) => output.includes(quote));
     let printed = await type(line);
     for (let looks = 1; !fits(printed) && onlyLooks.test(line) && looks < looksMax; looks += 1) {
       await type('sleep 1');

@@ -10,8 +10,15 @@ export async function learnerShell(t: Test, port: number): Promise<TypeLine> {
   const cluster = testCluster({ port });
   const { dataDirectory, kubeconfig } = cluster;
   symlinkSync(join(root, 'examples'), join(dataDirectory, 'examples'));
-  const programs = { node: process.execPath, cli: join(root, 'dist/kubelab.mjs'), kubectl: cluster.kubectl().path };
-  const shell = guideShell('bash', [], { cwd: dataDirectory, env: { ...process.env, ...programs, KUBECONFIG: kubeconfig } });
+  const programs = {
+    node: process.execPath,
+    cli: join(root, 'dist/kubelab.mjs'),
+    kubectl: cluster.kubectl().path,
+  };
+  const shell = guideShell('bash', [], {
+    cwd: dataDirectory,
+    env: { ...process.env, ...programs, KUBECONFIG: kubeconfig },
+  });
   t.teardown(() => Promise.all([shell.close(), cluster.remove()]));
   await cluster.up();
   await shell.type('kubelab() { "$node" "$cli" --data "$PWD" "$@"; }');

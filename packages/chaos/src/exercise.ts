@@ -127,7 +127,8 @@ export async function startExercise(caller: ExerciseCaller, source: ExerciseSour
   throw new Error('chaos-0 ended before the exercise was set up');
 }
 
-const exercisePath = /^\/(api|apis\/\w[\w.]*)\/\w+\/namespaces\/exercise(-[a-z0-9-]+)?\/[a-z]+\/\w[\w.-]*$/;
+const exercisePath =
+  /^\/(api|apis\/\w[\w.]*)\/\w+\/namespaces\/exercise(-[a-z0-9-]+)?\/[a-z]+\/\w([\w.-]|%3A)*$/;
 
 async function perform(caller: ExerciseCaller, task: CallerTask): Promise<unknown> {
   if (task.do === 'backup') {

@@ -51,9 +51,18 @@ export function exerciseService(parts: ExerciseParts): WireService {
       [exerciseMethods.start]: (stream, { head }) => start(stream, head).catch(refuseWrongFile),
       [exerciseMethods.end]: () => session.end(),
       [exerciseMethods.follow]: async (stream) => {
-        send(stream, await session.progress());
-        const stop = session.follow((progress) => send(stream, progress));
-        await aborted(stream.signal).finally(stop);
+        let hasChanged = false;
+        const stop = session.follow((progress) => {
+          hasChanged = true;
+          send(stream, progress);
+        });
+        try {
+          const first = await session.progress();
+          if (!hasChanged) send(stream, first);
+          await aborted(stream.signal);
+        } finally {
+          stop();
+        }
       },
     },
   };

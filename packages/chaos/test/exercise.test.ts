@@ -1,0 +1,55 @@
+import t from 'tap';
+import { type CallerTask, courseLink, startExercise } from '../src/index.js';
+
+/** Returns the paths that a caller patches for a task, and its answer to chaos-0. */
+async function performed(task: CallerTask) {
+  const patched: string[] = [];
+  const answers: object[] = [];
+  const started = startExercise(
+    {
+      async *stream() {
+        yield { is: 'task', id: 't1', task };
+      },
+      call: async (_method, head) => answers.push(head),
+      patch: async ({ path }) => patched.push(path),
+      onStep: () => undefined,
+    },
+    { name: 'test' },
+  );
+  const failure = await started.catch((error: unknown) => error);
+  return { patched, answers, failure };
+}
+
+t.test("a caller lends its permissions only for objects in the exercise's namespaces", async (t) => {
+  for (const path of [
+    '/api/v1/namespaces/exercise/secrets/a.b',
+    '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',
+  ])
+    t.same((await performed({ do: 'apply', path, body: '{}' })).patched, [path]);
+  for (const path of [
+    '/api/v1/namespaces/exercise',
+    '/api/v1/namespaces/exercises/secrets/a',
+    '/api/v1/namespaces/exercise/../kube-system',
+    '/api/v1/namespaces/exercise/secrets/..',
+    '/api/v1/namespaces/exercise/pods/a/proxy',
+    '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/a',
+  ]) {
+    const { patched, answers } = await performed({ do: 'apply', path, body: '{}' });
+    t.same(patched, [], path);
+    t.match(answers, [{ id: 't1', error: /no object in a namespace of the exercise/ }]);
+  }
+});
+
+t.test('the page cannot write a backup, and a stream without a result is an error', async (t) => {
+  t.match(await performed({ do: 'backup' }), {
+    answers: [{ error: /your own machine/ }],
+    failure: { message: /ended before/ },
+  });
+});
+
+t.test("the course's links have a meaning on the page", async (t) => {
+  t.same(courseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
+  t.same(courseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
+  t.same(courseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });
+  t.same(courseLink('../by-hand.md'), { to: 'file', path: 'docs/by-hand.md' });
+});

@@ -1,0 +1,100 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { listExercises } from '../src/exercise/catalogue.js';
+import { parseExercise } from '../src/exercise/parse.js';
+import { missingComponents } from '../src/exercise/set-up.js';
+import { parseScenario } from '../src/scenario/parse.js';
+
+/** Each field has one line. */
+function exerciseWith(changes: Readonly<Record<string, string>>): string {
+  const fields = {
+    title: 'A test',
+    symptom: '"It is\\nbroken.\\n\\nHelp!"',
+    steps: '[{ sleep: 1s }]',
+    check: '[{ goal: It runs., expect: deployment web runs 2 }]',
+    hints: '[Look.]',
+    solution: 'kubectl get pods',
+    explanation: 'That is why.',
+    ...changes,
+  };
+  return Object.entries(fields)
+    .map(([name, value]) => `${name}: ${value}\n`)
+    .join('');
+}
+
+const applying = (kind: string, metadata: string) =>
+  `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
+
+t.test("objects and conditions are in the exercise's namespaces", async (t) => {
+  t.match(parseExercise(exerciseWith({ steps: applying('Secret', '{ name: a, namespace: exercise-b }') })), {
+    summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
+    namespaces: ['exercise', 'exercise-b'],
+    goals: [{ expectation: { condition: { is: 'deployment', namespace: 'exercise', count: 2 } } }],
+  });
+});
+
+t.test('an exercise says what it needs', async (t) => {
+  t.match(parseExercise(exerciseWith({ tab: 'false' })).summary, {
+    runsInTab: false,
+    needsCommandLine: false,
+  });
+  t.match(parseExercise(exerciseWith({ steps: '[backup]' })).summary, {
+    runsInTab: false,
+    needsCommandLine: true,
+  });
+  const steps = '[{ stop: dns }, { stop: scheduler }, { wait: node node-2 Ready }]';
+  t.same(missingComponents(parseExercise(exerciseWith({ steps })), ['dns-0', 'node-1']), [
+    'scheduler',
+    'node-2',
+  ]);
+});
+
+t.test('a mistake is reported with its line', async (t) => {
+  const mistakes: [Record<string, string>, RegExp][] = [
+    [{ symptom: "''" }, /the text symptom is missing/],
+    [{ level: '4' }, /line 8: level must be one of 1, 2, 3/],
+    [{ hint: 'a' }, /line 8: an exercise has no field 'hint'/],
+    [{ hints: '[{ Look: here }]' }, /line 5: a hint must be a text/],
+    [{ hints: `[${'a,'.repeat(21)}]` }, /line 5: hints: at most 20/],
+    [{ check: '[]' }, /line 4: check must be a list/],
+    [{ check: '[ready]' }, /line 4: an item of check is a map/],
+    [{ check: '[{ goal: a, expect: ready within 11s }]' }, /line 4: .* at most 10s/],
+    [{ check: '[{ goal: a, expect: writes go on }]' }, /line 4: .* live verdict/],
+    [{ check: '[{ goal: a, expect: account a may get tulips }]' }, /line 4: .* is no condition/],
+    [{ steps: '[{ stop: chaos }]' }, /line 3: an exercise cannot stop chaos/],
+    [{ steps: '[{ stop: leader }]' }, /line 3: stop needs an instance/],
+    [{ steps: '[{ patchNodes: all }]' }, /line 3: patchNodes is a map/],
+    [{ steps: applying('Secret', '{ name: a, namespace: kube-system }') }, /line 3: Secret a: .* only/],
+    [{ steps: applying('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
+    [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a step of cleanUp/],
+  ];
+  for (const [changes, message] of mistakes) t.throws(() => parseExercise(exerciseWith(changes)), message);
+  t.throws(() => parseScenario(exerciseWith({})), /this is an exercise/);
+});
+
+t.test("a teacher's folder adds and replaces exercises, and a wrong file hides no others", async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const { disk } = simulation.world('chaos-0');
+  const files = {
+    '/ours/a.yaml': exerciseWith({}),
+    '/theirs/a.yaml': exerciseWith({ level: '2' }),
+    '/theirs/b.yml': exerciseWith({}),
+    '/theirs/My File.yaml': exerciseWith({}),
+    '/theirs/wrong.yaml': exerciseWith({ level: '0' }),
+    '/theirs/notes.txt': '',
+  };
+  const list = async () => {
+    for (const folder of ['/ours', '/theirs']) await disk.makeDirectory(folder);
+    for (const [path, text] of Object.entries(files)) await disk.writeFileAtomic(path, text);
+    return listExercises(disk, ['/ours', '/theirs', '/none']);
+  };
+  const [{ exercises, invalid }] = await Promise.all([list(), simulation.run({ untilMs: 1_000 })]);
+  t.same(
+    exercises.map(({ name, level }) => [name, level]),
+    [
+      ['b', 1],
+      ['a', 2],
+    ],
+  );
+  t.match(invalid, [/My File.yaml.*small letters/, /wrong.yaml.*8.*level/]);
+});

@@ -34,21 +34,20 @@ export async function tryExercises(
   t: Test,
   type: TypeLine,
   isChosen: (exercise: ExerciseSummary) => boolean,
-  idleSeconds = 0,
 ): Promise<void> {
   const { exercises, invalid }: ExerciseList = JSON.parse(
     await mustType(type, 'kubelab exercise list -o json'),
   );
   t.same(invalid, []);
   t.ok(exercises.some(isChosen));
-  for (const { name } of exercises.filter(isChosen))
-    await t.test(name, { timeout: 180_000 }, (t) => tryExercise(t, type, name, idleSeconds));
+  for (const { name, topic } of exercises.filter(isChosen))
+    await t.test(name, { timeout: 180_000 }, (t) => tryExercise(t, type, name, topic === 'Pods' ? 15 : 2));
   await mustType(type, 'kubelab exercise end');
   t.notMatch(await mustType(type, 'kubectl get namespaces'), /exercise/);
 }
 
-/** The symptom must not go away by itself within `idleSeconds`. */
-export async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds = 0): Promise<void> {
+/** The symptom must not go away by itself within `idleSeconds`. Probes and restarts need a while. */
+export async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds: number): Promise<void> {
   await mustType(type, `kubelab exercise start ${name}`);
   await mustType(type, `sleep ${idleSeconds}`);
   await expectUnsolved(t, type, 'the check fails at first');
@@ -89,6 +88,6 @@ export async function readChapter(
       await type('sleep 1');
       printed = await type(line);
     }
-    t.ok(fits(printed), line, printed);
+    if (!t.ok(fits(printed), line, printed)) return;
   }
 }

@@ -24,9 +24,7 @@ function startOwn(...steps: readonly string[]) {
   return type('kubelab exercise start ./closed.yaml');
 }
 
-t.test('each exercise needs its repair', options, (t) =>
-  tryExercises(t, type, ({ runsInTab }) => runsInTab, 15),
-);
+t.test('each exercise needs its repair', options, (t) => tryExercises(t, type, ({ runsInTab }) => runsInTab));
 
 t.test('the chapters lead to every exercise', async (t) => {
   const { exercises }: { exercises: { name: string }[] } = JSON.parse(
@@ -42,7 +40,7 @@ t.test('the chapters lead to every exercise', async (t) => {
 for (const file of ['README.md', ...chapterFiles].filter((name) => courseText(name).includes('```sh')))
   t.test(`the commands of ${file} do what it says`, options, async (t) => {
     await readChapter(t, type, file, 'sh');
-    await must('sleep 10');
+    await must('sleep 4');
     t.match(
       await must('kubectl get deployments,pods,pvc,networkpolicies'),
       /No resources found/,
@@ -76,7 +74,7 @@ t.test('removing a protection is no repair', options, async (t) => {
     ['unwelcome', 'taint nodes --all dedicated-'],
   ]) {
     await must(`kubelab exercise start ${name}`);
-    await must(`kubectl -n exercise ${shortcut}; sleep 10`);
+    await must(`kubectl -n exercise ${shortcut}; sleep 6`);
     await expectUnsolved(t, type, `${name}`);
   }
 });

@@ -42,8 +42,9 @@ export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): 
   if (invalid.length > 0) throw new UsageError(invalid.join('\n'));
   const files = new Map<string, string>();
   const examples = join(root, 'examples');
-  for (const name of await disk.list(examples))
-    if (name.endsWith('.yaml')) files.set(`examples/${name}`, await readUserFile(disk, join(examples, name)));
+  for (const folder of ['examples', 'examples/course'])
+    for (const name of (await disk.list(join(root, folder))).filter((file) => file.endsWith('.yaml')))
+      files.set(`${folder}/${name}`, await readUserFile(disk, join(root, folder, name)));
   const folders = [
     [join(examples, 'labs'), lab, 'examples/labs'],
     [own.labs, lab, 'examples/labs'],

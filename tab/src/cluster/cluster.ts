@@ -47,7 +47,7 @@ export class Cluster implements Machine {
     const { disk } = this.simulation.world(chaosHost);
     for (const [path, text] of files) {
       await disk.writeFileAtomic(`/${path}`, text);
-      if (/^examples\/[^/]+$/.test(path)) this.user.files.set(path, text);
+      if (/^examples\/(course\/)?[^/]+$/.test(path)) this.user.files.set(path, text);
     }
     void serveSupervisor(this, this.processes, this.pods);
     for (const component of this.processes) component.start();

@@ -38,7 +38,9 @@ async function decide(
         { name },
       ),
     );
-  await session.settle();
+  await Promise.all(
+    cases.map(([name, replicas]) => reach(session, `replicasets/${name}`, { readyReplicas: replicas })),
+  );
   for (const [name, , metrics, behavior] of cases) {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name };
     await session.create(autoscaler({ scaleTargetRef, maxReplicas: 5, metrics, behavior }, { name }));
@@ -138,6 +140,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
     alone: true,
     slow: true,
     run: async (session) => {
+      await session.kubelet.addNode('a');
       const atOnce = { scaleDown: { stabilizationWindowSeconds: 0 } };
       await withMetrics(session, () =>
         decide(session, [

@@ -12,7 +12,7 @@ function setGeneration({ metadata }: KubeObject, generation: number): void {
   metadata.annotations = { ...metadata.annotations, [templateGenerationAnnotation]: String(generation) };
 }
 
-/** Counts the changes of the template. A DaemonSet that was stored without the count gets it with the next. */
+/** Counts the changes of the template. A DaemonSet stored without the count gets it with the next. */
 export const daemonSetStrategy: Strategy = {
   defaultCreate: (object) => setGeneration(object, Math.max(1, generationOf(object))),
   prepareUpdate: (object, old) => {

@@ -9,6 +9,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { later } from './later-fields.mjs';
 
 const [file] = process.argv.slice(2);
 if (file === undefined) {
@@ -96,19 +97,6 @@ function isTellingDefault(value) {
 
 const header =
   "// Made by scripts/import-openapi.mjs from Kubernetes' published OpenAPI. Not to be edited.\n";
-/**
- * The document is that of a later version, which has MutatingAdmissionPolicies. Kubernetes 1.34 lacks these
- * types and fields. The interfaces keep them, because earlier releases may have stored them.
- */
-const later =
-  `ImageVolumeStatus NodeAllocatableResourceClaimStatus NodeAllocatableResourceMapping PodSchedulingGroup
-  ShardInfo VolumeStatus NodeStatus.declaredFeatures PodCertificateProjection.userAnnotations PodSpec.schedulingGroup
-  PodStatus.allocatedResources PodStatus.nodeAllocatableResourceClaimStatuses PodStatus.resources ResourceHealth.message
-  VolumeMountStatus.volumeStatus Device.nodeAllocatableResourceMappings DeviceAttribute.bools DeviceAttribute.ints
-  DeviceAttribute.strings DeviceAttribute.versions CSIDriverSpec.preventPodSchedulingIfMissing ListMeta.shardInfo
-  CustomResourceDefinitionCondition.observedGeneration CustomResourceDefinitionStatus.observedGeneration`.split(
-    /\s+/,
-  );
 const rows = Object.entries(schema).flatMap(([name, fields]) => {
   const type = name.split('.').at(-1);
   const kept = fields.filter((field) => !later.includes(`${type}.${field.split(' ')[0]}`));

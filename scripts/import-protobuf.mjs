@@ -6,6 +6,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { later } from './later-fields.mjs';
 
 const directories = process.argv.slice(2);
 if (directories.length === 0) {
@@ -96,11 +97,13 @@ for (const [key, body] of structs) {
   if (/\.\w+List$/.test(key) && body.includes('ListMeta')) continue;
   // Fields whose types are alpha or beta are not served.
   const stable = [...body.matchAll(field)].filter(([, , go]) => !/v\d+(alpha|beta)\d+\./.test(go));
-  const fields = stable.map(([, , go, tags, number, protoName = '']) => {
+  const fields = stable.flatMap(([, , go, tags, number, protoName = '']) => {
     const json = /json:"([^",]*)/.exec(tags)?.[1];
     const inline = /json:",inline/.test(tags);
     const name = inline ? '^' : json === undefined || json === '' ? protoName : json;
-    return `${number}${name}:${typeOf(go, scope)}`;
+    return later.includes(`${key.split('.').at(-1)}.${name}`)
+      ? []
+      : [`${number}${name}:${typeOf(go, scope)}`];
   });
   if (fields.length > 0 || body === '') rows.push(`  '${key}':\n    '${fields.join(' ')}',\n`);
 }

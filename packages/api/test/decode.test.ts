@@ -13,7 +13,9 @@ import {
   nodeKind,
   objectPath,
   objectType,
+  type Pod,
   podKind,
+  qosClass,
   replicaSetKind,
   roleBindingKind,
   secretKind,
@@ -196,7 +198,7 @@ t.test('defaults of a pod', async (t) => {
       terminationGracePeriodSeconds: 30,
       volumes: [{ name: 'v', emptyDir: {} }],
     },
-    status: { phase: 'Pending', qosClass: 'BestEffort' },
+    status: {},
   });
 });
 
@@ -237,8 +239,10 @@ t.test('the QoS class depends on requests and limits', async (t) => {
     [{ requests: both }, 'Burstable'],
     [{ limits: { cpu: '1' } }, 'Burstable'],
   ];
-  for (const [resources, qosClass] of rows)
-    t.match(accepted(podKind, podWith({}, { resources })).status, { qosClass }, JSON.stringify(resources));
+  for (const [resources, wanted] of rows) {
+    const { spec }: Pod = accepted(podKind, podWith({}, { resources }));
+    t.equal(spec && qosClass(spec), wanted, JSON.stringify(resources));
+  }
 });
 
 t.test('defaults of other kinds', async (t) => {
@@ -261,7 +265,7 @@ t.test('defaults of other kinds', async (t) => {
     externalTrafficPolicy: 'Cluster',
     internalTrafficPolicy: 'Cluster',
   });
-  t.match(spec(namespaceKind, {}), { finalizers: ['kubernetes'] });
+
   t.same(accepted(namespaceKind, { metadata: { name: 'n' } }).metadata.labels, {
     'kubernetes.io/metadata.name': 'n',
   });

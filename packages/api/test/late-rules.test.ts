@@ -44,3 +44,10 @@ t.test('an update may keep a stored fault, but not add one', async (t) => {
     'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
   ]);
 });
+
+t.test('errors that each repeat a long list are limited', async (t) => {
+  const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: 'a', controller: true };
+  const object = accepted(deploymentKind, workload({}, { ownerReferences: Array(5_000).fill(owner) }));
+  const { length } = validate(deploymentKind, object);
+  t.ok(length > 0 && length < 20, `${length} errors`);
+});

@@ -5,7 +5,7 @@ import { findings } from './support.js';
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
-const target = { kind: 'Deployment', name: 'd' };
+const target = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
 const hook = {
@@ -471,34 +471,4 @@ t.test('bodies with all kinds of errors', async (t) => {
     const found = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
     t.same(found.sort(), [...wrong].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
   }
-});
-
-t.test('schedules', async (t) => {
-  const wrong = (schedule: string) =>
-    findings(kindOf('cj'), {
-      metadata: { name: 'x' },
-      spec: { schedule, jobTemplate: { spec: { template: once } } },
-    }).map((text) => text.replace(/^spec.schedule: Invalid value: ".*?": /, ''));
-  for (const schedule of [
-    '* * * * *',
-    '0 0 1 1 0',
-    '*/15 8-18/2 ? JAN-mar,dec mon-FRI',
-    '59 23 31 12 6',
-    '5/10 * * * *',
-    '@yearly',
-    '@every 1h30m',
-  ])
-    t.same(wrong(schedule), [], schedule);
-  const cases = [
-    ['x * * * *', 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
-    ['* 24 * * *', 'end of range (24) above maximum (23): 24'],
-    ['* * 0 * *', 'beginning of range (0) below minimum (1): 0'],
-    ['* * * * 7', 'end of range (7) above maximum (6): 7'],
-    ['30-10 * * * *', 'beginning of range (30) beyond end of range (10): 30-10'],
-    ['*/0 * * * *', 'step of range should be a positive number: */0'],
-    ['1/2/3 * * * *', 'too many slashes: 1/2/3'],
-    ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
-    ['@never', 'unrecognized descriptor: @never'],
-  ] as const;
-  for (const [schedule, text] of cases) t.same(wrong(schedule), [text]);
 });

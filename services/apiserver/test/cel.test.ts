@@ -243,7 +243,7 @@ const misspelled: readonly (readonly [rule: string, column: number, why: string]
   ['self.l.all(x.y, true)', 13, 'argument must be a simple name'],
   ['[1, "a"].size() == 2', 5, "expected type 'int' but found 'string'"],
   ['duration("3 days") > self.d', 10, 'invalid duration argument'],
-  ['self.a > 1 )', 12, "Syntax error: mismatched input ')' expecting <EOF>"],
+  ['self.a > 1 )', 12, "Syntax error: extraneous input ')' expecting <EOF>"],
   ['self.a # 1', 8, "Syntax error: token recognition error at: '#'"],
 ];
 

@@ -289,7 +289,7 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
         'This FlowSchema references the PriorityLevelConfiguration object named "own" but there is no such object',
     },
   ]);
-  const level = { type: 'Exempt' };
+  const level = { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } };
   const path = `${group}/prioritylevelconfigurations`;
   t.equal((await call('POST', path, { body: { metadata: { name: 'own' }, spec: level } })).code, 201);
   await eventually('the level is created', async () => (await missing('jane')) === 'False');

@@ -1,4 +1,12 @@
-import { decodeObject, groupVersionOf, isObject, kinds, normalize, objectPath } from '@kubelab/api';
+import {
+  applyLateRules,
+  decodeObject,
+  groupVersionOf,
+  isObject,
+  kinds,
+  normalize,
+  objectPath,
+} from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { decodeProtobuf } from '../src/protobuf/decode.js';
@@ -17,6 +25,8 @@ const served: ReadonlySet<string> = new Set(['status', 'metadata', 'stringData']
 /** More fields that the server sets when an object is created, by kind. */
 const decided: Readonly<Record<string, readonly string[]>> = {
   CertificateSigningRequest: ['spec.username', 'spec.uid', 'spec.groups', 'spec.extra'],
+  PersistentVolumeClaim: ['spec.dataSource'],
+  ServiceAccount: ['secrets'],
 };
 
 /** Lists values that are missing or different in the answer. Null and empty lists and maps may be omitted. */
@@ -66,6 +76,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const made = await send(server, { method: 'POST', path, body });
       if (made.code !== 201 || decoded === undefined) return;
       kept += 1;
+      applyLateRules(kind, decoded);
       const update = async () => {
         const got = await send(server, { method: 'GET', path: own });
         const body = isObject(got.json) ? got.json : {};

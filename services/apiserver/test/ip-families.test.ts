@@ -143,7 +143,11 @@ t.test('with two service ranges, Services', async (t) => {
 
     const shorter = await patch('one', { clusterIPs: [first] });
     t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
-    const swapped = await patch('one', { clusterIP: second, clusterIPs: [second, first] });
+    const swapped = await patch('one', {
+      clusterIP: second,
+      clusterIPs: [second, first],
+      ipFamilies: ['IPv6', 'IPv4'],
+    });
     t.equal(swapped.code, 422);
     t.match(messageOf(swapped), /may not change once set/);
 

@@ -123,7 +123,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node "node-1" must not set blockOwnerDeletion on an owner reference',
       ],
       [{ owners: [{ ...owner, uid: 'x' }] }, `node node-1 UID mismatch: expected x got ${nodeUid}`],
-      [{ spec: { volumes: [secret] } }, 'node "node-1" can not create pods that reference secrets'],
+      [{ spec: { volumes: [secret] } }, 'a mirror pod may not reference secrets'],
       [
         { spec: { volumes: [claim] } },
         'node "node-1" can not create pods that reference persistentvolumeclaims',

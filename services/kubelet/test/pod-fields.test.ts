@@ -71,7 +71,7 @@ const otherVolumes = [...objectType(`${core}Volume`).keys()].filter(
 /** Fields that are refused, with everything below them: a pod that has the field, and its event. */
 const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
-  'PodSpec.schedulingGroup': [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
+
   'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'ResourceRequirements.claims': [container({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
   'Container.volumeDevices': [
@@ -109,6 +109,7 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
 const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
   [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
   [container({ restartPolicyRules: [{ action: 'RestartAllContainers' }] }), 'restartPolicyRules'],
+  [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
   [mounted({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
   [
     {

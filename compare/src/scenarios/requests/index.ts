@@ -28,7 +28,7 @@ export const sampleGroups: Readonly<Record<string, readonly Sample[]>> = {
   devices: deviceSamples,
 };
 
-/** `--brief` sends about 600 requests. It leaves out samples with fixed names or ports, which would collide. */
+/** `--brief` sends about 600 requests. Samples with fixed names or ports would collide. */
 const briefSamples = [
   ...containerSamples,
   ...podSamples,

@@ -24,6 +24,8 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
     await send(session, subject, changes, creation(subject, collection));
     if (sample.createOnly === true) continue;
     await session.request({ method: 'POST', path: collection, body: object, select: ({ code }) => code });
+    // Some rules compare with the status that a controller writes.
+    if (kind.group === 'apps' && kind.hasStatus) await session.settle();
     await send(session, subject, changes, update(path));
     if (object.status !== undefined) await send(session, subject, changes, statusUpdate(subject, path));
     await session.request({ method: 'DELETE', path, select: ({ code }) => code });

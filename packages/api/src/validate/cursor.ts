@@ -9,6 +9,9 @@ import type { Format } from './formats.js';
 type Present<T, K extends keyof T> = NonNullable<T[K]>;
 type Item<T> = T extends readonly (infer I)[] ? I : never;
 
+/** Errors repeat values, so those of a long list could take quadratic space. Further ones are omitted. */
+const errorCharactersMax = 4_000_000;
+const reportedCharacters = new WeakMap<FieldError[], number>();
 const none: readonly never[] = [];
 
 /**
@@ -151,8 +154,13 @@ export class Cursor<T> {
     this.errors.push(fieldErrors.forbidden(this.path, detail));
   }
 
-  invalid(detail: string, shown = this.shown): void {
-    this.errors.push(fieldErrors.invalid(this.path, shown, detail));
+  /** The default of `shown` is the value. */
+  invalid(detail: string, shown?: unknown): void {
+    const characters = reportedCharacters.get(this.errors) ?? 0;
+    if (characters > errorCharactersMax) return;
+    const error = fieldErrors.invalid(this.path, shown === undefined ? this.shown : shown, detail);
+    reportedCharacters.set(this.errors, characters + error.message.length);
+    this.errors.push(error);
   }
 
   unsupported(supported: readonly string[]): void {

@@ -32,7 +32,7 @@ export function validate(
   return kind.custom === undefined ? errors : errors.concat(kind.custom.validate(object, old));
 }
 
-/** All errors except those from the schema of a custom resource. They name the fields of the stored version. */
+/** All errors but those from a custom resource's schema. They name the fields of the stored version. */
 function builtInErrors(
   kind: KindInfo,
   object: KubeObject,

@@ -6,6 +6,7 @@ import {
   type Pod,
   type Service,
   serviceKind,
+  standardIp,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../controller.js';
@@ -155,7 +156,7 @@ function endpointOf(context: ControllerContext, service: Service, pod: Pod, addr
   const { nodeName } = pod.spec ?? {};
   const zone = context.informer<Node>(nodeKind).get(nodeName ?? '')?.metadata.labels?.[zoneLabel];
   return {
-    addresses: [podAddress(pod, addressType) ?? ''],
+    addresses: [standardIp(podAddress(pod, addressType) ?? '')],
     conditions: { ready: all || (serving && !terminating), serving, terminating },
     ...hostnameIn(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),

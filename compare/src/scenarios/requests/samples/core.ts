@@ -94,7 +94,8 @@ export const policySamples: readonly Sample[] = [
   {
     kind: 'v1 ResourceQuota',
     body: `{spec: {hard: {pods: 1, requests.cpu: 1, limits.cpu: 2}, scopes: [NotBestEffort],
-        scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: In, values: [a]}, {scopeName: Terminating, operator: Exists}]}},
+        scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: In, values: [a]},
+          {scopeName: Terminating, operator: Exists}]}},
       status: {hard: {pods: 1}, used: {pods: 1}}}`,
     also: {
       'spec.scopes': [['BestEffort', 'NotBestEffort'], ['VolumeAttributesClass']],

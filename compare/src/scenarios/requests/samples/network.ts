@@ -57,8 +57,14 @@ export const networkSamples: readonly Sample[] = [
     only: ['endpoints.0.addresses'],
   },
   {
+    kind: 'discovery.k8s.io/v1 EndpointSlice',
+    body: "{addressType: IPv6, endpoints: [{addresses: ['fd00::1']}]}",
+    only: ['endpoints.0.addresses'],
+  },
+  {
     kind: 'networking.k8s.io/v1 Ingress',
-    body: `{spec: {ingressClassName: a, defaultBackend: {resource: {apiGroup: a.io, kind: Bucket, name: a}}, tls: [{hosts: [a.b], secretName: a}],
+    body: `{spec: {ingressClassName: a, defaultBackend: {resource: {apiGroup: a.io, kind: Bucket, name: a}},
+        tls: [{hosts: [a.b], secretName: a}],
         rules: [{host: a.b, http: {paths: [{path: /a, pathType: Prefix, backend: {service: {name: a, port: {number: 80}}}},
           {path: /b, pathType: ImplementationSpecific, backend: {service: {name: a, port: {name: web}}}}]}}]},
       status: {loadBalancer: {ingress: [{${balancer}}]}}}`,

@@ -22,6 +22,8 @@ interface Surroundings {
   readonly claims: ReadonlySet<string>;
 }
 
+/** Each error about an unknown claim lists those of the pod. */
+const listedClaimsMax = 32;
 /** Fields that ephemeral containers cannot have (KEP-277). */
 const notEphemeral = [
   'ports',
@@ -142,7 +144,8 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, ofPod: Readonly
       claim.holding(request === undefined ? name : `${name}/${request}`).unique(uses);
     }
     if (ofPod.has(name)) continue;
-    const known = ofPod.size === 0 ? ' which is empty' : `: ${[...ofPod].sort().join(', ')}`;
+    const listed = ofPod.size > listedClaimsMax ? '' : `: ${[...ofPod].sort().join(', ').slice(0, 1_000)}`;
+    const known = ofPod.size === 0 ? ' which is empty' : listed;
     claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${known}`);
   }
 }

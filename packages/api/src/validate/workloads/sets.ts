@@ -55,7 +55,8 @@ export const daemonSetValidator: Validator<DaemonSet> = {
       'numberUnavailable',
       'collisionCount',
     );
-    checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
+    // The controller omits a count of 0, which an earlier release may have stored.
+    checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount || undefined);
   },
 };
 

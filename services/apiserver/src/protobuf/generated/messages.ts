@@ -408,7 +408,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.ClusterTrustBundleProjection':
     '1name:*string 2signerName:*string 3labelSelector:*LabelSelector 5optional:*bool 4path:string',
   'core/v1.PodCertificateProjection':
-    '1signerName:string 2keyType:string 3maxExpirationSeconds:*int32 4credentialBundlePath:string 5keyPath:string 6certificateChainPath:string 7userAnnotations:{string}',
+    '1signerName:string 2keyType:string 3maxExpirationSeconds:*int32 4credentialBundlePath:string 5keyPath:string 6certificateChainPath:string',
   'core/v1.ProjectedVolumeSource':
     '1sources:[]VolumeProjection 2defaultMode:*int32',
   'core/v1.VolumeProjection':
@@ -496,7 +496,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.ResourceStatus':
     '1name:string 2resources:[]ResourceHealth',
   'core/v1.ResourceHealth':
-    '1resourceID:string 2health:string 6message:*string',
+    '1resourceID:string 2health:string',
   'core/v1.ContainerUser':
     '1linux:*LinuxContainerUser',
   'core/v1.LinuxContainerUser':
@@ -504,7 +504,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.PodCondition':
     '1type:string 7observedGeneration:int64 2status:string 3lastProbeTime:Time 4lastTransitionTime:Time 5reason:string 6message:string',
   'core/v1.VolumeMountStatus':
-    '1name:string 2mountPath:string 3readOnly:bool 4recursiveReadOnly:*string 5volumeStatus:*VolumeStatus',
+    '1name:string 2mountPath:string 3readOnly:bool 4recursiveReadOnly:*string',
   'core/v1.VolumeStatus':
     '1image:*ImageVolumeStatus',
   'core/v1.ImageVolumeStatus':
@@ -544,7 +544,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.PodReadinessGate':
     '1conditionType:string',
   'core/v1.PodSpec':
-    '1volumes:[]Volume 20initContainers:[]Container 2containers:[]Container 34ephemeralContainers:[]EphemeralContainer 3restartPolicy:string 4terminationGracePeriodSeconds:*int64 5activeDeadlineSeconds:*int64 6dnsPolicy:string 7nodeSelector:{string} 8serviceAccountName:string 9serviceAccount:string 21automountServiceAccountToken:*bool 10nodeName:string 11hostNetwork:bool 12hostPID:bool 13hostIPC:bool 27shareProcessNamespace:*bool 14securityContext:*PodSecurityContext 15imagePullSecrets:[]LocalObjectReference 16hostname:string 17subdomain:string 18affinity:*Affinity 19schedulerName:string 22tolerations:[]Toleration 23hostAliases:[]HostAlias 24priorityClassName:string 25priority:*int32 26dnsConfig:*PodDNSConfig 28readinessGates:[]PodReadinessGate 29runtimeClassName:*string 30enableServiceLinks:*bool 31preemptionPolicy:*string 32overhead:{Quantity} 33topologySpreadConstraints:[]TopologySpreadConstraint 35setHostnameAsFQDN:*bool 36os:*PodOS 37hostUsers:*bool 38schedulingGates:[]PodSchedulingGate 39resourceClaims:[]PodResourceClaim 40resources:*ResourceRequirements 41hostnameOverride:*string 43schedulingGroup:*PodSchedulingGroup',
+    '1volumes:[]Volume 20initContainers:[]Container 2containers:[]Container 34ephemeralContainers:[]EphemeralContainer 3restartPolicy:string 4terminationGracePeriodSeconds:*int64 5activeDeadlineSeconds:*int64 6dnsPolicy:string 7nodeSelector:{string} 8serviceAccountName:string 9serviceAccount:string 21automountServiceAccountToken:*bool 10nodeName:string 11hostNetwork:bool 12hostPID:bool 13hostIPC:bool 27shareProcessNamespace:*bool 14securityContext:*PodSecurityContext 15imagePullSecrets:[]LocalObjectReference 16hostname:string 17subdomain:string 18affinity:*Affinity 19schedulerName:string 22tolerations:[]Toleration 23hostAliases:[]HostAlias 24priorityClassName:string 25priority:*int32 26dnsConfig:*PodDNSConfig 28readinessGates:[]PodReadinessGate 29runtimeClassName:*string 30enableServiceLinks:*bool 31preemptionPolicy:*string 32overhead:{Quantity} 33topologySpreadConstraints:[]TopologySpreadConstraint 35setHostnameAsFQDN:*bool 36os:*PodOS 37hostUsers:*bool 38schedulingGates:[]PodSchedulingGate 39resourceClaims:[]PodResourceClaim 40resources:*ResourceRequirements 41hostnameOverride:*string',
   'core/v1.PodResourceClaim':
     '1name:string 3resourceClaimName:*string 4resourceClaimTemplateName:*string',
   'core/v1.PodResourceClaimStatus':
@@ -582,7 +582,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.EphemeralContainer':
     '1^:EphemeralContainerCommon 2targetContainerName:string',
   'core/v1.PodStatus':
-    '17observedGeneration:int64 1phase:string 2conditions:[]PodCondition 3message:string 4reason:string 11nominatedNodeName:string 5hostIP:string 16hostIPs:[]HostIP 6podIP:string 12podIPs:[]PodIP 7startTime:*Time 10initContainerStatuses:[]ContainerStatus 8containerStatuses:[]ContainerStatus 9qosClass:string 13ephemeralContainerStatuses:[]ContainerStatus 14resize:string 15resourceClaimStatuses:[]PodResourceClaimStatus 18extendedResourceClaimStatus:*PodExtendedResourceClaimStatus 19allocatedResources:{Quantity} 20resources:*ResourceRequirements 21nodeAllocatableResourceClaimStatuses:[]NodeAllocatableResourceClaimStatus',
+    '17observedGeneration:int64 1phase:string 2conditions:[]PodCondition 3message:string 4reason:string 11nominatedNodeName:string 5hostIP:string 16hostIPs:[]HostIP 6podIP:string 12podIPs:[]PodIP 7startTime:*Time 10initContainerStatuses:[]ContainerStatus 8containerStatuses:[]ContainerStatus 9qosClass:string 13ephemeralContainerStatuses:[]ContainerStatus 14resize:string 15resourceClaimStatuses:[]PodResourceClaimStatus 18extendedResourceClaimStatus:*PodExtendedResourceClaimStatus',
   'core/v1.PodStatusResult':
     '1metadata:ObjectMeta 2status:PodStatus',
   'core/v1.Pod':
@@ -648,7 +648,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.NodeConfigStatus':
     '1assigned:*NodeConfigSource 2active:*NodeConfigSource 3lastKnownGood:*NodeConfigSource 4error:string',
   'core/v1.NodeStatus':
-    '1capacity:{Quantity} 2allocatable:{Quantity} 3phase:string 4conditions:[]NodeCondition 5addresses:[]NodeAddress 6daemonEndpoints:NodeDaemonEndpoints 7nodeInfo:NodeSystemInfo 8images:[]ContainerImage 9volumesInUse:[]string 10volumesAttached:[]AttachedVolume 11config:*NodeConfigStatus 12runtimeHandlers:[]NodeRuntimeHandler 13features:*NodeFeatures 14declaredFeatures:[]string',
+    '1capacity:{Quantity} 2allocatable:{Quantity} 3phase:string 4conditions:[]NodeCondition 5addresses:[]NodeAddress 6daemonEndpoints:NodeDaemonEndpoints 7nodeInfo:NodeSystemInfo 8images:[]ContainerImage 9volumesInUse:[]string 10volumesAttached:[]AttachedVolume 11config:*NodeConfigStatus 12runtimeHandlers:[]NodeRuntimeHandler 13features:*NodeFeatures',
   'core/v1.AttachedVolume':
     '1name:string 2devicePath:string',
   'core/v1.AvoidPods':
@@ -910,7 +910,7 @@ export const messages: Readonly<Record<string, string>> = {
   'resource/v1.ResourcePool':
     '1name:string 2generation:int64 3resourceSliceCount:int64',
   'resource/v1.Device':
-    '1name:string 2attributes:{DeviceAttribute} 3capacity:{DeviceCapacity} 4consumesCounters:[]DeviceCounterConsumption 5nodeName:*string 6nodeSelector:*NodeSelector 7allNodes:*bool 8taints:[]DeviceTaint 9bindsToNode:*bool 10bindingConditions:[]string 11bindingFailureConditions:[]string 12allowMultipleAllocations:*bool 13nodeAllocatableResourceMappings:{NodeAllocatableResourceMapping}',
+    '1name:string 2attributes:{DeviceAttribute} 3capacity:{DeviceCapacity} 4consumesCounters:[]DeviceCounterConsumption 5nodeName:*string 6nodeSelector:*NodeSelector 7allNodes:*bool 8taints:[]DeviceTaint 9bindsToNode:*bool 10bindingConditions:[]string 11bindingFailureConditions:[]string 12allowMultipleAllocations:*bool',
   'resource/v1.NodeAllocatableResourceMapping':
     '1capacityKey:*string 2allocationMultiplier:*Quantity',
   'resource/v1.DeviceCounterConsumption':
@@ -924,7 +924,7 @@ export const messages: Readonly<Record<string, string>> = {
   'resource/v1.CapacityRequestPolicyRange':
     '1min:*Quantity 2max:*Quantity 3step:*Quantity',
   'resource/v1.DeviceAttribute':
-    '2int:*int64 3bool:*bool 4string:*string 5version:*string 6ints:[]int64 7bools:[]bool 8strings:[]string 9versions:[]string',
+    '2int:*int64 3bool:*bool 4string:*string 5version:*string',
   'resource/v1.DeviceTaint':
     '1key:string 2value:string 3effect:string 4timeAdded:*Time',
   'resource/v1.ResourceClaim':
@@ -998,7 +998,7 @@ export const messages: Readonly<Record<string, string>> = {
   'storage/v1.CSIDriver':
     '1metadata:ObjectMeta 2spec:CSIDriverSpec',
   'storage/v1.CSIDriverSpec':
-    '1attachRequired:*bool 2podInfoOnMount:*bool 3volumeLifecycleModes:[]string 4storageCapacity:*bool 5fsGroupPolicy:*string 6tokenRequests:[]TokenRequest 7requiresRepublish:*bool 8seLinuxMount:*bool 9nodeAllocatableUpdatePeriodSeconds:*int64 10serviceAccountTokenInSecrets:*bool 11preventPodSchedulingIfMissing:*bool',
+    '1attachRequired:*bool 2podInfoOnMount:*bool 3volumeLifecycleModes:[]string 4storageCapacity:*bool 5fsGroupPolicy:*string 6tokenRequests:[]TokenRequest 7requiresRepublish:*bool 8seLinuxMount:*bool 9nodeAllocatableUpdatePeriodSeconds:*int64 10serviceAccountTokenInSecrets:*bool',
   'storage/v1.TokenRequest':
     '1audience:string 2expirationSeconds:*int64',
   'storage/v1.CSINode':
@@ -1026,7 +1026,7 @@ export const messages: Readonly<Record<string, string>> = {
   'meta/v1.TypeMeta':
     '1kind:string 2apiVersion:string',
   'meta/v1.ListMeta':
-    '1selfLink:string 2resourceVersion:string 3continue:string 4remainingItemCount:*int64 5shardInfo:*ShardInfo',
+    '1selfLink:string 2resourceVersion:string 3continue:string 4remainingItemCount:*int64',
   'meta/v1.ShardInfo':
     '1selector:string',
   'meta/v1.ObjectMeta':
@@ -1108,9 +1108,9 @@ export const messages: Readonly<Record<string, string>> = {
   'apiextensions/v1.CustomResourceDefinitionNames':
     '1plural:string 2singular:string 3shortNames:[]string 4kind:string 5listKind:string 6categories:[]string',
   'apiextensions/v1.CustomResourceDefinitionCondition':
-    '1type:string 2status:string 3lastTransitionTime:Time 4reason:string 5message:string 6observedGeneration:int64',
+    '1type:string 2status:string 3lastTransitionTime:Time 4reason:string 5message:string',
   'apiextensions/v1.CustomResourceDefinitionStatus':
-    '1conditions:[]CustomResourceDefinitionCondition 2acceptedNames:CustomResourceDefinitionNames 3storedVersions:[]string 4observedGeneration:int64',
+    '1conditions:[]CustomResourceDefinitionCondition 2acceptedNames:CustomResourceDefinitionNames 3storedVersions:[]string',
   'apiextensions/v1.CustomResourceDefinition':
     '1metadata:ObjectMeta 2spec:CustomResourceDefinitionSpec 3status:CustomResourceDefinitionStatus',
   'apiextensions/v1.CustomResourceValidation':

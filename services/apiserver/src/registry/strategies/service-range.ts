@@ -26,7 +26,7 @@ export class ServiceRange {
   constructor(text: string) {
     const cidr = parseCidr(text);
     if (cidr === undefined) throw new Error(`the range of service addresses is not a CIDR: ${text}`);
-    this.text = text;
+    this.text = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
     this.family = cidr.address.version === 4 ? 'IPv4' : 'IPv6';
     this.#cidr = cidr;
     // IPv4 has a broadcast address at the end of each network.

@@ -5,6 +5,7 @@ import {
   type KubeObject,
   type Service,
   serviceKind,
+  standardIp,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
@@ -55,7 +56,7 @@ function groupsOf({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
     const all = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, at) => ({
       family: ipFamilyOf(ip),
-      endpoint: { addresses: [ip], conditions: { ready: at < addresses.length }, ...rest },
+      endpoint: { addresses: [standardIp(ip)], conditions: { ready: at < addresses.length }, ...rest },
     }));
     return [...new Set(all.map(({ family }) => family))].map((addressType) => ({
       addressType,

@@ -8,8 +8,9 @@ import { behaviours } from './areas/index.js';
 import { Connection } from './connection.js';
 import { startContainerCluster } from './container-cluster.js';
 import { type Behaviour, type Outcome, states } from './contract.js';
+import { withKubernetes } from './kubernetes.js';
 import { factsOf } from './needs.js';
-import { countsByArea, readRecord, recordText, regressions, sameIn } from './record.js';
+import { countsByArea, kubernetesRecordText, readRecord, recordText, regressions, sameIn } from './record.js';
 import { runBehaviours } from './run.js';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
@@ -23,6 +24,8 @@ Everything is checked, or one area, and its rows in docs/conformance.md are writ
 title contains one of them are checked, and nothing is written.
 
   --kubeconfig FILE  the cluster to check (default: KUBECONFIG; without that, kubelab clusters for this run)
+  --kubernetes       check the checks: run them on Kubernetes' own programs, and write docs/conformance-kubernetes.md
+                     (needs etcd and micromamba; the two nodes also root and containerd)
   --area AREA        only this area: ${areas.join(', ')}
   --jobs N           behaviours at a time (default 8)
   --slow             also behaviours that take minutes
@@ -43,6 +46,7 @@ function argumentsOf() {
       allowPositionals: true,
       options: {
         kubeconfig: { type: 'string' },
+        kubernetes: { type: 'boolean', default: false },
         area: { type: 'string' },
         jobs: { type: 'string', default: '8' },
         slow: { type: 'boolean', default: false },
@@ -87,7 +91,8 @@ if (chosen.length === 0) wrong(`no behaviour has ${positionals.join(' or ')} in 
 const startedMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
 const isOwn = kubeconfig === undefined || kubeconfig === '';
-process.exitCode = finish(isOwn ? await onOwnClusters() : await check(kubeconfig, chosen));
+if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
+else process.exitCode = finish(isOwn ? await onOwnClusters() : await check(kubeconfig, chosen));
 
 function recorded(): Outcome[] {
   return existsSync(record) ? readRecord(readFileSync(record, 'utf8')) : [];
@@ -140,6 +145,21 @@ async function check(path: string, some: readonly Behaviour[]): Promise<Result> 
   });
   connection.close();
   return { version: facts.version, outcomes };
+}
+
+/** A check that fails on Kubernetes is wrong, unless it is one of a later version. Returns the exit code. */
+async function checkKubernetes(path: string): Promise<number> {
+  const { version, outcomes } = await check(path, chosen);
+  if (chosen.length === behaviours.length)
+    writeFileSync(join(root, 'docs/conformance-kubernetes.md'), kubernetesRecordText(outcomes, version));
+  if (json) print(JSON.stringify({ version, outcomes }, null, 2));
+  else printTable(outcomes);
+  const minor = Number(version.split('.')[1]);
+  return chosen.some(
+    (behaviour) => behaviour.since <= minor && sameIn(outcomes, behaviour)?.state === 'fails',
+  )
+    ? 1
+    : 0;
 }
 
 /** Prints the result, writes the record, and returns the exit code. */

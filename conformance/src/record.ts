@@ -13,9 +13,6 @@ export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<S
 
 /** The page docs/conformance.md. */
 export function recordText(outcomes: readonly Outcome[], version: string): string {
-  const summary = [...countsByArea(outcomes)].map(([area, counts]) =>
-    row([area, ...states.map((state) => String(counts[state]))]),
-  );
   const areas = [...countsByArea(outcomes).keys()].flatMap((area) => [
     `## ${area}`,
     '',
@@ -30,7 +27,7 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
     '# Conformance',
     '',
     "These are kubelab's own checks, modelled on Kubernetes' conformance suite. **The official suite was not run,** and kubelab is not certified.",
-    'A check can be wrong in the same way as kubelab, because none was tried against Kubernetes.',
+    'The same checks also [run on Kubernetes](conformance-kubernetes.md), which shows whether they are right.',
     '',
     '`npm run conformance` runs them and writes this page; it exits with code 1 if one fails that passes here. To check another cluster,',
     'set KUBECONFIG or use `--kubeconfig FILE`. Without these, the checks of storage and network that start pods, and those that need isolation,',
@@ -39,12 +36,41 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
     `Checked against ${version}. *Second try* means that a check failed beside the others, and passed when it was repeated alone.`,
     '*Not run* means that the cluster lacks something that the check needs. Failures include behaviours of newer versions of Kubernetes.',
     '',
-    row(['area', ...states]),
-    row(['---', ...states.map(() => '---:')]),
-    ...summary,
+    ...summary(outcomes),
     '',
     ...areas,
   ].join('\n');
+}
+
+/** The page docs/conformance-kubernetes.md. */
+export function kubernetesRecordText(outcomes: readonly Outcome[], version: string): string {
+  return [
+    '# The conformance checks on Kubernetes',
+    '',
+    `\`npm run conformance -- --kubernetes\` runs [kubelab's own checks](conformance.md) on Kubernetes ${version}, and writes this page.`,
+    'A check that fails here is wrong, unless it asks for a later version.',
+    '',
+    "As root, the control plane gets two nodes with Kubernetes' kubelet, kube-proxy and containerd, in a network of their own. There is no cluster DNS.",
+    '',
+    ...summary(outcomes),
+    '',
+    row(['behaviour', 'state', 'why']),
+    row(['---', '---', '---']),
+    ...outcomes
+      .filter(({ state }) => state !== 'passes')
+      .map(({ title, state, note }) => row([title, state, note])),
+    '',
+  ].join('\n');
+}
+
+function summary(outcomes: readonly Outcome[]): string[] {
+  return [
+    row(['area', ...states]),
+    row(['---', ...states.map(() => '---:')]),
+    ...[...countsByArea(outcomes)].map(([area, counts]) =>
+      row([area, ...states.map((state) => String(counts[state]))]),
+    ),
+  ];
 }
 
 /** Reads the rows of a page that recordText() wrote. */

@@ -157,9 +157,9 @@ export async function restoreMember(
  * certificate; without it, there is no TLS.
  */
 export function startEtcd(
-  options: Pick<MemberOptions, 'name' | 'dataDirectory' | 'ports'> & { readonly pki?: PkiFiles },
+  options: Pick<MemberOptions, 'name' | 'dataDirectory' | 'ports' | 'flags'> & { readonly pki?: PkiFiles },
 ): Promise<StoreProcess> {
-  const { name, dataDirectory, ports, pki } = options;
+  const { name, dataDirectory, ports, pki, flags = [] } = options;
   const client = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
   const peer = etcdPeerUrl(options);
   const tls =
@@ -191,6 +191,7 @@ export function startEtcd(
     '--initial-cluster',
     `${name}=${peer}`,
     ...tls,
+    ...flags,
   ];
   return started('etcd', args, { ETCDCTL_ENDPOINTS: client, ...(pki === undefined ? {} : clientTls(pki)) });
 }

@@ -46,16 +46,21 @@ export interface RealControlPlane {
   stop(): Promise<void>;
 }
 
-/** Resolves when the apiserver is ready. `flags` are further ones for it. */
-export async function startRealControlPlane(flags: readonly string[] = []): Promise<RealControlPlane> {
+/** Resolves when the apiserver is ready. `flags` are further ones for it, and `hosts` for its certificate. */
+export async function startRealControlPlane(
+  flags: readonly string[] = [],
+  hosts: readonly string[] = [],
+): Promise<RealControlPlane> {
   await requireEtcd();
   const apiserver = await kubernetesProgram('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const file = (name: string) => join(directory, name);
   const ports = await freePorts();
-  const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports });
+  // The apiserver cannot ask etcd before 3.4.31 for its progress, and watches of quiet kinds would time out.
+  const progress = '--experimental-watch-progress-notify-interval=1s';
+  const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports, flags: [progress] });
   const { client: port } = await freePorts();
-  const client = await writeCredentials(directory, `https://127.0.0.1:${port}`);
+  const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
   const { run, killAll } = programsIn(directory);
   const kubeconfigOf = (user: User) => file(`${user}.conf`);
   const stop = async () => {
@@ -97,6 +102,9 @@ export async function startRealControlPlane(flags: readonly string[] = []): Prom
       '--use-service-account-credentials',
       `--service-account-private-key-file=${file('tokens.key')}`,
       `--flex-volume-plugin-dir=${file('volume-plugins')}`,
+      `--root-ca-file=${file('ca.crt')}`,
+      `--cluster-signing-cert-file=${file('ca.crt')}`,
+      `--cluster-signing-key-file=${file('ca.key')}`,
       ...controllerManager,
     ]);
   };
@@ -104,13 +112,17 @@ export async function startRealControlPlane(flags: readonly string[] = []): Prom
 }
 
 /** Writes certificates, kubeconfigs and the key for tokens. Returns the administrator's client. */
-async function writeCredentials(directory: string, server: string): Promise<Client> {
+async function writeCredentials(
+  directory: string,
+  server: string,
+  hosts: readonly string[],
+): Promise<Client> {
   const read = (name: string) => readFileSync(join(directory, name), 'utf8');
   const requests = [...users, 'apiserver'].map((name) => ({
     name,
     commonName: name === 'admin' ? 'kubernetes-admin' : name,
     organizations: name === 'admin' ? ['system:masters'] : [],
-    hosts: ['127.0.0.1'],
+    hosts: ['127.0.0.1', ...hosts],
   }));
   await ensurePki(createRealWorld({ host: 'e2e' }), directory, requests);
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

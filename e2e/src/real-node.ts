@@ -93,14 +93,17 @@ export async function startRealNode(name: string, programs: readonly string[]): 
 
 const childOf = (pid: number) => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
 
+/** A kubelet needs these flags on such a node, which has no systemd and shares this machine's disk. */
+export const kubeletFlags = `--cgroup-driver cgroupfs --volume-plugin-dir /var/lib/kubelet/volume-plugins \\
+  --fail-swap-on=false --eviction-hard 'memory.available<1Mi' --image-gc-high-threshold 100`;
+
 const kubeletScript = `
   until [ -s /var/lib/kubelet/config.yaml ] && [ -s /var/lib/kubelet/kubeadm-flags.env ]; do sleep 0.2; done
   . /var/lib/kubelet/kubeadm-flags.env
   echo $$ >/run/kubelet.pid
   exec kubelet $KUBELET_KUBEADM_ARGS --config /var/lib/kubelet/config.yaml \\
     --bootstrap-kubeconfig /etc/kubernetes/bootstrap-kubelet.conf --kubeconfig /etc/kubernetes/kubelet.conf \\
-    --cgroup-driver cgroupfs --volume-plugin-dir /var/lib/kubelet/volume-plugins --fail-swap-on=false \\
-    --eviction-hard 'memory.available<1Mi' --image-gc-high-threshold 100`;
+    ${kubeletFlags}`;
 
 async function startContainerd(node: RealNode, folder: string): Promise<void> {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';

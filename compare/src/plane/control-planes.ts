@@ -32,13 +32,7 @@ export async function startKubernetes(): Promise<ControlPlane> {
   const common = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
   await plane.startControllers({
     scheduler: common,
-    controllerManager: [
-      ...common,
-      '--controllers=*,bootstrapsigner,tokencleaner',
-      `--root-ca-file=${join(plane.directory, 'ca.crt')}`,
-      `--cluster-signing-cert-file=${join(plane.directory, 'ca.crt')}`,
-      `--cluster-signing-key-file=${join(plane.directory, 'ca.key')}`,
-    ],
+    controllerManager: [...common, '--controllers=*,bootstrapsigner,tokencleaner'],
   });
   return {
     transport: plane.client.transport,

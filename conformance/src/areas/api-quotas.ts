@@ -158,13 +158,12 @@ export const quotas: readonly Behaviour[] = [
       status,
       spec: { hard: { pods: '5' } },
     });
-    await lab.until('resourcequotas', 'quota', { status: { hard: { pods: '5' } } });
     const put = (object: object) => ({ ...object, status });
     expect(await lab.replace('resourcequotas', 'quota', put, place), {
       status,
       spec: { hard: { pods: '5' } },
     });
-    await lab.until('resourcequotas', 'quota', { status: { hard: { pods: '5' } } });
+    // Without a change of the spec, Kubernetes corrects the status only after five minutes.
     await lab.patch('resourcequotas', 'quota', { spec: { hard: { pods: '6' } } });
     await lab.until('resourcequotas', 'quota', { status: { hard: { pods: '6' } } });
   }),

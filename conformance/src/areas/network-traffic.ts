@@ -164,9 +164,13 @@ async function nodePorts(lab: Lab): Promise<void> {
 }
 
 export const traffic: readonly Behaviour[] = [
-  areaOf('architecture')('two nodes take pods', async (lab) => {
-    expect((await readyNodes(lab)).length, (count: number) => count >= 2);
-  }),
+  areaOf('architecture')(
+    'two nodes take pods',
+    async (lab) => {
+      expect((await readyNodes(lab)).length, (count: number) => count >= 2);
+    },
+    { needs: ['nodes'] },
+  ),
   onNodes('pods reach those of every node by HTTP', (lab) => everyNode(lab, 'HTTP', {})),
   onNodes('pods reach those of every node by UDP', (lab) => everyNode(lab, 'UDP', {})),
   onNodes('nodes reach the pods of every node by HTTP', (lab) => everyNode(lab, 'HTTP', hostNetwork)),

@@ -1,0 +1,31 @@
+import { spawnSync } from 'node:child_process';
+import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
+import {
+  fetchFromCondaForge,
+  kubernetesVersion,
+  missingForRealCluster,
+  startRealCluster,
+  startRealControlPlane,
+} from '@kubelab/e2e';
+
+/**
+ * Calls `check` with the kubeconfig of a cluster of Kubernetes' own programs, and returns its exit code.
+ * Nodes need a network of their own, so this program starts again in one.
+ */
+export async function withKubernetes(check: (kubeconfig: string) => Promise<number>): Promise<number> {
+  const missing = missingForRealCluster();
+  if (missing.length > 0) {
+    process.stderr.write(`Kubernetes runs without nodes, which need: ${missing.join(', ')}\n`);
+    const plane = await startRealControlPlane(['--allow-privileged']);
+    await plane.startControllers();
+    return check(plane.kubeconfig('admin')).finally(plane.stop);
+  }
+  const programs =
+    process.env.KUBERNETES_SERVERS ??
+    join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin');
+  if (Object.keys(networkInterfaces()).length > 0)
+    return spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' }).status ?? 1;
+  const cluster = await startRealCluster(programs);
+  return check(cluster.kubeconfig).finally(cluster.stop);
+}

@@ -1,0 +1,59 @@
+import { randomBytes } from 'node:crypto';
+import { deflateRawSync } from 'node:zlib';
+import t from 'tap';
+import { limits } from '../src/run/inputs.js';
+import { decodeMoment, encodeMoment, type Moment, momentLengthMax } from '../src/run/moment.js';
+
+const moment: Moment = {
+  version: '1.2.3',
+  build: 'abcd1234',
+  seed: 7,
+  atUs: 9_000_001,
+  hash: '0123abcd',
+  inputs: [
+    { atUs: 2e6, input: { type: 'command', line: 'echo "grüße & <b>?#"' } },
+    { atUs: 2e6, input: { type: 'cancel', of: 0 } },
+    { atUs: 9_000_001, input: { type: 'drop', message: 12 } },
+  ],
+};
+const linkWith = (json: string) =>
+  `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
+
+t.test('a moment needs no escapes in a URL, and comes back the same', async (t) => {
+  t.match(encodeMoment(moment), /^[\w.~-]+$/);
+  t.strictSame(decodeMoment(encodeMoment(moment)), moment);
+  const text = randomBytes(limits.inputBytesMax)
+    .toString('base64')
+    .slice(0, limits.inputBytesMax - 50);
+  const largest: Moment = { ...moment, inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }] };
+  t.equal(encodeMoment(decodeMoment(encodeMoment(largest))).length, encodeMoment(largest).length);
+});
+
+t.test('a link that was cut anywhere is refused', async (t) => {
+  const text = encodeMoment(moment);
+  for (let length = 0; length < text.length; length += 7)
+    t.throws(() => decodeMoment(text.slice(0, length)), /damaged/);
+});
+
+t.test('wrong inputs are refused', async (t) => {
+  const wrong = [
+    '{}',
+    '[null]',
+    '[[0,{"type":"constructor"}]]',
+    '[[0,{"type":"command","line":1}]]',
+    '[[-1,{"type":"command","line":""}]]',
+    '[[9000002,{"type":"command","line":""}]]',
+    '[[0,{"type":"request","method":"POST","url":"/dashboard/token","headers":{}}]]',
+    '[[0,{"type":"call","component":"a","method":"b","head":null}]]',
+  ];
+  for (const json of wrong) t.throws(() => decodeMoment(linkWith(json)), /damaged/, json);
+});
+
+t.test('a link beyond a limit names it', async (t) => {
+  const many = Array(limits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
+  t.throws(() => decodeMoment(linkWith(JSON.stringify(many))), /5000 inputs/);
+  t.throws(() => decodeMoment(linkWith(' '.repeat(5e6))), /512 KiB/);
+  t.throws(() => decodeMoment('1'.repeat(momentLengthMax + 1)), /1000000 characters/);
+  t.throws(() => decodeMoment(encodeMoment({ ...moment, atUs: limits.runUsMax + 1 })), /4 hours/);
+  t.throws(() => decodeMoment('2~anything'), /newer version/);
+});

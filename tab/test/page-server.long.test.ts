@@ -1,0 +1,155 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import t, { type Test } from 'tap';
+import { decodeMoment, encodeMoment } from '../src/run/moment.js';
+import { testSite } from './support.js';
+import { eventually, TestPage } from './test-page.js';
+
+const site = await testSite();
+const stream = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
+const wireCall = (component: string, method: string, head = {}) =>
+  ['/dashboard/call', { component, method, head }] as const;
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'solo' },
+  spec: { containers: [{ name: 'web', image: 'nginx' }] },
+};
+
+function open(t: Test, moment?: string): TestPage {
+  const page = new TestPage(site, moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 });
+  t.teardown(() => page.server.stop());
+  return page;
+}
+
+const reads: readonly (readonly [string, object?])[] = [
+  ['/apis'],
+  ['/api/v1/pods'],
+  ['/api/v1/namespaces/default/pods/solo'],
+  ['/api/v1/namespaces/default/pods/solo/log'],
+  ['/apis/metrics.k8s.io/v1beta1/pods'],
+  ['/dashboard/components'],
+  ['/dashboard/traces'],
+  ['/dashboard/history/changes', {}],
+  ['/dashboard/past/incidents', {}],
+  ['/dashboard/past/logs', {}],
+  ['/dashboard/past/usage', { scope: 'nodes' }],
+  ...['lab.list', 'exercise.list', 'chaos.list', 'verdict.status'].map((method) =>
+    wireCall('chaos-0', method),
+  ),
+];
+
+/** Returns the reads that have failed. */
+async function readEverything(page: TestPage): Promise<string[]> {
+  const questions = ['scheduler-0', 'scheduler-1'].flatMap((name) => [
+    wireCall(name, 'debug.whatIf', { pod }),
+    wireCall(name, 'debug.decisions', { pod: 'default/solo' }),
+  ]);
+  await Promise.all([page.call('complete', 'kubectl get pods s'), page.call('pending', 'all')]);
+  const answers = await Promise.all([...reads, ...questions].map(([url, body]) => page.fetch(url, body)));
+  // The scheduler that stands by refuses.
+  return answers
+    .filter(({ status, text }) => status !== 200 && !text.includes('stands by'))
+    .map(({ text }) => text);
+}
+
+t.test('reads, watches and speeds leave the run as it is', async (t) => {
+  const page = open(t);
+  await page.call('setSpeed', 10);
+  const live = page.socket('/dashboard/live');
+  const watch = page.socket('/api/v1/pods?watch=true');
+  for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow']) page.socket(stream(method), {});
+  const lookFor = async (durationMs: number) => {
+    for (let passedMs = 0; passedMs < durationMs; passedMs += 1_000) {
+      const nextMs = page.elapsedMs + 1_000;
+      await Promise.all([readEverything(page), eventually(() => page.elapsedMs >= nextMs)]);
+    }
+  };
+  t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
+  await lookFor(5_000);
+  const followed = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
+  await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
+  const lines = [
+    'kubectl create deployment web --image=nginx --replicas=4',
+    'kubelab kill leader',
+    'kubelab pause apiserver-0',
+    'kubelab resume apiserver-0',
+    'kubelab kill kubelet',
+    'kubectl top pods; kubectl get pods -o wide; kubelab incidents',
+  ];
+  for (const line of lines) {
+    await page.call('run', line);
+    await lookFor(2_000);
+  }
+  await page.call('pause');
+  t.same(await readEverything(page), [], 'all reads work during a pause');
+  t.equal((await followed).status, 200);
+  t.match(watch(), '"phase":"Running"');
+  await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
+  t.same(page.labels, ['POST /api/v1/namespaces/default/pods', 'verdict start', ...lines]);
+
+  const moment = await page.call('moment');
+  t.ok(moment.length < 800, `the link is short: ${moment.length}`);
+  const other = open(t, moment);
+  t.equal(await other.call('moment'), moment, 'a replay without any view has the same hash');
+  t.equal(other.output, page.output);
+  t.match(other.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
+  t.same(other.phases.at(-1), { type: 'ready' });
+});
+
+t.test('time stands still in a hidden tab, and the page can be read without a store', async (t) => {
+  const page = open(t);
+  await page.call('setHidden', true);
+  const before = await page.call('moment');
+  await sleep(300);
+  t.equal(await page.call('moment'), before);
+  await t.rejects(page.call('setSpeed', Number.NaN), /between 0.001 and 100/);
+  await t.rejects(page.call('drop', 1), /already arrived/);
+  await page.call('setHidden', false);
+  await page.call('setSpeed', 100);
+  await page.call('run', 'kubelab stop etcd-raft; echo done');
+  await eventually(() => page.output.includes('done'));
+  t.match(await page.fetch('/api/v1/nodes'), { status: 200, text: 'node-3' });
+});
+
+t.test('a lab that waits for the user goes on after a reload', async (t) => {
+  const page = open(t);
+  const head = { lab: 'leader-failover', step: true };
+  const events = page.socket(stream('scenario.run'), head);
+  await eventually(() => events() !== '');
+  await page.call('pause');
+  const other = open(t, await page.call('moment'));
+  t.same(await other.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
+  const again = other.socket(stream('scenario.run'), head);
+  await eventually(() => again() !== '');
+  t.equal(again(), events());
+  t.equal(other.labels.length, 1, 'the lab is not started twice');
+});
+
+t.test('a link of another version says so, and its replay can be stopped', async (t) => {
+  const page = open(
+    t,
+    encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
+  );
+  await page.call('stopReplay');
+  t.match(page.phases.at(-1), { type: 'ready', notice: /another version \(kubelab 0.1.2, build older\)/ });
+  t.ok(decodeMoment(await page.call('moment')).atUs < 60e6);
+});
+
+t.test('inputs that make no sense are refused by the cluster, and a wrong hash is reported', async (t) => {
+  const inputs = [
+    { type: 'cancel', of: 99 },
+    { type: 'edited', of: 0, text: '' },
+    { type: 'drop', message: 1e9 },
+    { type: 'file', name: '__proto__', text: '' },
+    { type: 'call', component: '__proto__', method: 'chaos.inject', head: {} },
+    { type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault: { kind: [] } } },
+    { type: 'stream', component: 'chaos-0', method: 'debug.journal', head: {} },
+    { type: 'request', method: 'PUT', url: '/api/%?%', headers: { traceparent: 'x' }, body: '{' },
+    { type: 'command', line: 'kubectl get nodes' },
+  ] as const;
+  const timed = inputs.map((input) => ({ atUs: 0, input }));
+  const page = open(t, encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }));
+  await page.call('pause');
+  t.match(page.phases.at(-1), { type: 'ready', notice: /not exactly the same/ });
+  t.match(page.output, /node-1 +Ready/);
+});

@@ -1,0 +1,69 @@
+import type { PendingMessage } from '@kubelab/dashboard/tab';
+import t from 'tap';
+import { limits } from '../src/run/inputs.js';
+import { decodeMoment, encodeMoment } from '../src/run/moment.js';
+import { pass, shell, startRun } from './support.js';
+
+const run = await startRun(3);
+const leaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
+
+async function stepTo(kind: string): Promise<PendingMessage> {
+  for (;;) {
+    const [next] = (await run.step('election')).pending;
+    if (next === undefined) throw new Error(`no ${kind} was sent`);
+    if (next.kind === kind) return next;
+  }
+}
+
+t.test('an election goes message by message, and a dropped vote costs a term', async (t) => {
+  await pass(run, 3_000);
+  const fault = { kind: 'pause', target: 'leader' };
+  await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
+  const vote = await stepTo('RequestVoteReply');
+  t.match(vote, { isDatagram: true, raft: { rejected: false } });
+  t.equal(leaders().length, 0);
+  const before = run.moment();
+  await run.apply({ type: 'drop', message: vote.id });
+  const next = await stepTo('RequestVoteReply');
+  t.equal(next.raft?.term, Number(vote.raft?.term) + 1);
+  const { delivered, pending } = await run.step('election');
+  t.match(delivered, [{ id: next.id }]);
+  t.match(pending[0], { from: next.to, kind: 'AppendEntries' });
+  t.same(
+    leaders().map(({ definition }) => definition.name),
+    [next.to],
+  );
+  await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
+  await pass(run, 3_000);
+
+  const rewound = await startRun(3);
+  await rewound.replay(decodeMoment(encodeMoment(run.momentAt(before.atUs))));
+  t.same(rewound.moment(), before, 'a rewind reaches the moment before the drop');
+  await rewound.replay({ ...run.moment(), inputs: run.moment().inputs.slice(before.inputs.length) });
+  t.same(rewound.moment(), run.moment(), 'the same inputs lead to the same hash, without steps');
+});
+
+t.test('a dropped request breaks its connection, and never arrives', async (t) => {
+  const body = JSON.stringify({ metadata: { name: 'lost' } });
+  const replies: unknown[] = [];
+  await shell(run, 'kubectl get namespaces');
+  await run.apply(
+    { type: 'request', method: 'POST', url: '/api/v1/namespaces', headers: {}, body },
+    (reply) => void replies.push(reply),
+  );
+  const request = run.messages.pending('all').find(({ from }) => from === 'kubectl');
+  t.match(request, { kind: 'POST', key: '/api/v1/namespaces', isDatagram: false });
+  await run.apply({ type: 'drop', message: request?.id ?? 0 });
+  await pass(run, 500);
+  t.match(replies[0], { status: 503 });
+  t.match(await shell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
+});
+
+t.test('an input that no link could hold is refused', async (t) => {
+  const before = run.moment();
+  await t.rejects(
+    run.apply({ type: 'file', name: 'large', text: 'x'.repeat(limits.inputBytesMax) }),
+    /512 KiB/,
+  );
+  t.same(run.moment(), before);
+});

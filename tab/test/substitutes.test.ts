@@ -1,0 +1,51 @@
+import * as nodeCrypto from 'node:crypto';
+import * as nodeZlib from 'node:zlib';
+import fc from 'fast-check';
+import t from 'tap';
+import { Buffer as Substitute } from '../src/substitutes/buffer.js';
+import * as crypto from '../src/substitutes/crypto.js';
+import * as zlib from '../src/substitutes/zlib.js';
+
+const samples = fc.sample(fc.tuple(fc.string({ unit: 'binary' }), fc.uint8Array(), fc.nat(12)), {
+  seed: 1,
+  numRuns: 200,
+});
+
+t.test('Buffer gives the results of Node.js', async (t) => {
+  const resultsOf = (Class: typeof Buffer) =>
+    samples.map(([text, bytes, at]) => {
+      const buffer = Class.from(bytes);
+      const room = Class.alloc(16);
+      const target = new Uint8Array(12);
+      return [
+        Class.byteLength(text),
+        Class.from(`\ufeff${text}`).toString(),
+        buffer.toString('utf8', at >> 1, at),
+        buffer.toString('base64url'),
+        Class.from(buffer.toString('base64url'), 'base64url').equals(bytes),
+        buffer.indexOf(bytes.subarray(at, at + 2)) > 0,
+        [room.write(text, at), room.toString('hex')],
+        [buffer.copy(target, at), target.join()],
+      ];
+    });
+  t.strictSame(resultsOf(Object(Substitute)), resultsOf(Buffer));
+});
+
+t.test('hashes and checksums are those of Node.js', async (t) => {
+  const resultsOf = (hashes: typeof crypto | typeof nodeCrypto, { crc32 }: Pick<typeof zlib, 'crc32'>) =>
+    samples.map(([text, bytes]) => [
+      ['sha1', 'sha256', 'sha512'].map((name) =>
+        hashes.createHash(name).update(text).update(bytes).digest('hex'),
+      ),
+      hashes.createHmac('sha256', text).update(bytes).digest('base64url'),
+      crc32(`${text}.`, crc32(bytes)),
+    ]);
+  t.strictSame(resultsOf(crypto, zlib), resultsOf(nodeCrypto, nodeZlib));
+});
+
+t.test('compressed data has the formats of Node.js', async (t) => {
+  const text = samples.join();
+  t.equal(nodeZlib.inflateRawSync(zlib.deflateRawSync(text)).toString(), text);
+  t.equal(zlib.inflateRawSync(nodeZlib.deflateRawSync(text)).toString(), text);
+  t.equal(zlib.inflateSync(zlib.deflateSync(text)).toString(), text);
+});

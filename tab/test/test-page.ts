@@ -1,0 +1,78 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type {
+  Beginning,
+  FromWorker,
+  PageRequest,
+  Phase,
+  Reply,
+  Site,
+  WorkerCalls,
+} from '@kubelab/dashboard/tab';
+import { PageServer } from '../src/view/page-server.js';
+
+/** Speaks to the worker's server as the page does. */
+export class TestPage {
+  readonly server: PageServer;
+  readonly phases: Phase[] = [];
+  readonly labels: string[] = [];
+  elapsedMs = 0;
+  output = '';
+  readonly #replies: Reply[][] = [];
+
+  constructor(site: Site, beginning: Beginning) {
+    this.server = new PageServer(site, beginning, (message) => this.#receive(message));
+  }
+
+  async call<Name extends keyof WorkerCalls>(
+    name: Name,
+    ...args: Parameters<WorkerCalls[Name]>
+  ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
+    const replies: Reply[] = [];
+    this.server.receive({ type: 'call', id: this.#replies.push(replies) - 1, name, args });
+    await eventually(() => replies.length > 0);
+    const { value, error } = Object(replies[0]);
+    if (error !== undefined) throw new Error(error);
+    return value;
+  }
+
+  async fetch(url: string, body?: object): Promise<{ status: number | undefined; text: string }> {
+    const replies: Reply[] = [];
+    const headers = { 'content-type': 'application/json' };
+    const request: PageRequest =
+      body === undefined
+        ? { method: 'GET', url, headers }
+        : { method: 'POST', url, headers, body: JSON.stringify(body) };
+    this.server.receive({ type: 'request', id: this.#replies.push(replies) - 1, request });
+    await eventually(() => replies.at(-1)?.type === 'end');
+    return { status: replies.find((reply) => reply.type === 'head')?.status, text: textOf(replies) };
+  }
+
+  /** Returns a function that returns everything received so far. */
+  socket(url: string, head?: object): () => string {
+    const replies: Reply[] = [];
+    const id = this.#replies.push(replies) - 1;
+    this.server.receive({ type: 'socket', id, url });
+    if (head !== undefined) this.server.receive({ type: 'send', id, text: JSON.stringify(head) });
+    return () => textOf(replies);
+  }
+
+  #receive(message: FromWorker): void {
+    if (message.type === 'reply') this.#replies[message.id]?.push(message.reply);
+    else if (message.type === 'phase') this.phases.push(message.phase);
+    else if (message.type === 'time') this.elapsedMs = message.time.elapsedMs;
+    else if (message.type === 'input') this.labels.push(message.mark.label);
+    else if (message.event.type === 'output') this.output += message.event.text;
+  }
+}
+
+function textOf(replies: readonly Reply[]): string {
+  return replies.map((reply) => (reply.type === 'data' ? reply.text : '')).join('');
+}
+
+export async function eventually(condition: () => boolean): Promise<void> {
+  const deadlineMs = Date.now() + 120_000;
+  while (!condition()) {
+    if (Date.now() > deadlineMs) throw new Error(`timed out: ${condition}`);
+    await sleep(20);
+  }
+}

@@ -28,8 +28,9 @@ export interface SiteServer {
 }
 
 /** Runs `kubelab site`, and serves its files with gzip below a path, as a school's server might. */
-export async function serveSite(): Promise<SiteServer> {
+export async function serveSite(more: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await siteFiles();
+  for (const [name, text] of Object.entries(more)) files.set(name, Buffer.from(text));
   const compressed = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
   const requests: SiteServer['requests'] = [];
   const server = createServer(({ url = '' }, response) => {

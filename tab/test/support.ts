@@ -3,6 +3,7 @@ import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
 import { readSiteFiles } from 'kubelab/site';
 import type { Input } from '../src/run/inputs.js';
+import { encodeMoment } from '../src/run/moment.js';
 import { Run } from '../src/run/run.js';
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -17,10 +18,14 @@ export async function testSite(): Promise<Site> {
 }
 
 /** Returns a ready cluster. It has no real timers, so nothing has to stop it. */
-export async function startRun(seed = 1): Promise<Run> {
-  const run = new Run(await testSite(), seed);
+export async function startRun(seed = 1, site?: Site): Promise<Run> {
+  const run = new Run(site ?? (await testSite()), seed);
   await run.start();
   return run;
+}
+
+export function linkOf(run: Run): string {
+  return encodeMoment(run.moment());
 }
 
 export async function pass(run: Run, durationMs: number): Promise<void> {

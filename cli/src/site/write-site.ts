@@ -12,7 +12,11 @@ const marker = '<meta name="kubelab-tab"';
 const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
 /** Writes the web page, the worker and the labs. It replaces only its own files of an earlier site. */
-export async function writeSite(host: CommandHost, folder: string, own: OwnFolders): Promise<void> {
+export async function writeSite(
+  host: Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal'>,
+  folder: string,
+  own: OwnFolders,
+): Promise<void> {
   const { disk } = host.world;
   const page = join(host.root, 'services/dashboard/dist/site');
   const bundle = join(host.root, 'tab/dist/worker');

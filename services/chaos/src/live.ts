@@ -40,6 +40,7 @@ export interface LiveParts {
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
   readonly httpFailure: typeof httpFailure;
+  readonly operationsPerSecond: number | undefined;
   readonly dataDirectory: string;
 }
 
@@ -47,8 +48,8 @@ export interface LiveParts {
  * Starts the parts that run together with the engine: the verdict, the reports of faults, and the scenarios.
  */
 export function startLive(parts: LiveParts): { readonly services: WireService[]; stop(): Promise<void> } {
-  const { context, tls, calls, apiservers, httpFailure } = parts;
-  const verdict = new LiveVerdict({ context, tls, apiservers, httpFailure, components: calls.addresses });
+  const { context, calls } = parts;
+  const verdict = new LiveVerdict({ ...parts, components: calls.addresses });
   const stopFollowing = reportFaults(parts, verdict);
   const labs = new Labs(context.world, parts.labsDirectory);
   let current: ScenarioRun | undefined;

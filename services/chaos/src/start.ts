@@ -30,6 +30,8 @@ export interface ChaosConfig extends ComponentConfig {
   readonly labsDirectory: string;
   /** Sends a request to a Service. The default uses HTTP. Simulated worlds replace it. */
   readonly httpFailure?: typeof httpFailure;
+  /** The load that the verdict puts on the store. Default 50. */
+  readonly verdictOperationsPerSecond?: number;
 }
 
 /** Starts the chaos engine, which injects and heals faults. */
@@ -74,6 +76,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     labsDirectory,
     dataDirectory,
     httpFailure: config.httpFailure ?? httpFailure,
+    operationsPerSecond: config.verdictOperationsPerSecond,
   });
   const controller = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {

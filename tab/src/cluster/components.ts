@@ -52,7 +52,11 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods): Componen
   const all: ComponentDefinition[] = [
     ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
     ...pair('apiserver', (world, config) =>
-      startSimulatedApiserver(world, config, { ...apiserverSettings, members: members.length }),
+      startSimulatedApiserver(world, config, {
+        ...apiserverSettings,
+        members: members.length,
+        advertise: { host: `192.168.49.10${config.name.at(-1)}`, port: 6_443 },
+      }),
     ),
     ...pair('controller-manager', startSimulatedControllers),
     ...pair('scheduler', startSimulatedScheduler),
@@ -79,6 +83,8 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods): Componen
         apiservers,
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
+        // Each operation costs time again at every replay.
+        verdictOperationsPerSecond: 10,
         labsDirectory: '/examples/labs',
         httpFailure: (target, timeoutMs) => pods.httpFailure(target, timeoutMs, world),
       }),

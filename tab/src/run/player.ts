@@ -26,6 +26,7 @@ export class Player {
   readonly #listener: PlayerListener;
   #settings = { paused: true, hidden: false, speed: 1 };
   #rate = 1;
+  #reportedRate = 0;
   #tickedAtMs = 0;
   #timer: Timer | undefined;
   #lastTurn: Promise<unknown> = Promise.resolve();
@@ -38,7 +39,15 @@ export class Player {
 
   /** Runs `work` while nothing else uses the run, and reports the time afterwards. */
   inTurn<T>(work: () => Promise<T> | T): Promise<T> {
-    const result = this.#lastTurn.then(work).finally(() => this.#report());
+    return this.#enqueue(() =>
+      Promise.resolve()
+        .then(work)
+        .finally(() => this.#report()),
+    );
+  }
+
+  #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
+    const result = this.#lastTurn.then(work);
     this.#lastTurn = Promise.allSettled([result]);
     return result;
   }
@@ -63,7 +72,7 @@ export class Player {
     const { clock, timers } = this.#real;
     this.#timer?.cancel();
     if (!this.#isPlaying) return;
-    const tick = () => this.inTurn(() => this.#tick()).catch(this.#listener.failed);
+    const tick = () => this.#enqueue(() => this.#tick()).catch(this.#listener.failed);
     this.#timer = timers.setTimeout(tick, Math.max(0, this.#tickedAtMs + tickMs - clock.monotonicMs()));
   }
 
@@ -84,6 +93,9 @@ export class Player {
       this.#settings.paused = true;
       this.#listener.ended();
     }
+    // At the normal speed the page's own clock is right between reports, and each report makes it draw.
+    if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
+      this.#report();
     this.#schedule();
   }
 
@@ -95,9 +107,7 @@ export class Player {
       elapsedMs: nowUs / 1_000,
       readyAtMs: readyAtUs / 1_000,
     };
-    this.#listener.changed(
-      { ...times, paused, speed, hash: messages.hash },
-      this.#isPlaying ? this.#rate : 0,
-    );
+    this.#reportedRate = this.#isPlaying ? this.#rate : 0;
+    this.#listener.changed({ ...times, paused, speed, hash: messages.hash }, this.#reportedRate);
   }
 }

@@ -46,6 +46,7 @@ const convergenceMaxMs = 120_000;
 const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictParts {
+  readonly operationsPerSecond?: number | undefined;
   readonly httpFailure?: typeof httpFailure | undefined;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
@@ -116,6 +117,7 @@ export class LiveVerdict {
     const store = new StoreVerdict({
       world,
       clients: Math.min(clients, clientsMax),
+      operationsPerSecond: this.#parts.operationsPerSecond,
       log: operations,
       members: this.#members,
       connect: (only) => connectStore(context, { addresses: only ? [only] : this.#memberList, tls }),

@@ -20,7 +20,7 @@ const windowMs = 4_000;
 /**
  * The clients' delays between operations are chosen so that together they send about this many per second.
  */
-const operationsPerSecond = 50;
+const operationsPerSecondDefault = 50;
 const deadlineMs = 3_000;
 /** Time for a window's last write, and for its watches to report it. */
 const closingMs = 4_000;
@@ -43,6 +43,7 @@ export interface StoreVerdictParts {
   readonly members: Addresses;
   /** The number of clients that use all members. In addition, one client per member uses only that member. */
   readonly clients: number;
+  readonly operationsPerSecond?: number | undefined;
   readonly log: OperationLog;
 }
 
@@ -232,7 +233,9 @@ export class StoreVerdict {
   async #client(name: string, store: Store, isOver: () => boolean): Promise<void> {
     const { world, clients, members } = this.#parts;
     for (let window = this.#window; window !== undefined && !isOver(); window = this.#window) {
-      const thinkMsMax = (2_000 * (clients + Object.keys(currentOf(members)).length)) / operationsPerSecond;
+      const thinkMsMax =
+        (2_000 * (clients + Object.keys(currentOf(members)).length)) /
+        (this.#parts.operationsPerSecond ?? operationsPerSecondDefault);
       const mine = window;
       const { recorder, prefix } = mine;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };

@@ -3,7 +3,7 @@ import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contra
 
 export interface Tab extends TabCalls {
   readonly phase: ReadonlySignal<Phase>;
-  /** Changes a few times a second, and before a call that affects it resolves. */
+  /** Changes at least once a second, and before a call that affects it resolves. */
   readonly time: ReadonlySignal<TimeState>;
   readonly inputs: ReadonlySignal<readonly InputMark[]>;
   /** Reports the transcript so far, then new events, until the returned function is called. */

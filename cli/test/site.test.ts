@@ -1,0 +1,59 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { writeSite } from '../src/site/write-site.js';
+
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const quiet = () => undefined;
+const terminal = { print: quiet, write: quiet, progress: quiet, colour: false };
+const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3', terminal };
+const labApplying = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
+const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';
+
+function buildOf(folder: string): string | undefined {
+  return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(folder, 'index.html'), 'utf8'))?.[1];
+}
+
+t.test("a teacher's files make another build, and only those in use are published", async (t) => {
+  const directory = t.testdir({
+    labs: {
+      'README.md': '',
+      mine: { 'lab.yaml': labApplying('ns.yaml'), 'ns.yaml': manifest, 'grades.yaml': '' },
+    },
+  });
+  const folder = join(directory, 'new/site');
+  await writeSite(host, folder, {});
+  const first = buildOf(folder);
+  writeFileSync(join(folder, 'CNAME'), '');
+  await writeSite(host, folder, {
+    labs: join(directory, 'labs'),
+    exercises: join(root, 'examples/exercises'),
+  });
+  t.not(buildOf(folder), first);
+  t.notOk(existsSync(join(folder, `assets/worker-${first}.js`)));
+  t.ok(existsSync(join(folder, 'CNAME')));
+  const { files } = JSON.parse(readFileSync(join(folder, `assets/site-${buildOf(folder)}.json`), 'utf8'));
+  const paths = [...new Map<string, string>(files).keys()];
+  t.same(
+    paths.filter((path) => path.includes('/mine/')),
+    ['examples/labs/mine/lab.yaml', 'examples/labs/mine/ns.yaml'],
+  );
+  t.ok(paths.some((path) => path.startsWith('own/exercises/manifests/')));
+});
+
+t.test('mistakes are reported before anything is written', async (t) => {
+  const directory = t.testdir({
+    'outside.yaml': manifest,
+    empty: {},
+    exercises: { 'mine.yaml': 'title: [' },
+    labs: { mine: { 'lab.yaml': labApplying('../../outside.yaml') } },
+  });
+  const at = (name: string) => join(directory, name);
+  await t.rejects(writeSite(host, directory, {}), /has other files/);
+  await t.rejects(writeSite(host, at('site'), { exercises: at('exercises') }), /mine.yaml, line/);
+  await t.rejects(writeSite(host, at('site'), { labs: at('empty') }), /has no NAME\/lab.yaml/);
+  await t.rejects(writeSite(host, at('site'), { labs: at('labs') }), /outside.yaml/);
+  t.notOk(existsSync(at('site')));
+});

@@ -1,0 +1,95 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { call, linkOf, pass, shell, startRun } from '@kubelab/tab/testing';
+import type { Page } from 'playwright-core';
+import t from 'tap';
+import { launchChromium } from '../src/browser.js';
+import { openInFirefox } from '../src/firefox.js';
+import { serveSite } from '../src/site-server.js';
+
+const patienceMs = 240_000;
+const firstViewBytesMax = 2 ** 20;
+/** The page stores the moment that its own cluster has reached, with its own hash. */
+const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
+const site = await serveSite({
+  'report.html': `<iframe></iframe><script>
+    document.querySelector('iframe').src = './' + location.hash;
+    setInterval(() => ${storedMoment} && fetch('reached?' + ${storedMoment}), 500);
+  </script>`,
+});
+t.teardown(() => site.close());
+
+/** Returns the link to a run in Node.js, without the bundle and its substitutes. */
+async function momentOfNode(): Promise<string> {
+  const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
+  const run = await startRun(11, JSON.parse(String(content)));
+  const lines = [
+    'kubectl create deployment web --image=nginx --replicas=3',
+    'kubectl expose deployment web --port=80',
+    'kubectl create secret generic greeting --from-literal=text=grüße',
+    'kubectl rollout status deployment web',
+    'kubelab kill leader',
+    'curl web',
+    'kubectl logs deployment/web',
+  ];
+  for (const line of lines) t.match(await shell(run, line), { code: 0 }, line);
+  await call(run, 'chaos-0', 'verdict.start');
+  const [heartbeat] = (await run.step('all')).pending;
+  await run.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
+  await pass(run, 5_000);
+  return linkOf(run);
+}
+
+async function momentOf(page: Page): Promise<unknown> {
+  await page.getByRole('button', { name: 'Resume', exact: true }).first().waitFor();
+  return page.evaluate(storedMoment);
+}
+
+const moment = await momentOfNode();
+
+await t.test('Chromium', async (t) => {
+  const browser = await launchChromium();
+  t.teardown(() => browser.close());
+  const page = await browser.newPage({ reducedMotion: 'reduce' });
+  page.setDefaultTimeout(patienceMs);
+  const problems: string[] = [];
+  page.on('request', (request) => request.url().startsWith(site.url) || problems.push(request.url()));
+  page.on('pageerror', (error) => problems.push(error.message));
+  page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
+
+  await page.goto(`${site.url}#/start?moment=${moment}`);
+  t.equal(await momentOf(page), moment, 'a link reaches the hash of Node.js');
+  await page.getByText('kubectl logs deployment/web').first().waitFor();
+  await page.waitForLoadState('networkidle');
+  const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
+  t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
+
+  await page.getByRole('button', { name: 'Rewind', exact: true }).click();
+  await page
+    .getByRole('dialog')
+    .getByRole('button', { name: /kubectl expose/ })
+    .click();
+  await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: /Rewind to/ }).click()]);
+  const rewound = await momentOf(page);
+  t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
+  await page.reload();
+  t.equal(await momentOf(page), rewound, 'work survives a reload');
+  await page.getByText('deployment.apps/web created').waitFor();
+
+  await page.evaluate(`location.hash = '#/?moment=${moment.slice(0, -20)}'`);
+  await page.getByText('This link is damaged').waitFor();
+  t.equal(await page.evaluate(storedMoment), rewound, 'a damaged link leaves the work alone');
+  t.same(problems, []);
+  t.same(
+    site.requests.filter((request) => request.bytes === 0),
+    [],
+  );
+});
+
+await t.test('Firefox reaches the hash of Node.js', async (t) => {
+  const firefox = await openInFirefox(`${site.url}report.html#/?moment=${moment}`);
+  t.teardown(() => firefox.close());
+  const reached = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
+  const deadlineMs = Date.now() + patienceMs;
+  while (reached() === undefined && Date.now() < deadlineMs) await sleep(200);
+  t.equal(reached(), moment);
+});

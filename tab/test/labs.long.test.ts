@@ -1,0 +1,24 @@
+import type { LabSummary } from '@kubelab/chaos';
+import t from 'tap';
+import { call, perform, shell, startRun } from './support.js';
+
+/** These depend most on the tab's supervisor. KUBELAB_ALL_LABS=1 runs the others too. */
+const chosen = ['leader-failover', 'full-disk'];
+
+const run = await startRun();
+const { labs } = await call<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
+
+for (const lab of process.env.KUBELAB_ALL_LABS === '1' ? labs.map(({ name }) => name) : chosen)
+  t.test(`the lab ${lab} passes with a clean verdict`, async (t) => {
+    const frames = await perform(run, {
+      type: 'stream',
+      component: 'chaos-0',
+      method: 'scenario.run',
+      head: { lab },
+    });
+    t.match(frames.slice(-6).join('\n'), /"done":true,"passed":\d+,"failed":0/);
+  });
+
+t.test('the labs have left incidents', async (t) => {
+  t.match(await shell(run, 'kubelab incidents'), { code: 0, output: /etcd-raft-\d/ });
+});

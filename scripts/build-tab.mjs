@@ -1,8 +1,8 @@
 // Bundles the cluster for a Web Worker: tab/dist/worker/worker.js. Modules of Node.js are replaced by those in
 // tab/src/substitutes. All their other functions throw when they are called. `--sizes` lists the largest
 // parts, and `--readable` keeps the names for a profiler.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
@@ -23,6 +23,7 @@ const unusedModules = [
   /wire\/dist\/src\/grpc\/.*\.adapter\.js$/,
   /apiserver\/dist\/src\/(transport\/(https|gzip)|streaming\/[\w-]+)\.adapter\.js$/,
   /(kube-proxy\/dist\/src\/proxy|dns\/dist\/src)\/.*\.adapter\.js$/,
+  /apiserver\/dist\/src\/(protobuf\/(de|en)code|openapi\/gnostic)\.js$/,
   /etcd-raft\/dist\/src\/bolt\/save-state\.js$/,
 ];
 
@@ -34,18 +35,14 @@ const substitutes = {
     return isBuiltin(id) || replacedPackages.includes(id) ? standIn + id.replace('node:', '') : null;
   },
   load: {
-    filter: { id: [/stand-in:|unloaded$/, /descriptions\/texts\.js$/, ...unusedModules] },
+    filter: { id: [/stand-in:|unloaded$/, ...unusedModules] },
     handler(id) {
       if (id === unloaded) return "throw new Error('this is not available in a browser tab');";
       if (id.startsWith(standIn)) return standInFor(id.slice(standIn.length));
-      if (!id.endsWith('texts.js')) {
-        const { staticExports } = parseSync(id, readFileSync(id, 'utf8')).module;
-        return refusals(
-          staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName.name)),
-        );
-      }
-      // Without its own require(), the bundler includes the texts of `kubectl explain`.
-      return readFileSync(id, 'utf8').replace(/^const require = .*$/m, '');
+      const { staticExports } = parseSync(id, readFileSync(id, 'utf8')).module;
+      return refusals(
+        staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName.name)),
+      );
     },
   },
 };
@@ -98,6 +95,10 @@ const { output } = await bundle.write({
 await bundle.close();
 const modules = Object.entries(output[0].modules).filter(([, { renderedLength }]) => renderedLength > 0);
 writeFileSync(join(folder, licensesFile), licensesOf(modules.map(([id]) => id)));
+const descriptions = join(root, 'packages/api/dist/src/descriptions');
+const require = createRequire(join(descriptions, 'texts.js'));
+const textFiles = readdirSync(descriptions).flatMap((name) => (name.endsWith('.cjs') ? [`./${name}`] : []));
+writeFileSync(join(folder, 'texts.json'), JSON.stringify(textFiles.map((file) => [file, require(file)])));
 if (process.argv.includes('--sizes')) printSizes();
 
 function printSizes() {

@@ -7,7 +7,7 @@ import { openInFirefox } from '../src/firefox.js';
 import { serveSite } from '../src/site-server.js';
 
 const patienceMs = 240_000;
-const firstViewBytesMax = 2 ** 20;
+const firstViewBytesMax = 1_000_000;
 /** The page stores the moment that its own cluster has reached, with its own hash. */
 const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 const site = await serveSite({
@@ -28,6 +28,7 @@ async function momentOfNode(): Promise<string> {
     'kubectl create secret generic greeting --from-literal=text=grüße',
     'kubectl rollout status deployment web',
     'kubelab kill leader',
+    'kubectl explain lease.spec',
     'curl web',
     'kubectl logs deployment/web',
   ];
@@ -60,7 +61,10 @@ await t.test('Chromium', async (t) => {
   t.equal(await momentOf(page), moment, 'a link reaches the hash of Node.js');
   await page.getByText('kubectl logs deployment/web').first().waitFor();
   await page.waitForLoadState('networkidle');
-  const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
+  // Only `kubectl explain` loads the texts.
+  const bytes = site.requests
+    .filter(({ url }) => !url.includes('/texts-'))
+    .reduce((sum, request) => sum + request.bytes, 0);
   t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
 
   await page.getByRole('button', { name: 'Rewind', exact: true }).click();

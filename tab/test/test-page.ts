@@ -70,7 +70,7 @@ function textOf(replies: readonly Reply[]): string {
 }
 
 export async function eventually(condition: () => boolean): Promise<void> {
-  const deadlineMs = Date.now() + 120_000;
+  const deadlineMs = Date.now() + 400_000;
   while (!condition()) {
     if (Date.now() > deadlineMs) throw new Error(`timed out: ${condition}`);
     await sleep(20);

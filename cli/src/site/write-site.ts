@@ -23,7 +23,13 @@ export async function writeSite(
   await requireOwnFolder(disk, folder);
   const files = await readSiteFiles(disk, host.root, own);
   const worker = await disk.readFile(join(bundle, 'worker.js'));
-  const build = createHash('sha256').update(worker).update(JSON.stringify(files)).digest('hex').slice(0, 8);
+  const texts = await disk.readFile(join(bundle, 'texts.json'));
+  const build = createHash('sha256')
+    .update(worker)
+    .update(texts)
+    .update(JSON.stringify(files))
+    .digest('hex')
+    .slice(0, 8);
   const site: Site = { version: host.version, build, files };
   const write = (name: string, data: string | Uint8Array) => disk.writeFileAtomic(join(folder, name), data);
 
@@ -36,6 +42,7 @@ export async function writeSite(
     if (!/\.(br|gz)$/.test(name))
       await write(`assets/${name}`, await disk.readFile(join(page, 'assets', name)));
   await write(`assets/worker-${build}.js`, worker);
+  await write(`assets/texts-${build}.json`, texts);
   await write(`assets/site-${build}.json`, JSON.stringify(site));
   const licenses = await Promise.all(
     [page, bundle].map((from) => readUserFile(disk, join(from, licensesFile))),

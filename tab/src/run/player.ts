@@ -1,5 +1,5 @@
 import type { TimeState } from '@kubelab/dashboard/tab';
-import type { Timer, World } from '@kubelab/world';
+import type { Timer, Timers, World } from '@kubelab/world';
 import { limits, TabError } from './inputs.js';
 import type { Run } from './run.js';
 
@@ -7,6 +7,8 @@ import type { Run } from './run.js';
 const tickMs = 100;
 /** A slow machine gives up the rest of an advance after this long, so that the user's calls get their turn. */
 const workMsMax = 100;
+/** But it runs this many events, so that the page's polls cannot take all of its time. */
+const eventsMin = 500;
 /** A longer gap between two ticks, as after the machine has slept, is not made up. */
 const gapMsMax = 500;
 const speeds = { min: 0.001, max: 100 };
@@ -44,6 +46,31 @@ export class Player {
         .then(work)
         .finally(() => this.#report()),
     );
+  }
+
+  /** Returns real timers that fire only between two advances. An interval skips the times that it misses. */
+  timersBetweenTurns(): Timers {
+    const { timers } = this.#real;
+    const deferred =
+      (start: Timers['setTimeout']): Timers['setTimeout'] =>
+      (callback, delayMs) => {
+        let state: 'idle' | 'due' | 'cancelled' = 'idle';
+        const fire = () => {
+          if (state !== 'due') return;
+          state = 'idle';
+          callback();
+        };
+        const timer = start(() => {
+          state = 'due';
+          void this.#lastTurn.then(fire);
+        }, delayMs);
+        const cancel = () => {
+          state = 'cancelled';
+          timer.cancel();
+        };
+        return { cancel };
+      };
+    return { ...timers, setTimeout: deferred(timers.setTimeout), setInterval: deferred(timers.setInterval) };
   }
 
   #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
@@ -87,8 +114,14 @@ export class Player {
     // Whole milliseconds make links shorter.
     const unitUs = speed >= 1 ? 1_000 : 1;
     const toUs = Math.round((fromUs + gapMs * speed * 1_000) / unitUs) * unitUs;
-    const isLate = await this.#run.advanceTo(toUs, () => clock.monotonicMs() - beganAtMs > workMsMax);
-    this.#rate = isLate ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workMsMax) : speed;
+    const { simulation } = this.#run.cluster;
+    const enoughEvents = simulation.events + eventsMin;
+    const workedMs = () => clock.monotonicMs() - beganAtMs;
+    const isLate = await this.#run.advanceTo(
+      toUs,
+      () => simulation.events >= enoughEvents && workedMs() > workMsMax,
+    );
+    this.#rate = isLate ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
     if (this.#run.nowUs >= limits.runUsMax) {
       this.#settings.paused = true;
       this.#listener.ended();

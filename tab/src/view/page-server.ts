@@ -92,7 +92,7 @@ export class PageServer {
       ended: () => this.#enter({ type: 'ready', notice: endNotice }),
       failed: (error) => this.#fail(error),
     });
-    const viewer = await startViewer(run.cluster);
+    const viewer = await startViewer(run.cluster, player.timersBetweenTurns());
     const { paused, speed } = 'moment' in beginning ? beginning : { paused: false, speed: 1 };
     await player.set({ paused, speed });
     this.#enter({ type: 'ready', ...(notice !== undefined && { notice }) });

@@ -5,7 +5,7 @@ import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/con
 import { silentTelemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
 import { createLinks, WireError } from '@kubelab/wire';
-import { realClock, realTimers, type World } from '@kubelab/world';
+import { realClock, type Timers, type World } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { apiserverSettings } from '../cluster/components.js';
 import { viewerName } from '../cluster/viewing-network.js';
@@ -20,8 +20,8 @@ export interface Viewer {
   stop(): Promise<void>;
 }
 
-export async function startViewer(cluster: Cluster): Promise<Viewer> {
-  const world = worldOf(cluster);
+export async function startViewer(cluster: Cluster, timers: Timers): Promise<Viewer> {
+  const world = worldOf(cluster, timers);
   const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
   // Kubelets give logs and usage only to apiservers.
   const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
@@ -54,13 +54,13 @@ export async function startViewer(cluster: Cluster): Promise<Viewer> {
 }
 
 /** Timestamps come from the cluster's clock, and intervals from the real one. */
-function worldOf(cluster: Cluster): World {
+function worldOf(cluster: Cluster, timers: Timers): World {
   const simulated = cluster.simulation.world(viewerName);
   const { network } = cluster.viewing;
   return {
     ...simulated,
     clock: { nowMs: simulated.clock.nowMs, monotonicMs: realClock.monotonicMs },
-    timers: realTimers,
+    timers,
     network: { listen: network.listen, connect: cluster.checkingCertificates(viewerName, network) },
   };
 }

@@ -1,0 +1,26 @@
+/** Globals of a Web Worker. */
+declare const location: { readonly href: string };
+declare class XMLHttpRequest {
+  readonly status: number;
+  readonly responseText: string;
+  open(method: 'GET', url: string, isAsynchronous: false): void;
+  send(): void;
+}
+
+/** Only the texts of `kubectl explain` are loaded with require(). They are in a file beside the worker. */
+export function createRequire(): (file: string) => unknown {
+  let texts: ReadonlyMap<string, string> | undefined;
+  return (file) => {
+    texts ??= loadTexts();
+    return texts.get(file);
+  };
+}
+
+/** The request is synchronous, so that no virtual time passes. */
+function loadTexts(): ReadonlyMap<string, string> {
+  const request = new XMLHttpRequest();
+  request.open('GET', location.href.replace(/worker(-\w+)\.js$/, 'texts$1.json'), false);
+  request.send();
+  if (request.status !== 200) throw new Error(`the site answers ${request.status} for the texts of the API`);
+  return new Map(JSON.parse(request.responseText));
+}

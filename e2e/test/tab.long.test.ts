@@ -16,7 +16,6 @@ const site = await serveSite({
     setInterval(() => ${storedMoment} && fetch('reached?' + ${storedMoment}), 500);
   </script>`,
 });
-t.teardown(() => site.close());
 
 /** Returns the link to a run in Node.js, without the bundle and its substitutes. */
 async function momentOfNode(): Promise<string> {
@@ -32,11 +31,14 @@ async function momentOfNode(): Promise<string> {
     'curl web',
     'kubectl logs deployment/web',
   ];
-  for (const line of lines) t.match(await shell(run, line), { code: 0 }, line);
+  for (const line of lines) {
+    const { code, output } = await shell(run, line);
+    if (code !== 0) throw new Error(`${line}: ${output}`);
+  }
   await call(run, 'chaos-0', 'verdict.start');
   const [heartbeat] = (await run.step('all')).pending;
   await run.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
-  await pass(run, 5_000);
+  await pass(run, 2_000);
   return linkOf(run);
 }
 
@@ -46,8 +48,9 @@ async function momentOf(page: Page): Promise<unknown> {
 }
 
 const moment = await momentOfNode();
+t.teardown(() => site.close());
 
-await t.test('Chromium', async (t) => {
+t.test('Chromium', async (t) => {
   const browser = await launchChromium();
   t.teardown(() => browser.close());
   const page = await browser.newPage({ reducedMotion: 'reduce' });
@@ -89,7 +92,7 @@ await t.test('Chromium', async (t) => {
   );
 });
 
-await t.test('Firefox reaches the hash of Node.js', async (t) => {
+t.test('Firefox reaches the hash of Node.js', async (t) => {
   const firefox = await openInFirefox(`${site.url}report.html#/?moment=${moment}`);
   t.teardown(() => firefox.close());
   const reached = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];

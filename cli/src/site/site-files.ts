@@ -6,6 +6,9 @@ import { UsageError } from '../output.js';
 /** Every visitor loads all of them. */
 const filesBytesMax = 4 * 2 ** 20;
 
+/** It needs the disks of the cloud-controller-manager, which a tab does not have. */
+const leftOutLab = 'moving-disk';
+
 export interface OwnFolders {
   readonly exercises?: string | undefined;
   readonly labs?: string | undefined;
@@ -27,6 +30,11 @@ const lab: Format = {
   read: readScenarioFile,
 };
 
+const builtInLab: Format = {
+  ...lab,
+  mainFile: (entry) => (entry === leftOutLab ? undefined : lab.mainFile(entry)),
+};
+
 const exercise: Format = {
   pattern: 'NAME.yaml',
   mainFile: (entry) => (/^[^.].*\.ya?ml$/.test(entry) ? entry : undefined),
@@ -46,7 +54,7 @@ export async function readSiteFiles(disk: Disk, root: string, own: OwnFolders): 
     for (const name of (await disk.list(join(root, folder))).filter((file) => file.endsWith('.yaml')))
       files.set(`${folder}/${name}`, await readUserFile(disk, join(root, folder, name)));
   const folders = [
-    [join(examples, 'labs'), lab, 'examples/labs'],
+    [join(examples, 'labs'), builtInLab, 'examples/labs'],
     [own.labs, lab, 'examples/labs'],
     [join(examples, 'exercises'), exercise, 'examples/exercises'],
     [own.exercises, exercise, 'own/exercises'],

@@ -2,6 +2,7 @@ import { type Job, type JobStatus, type Pod, podKind } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import { unlessGone } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
+import { controllerOf } from '../../owners.js';
 import { isActive, isTerminating } from '../../pods.js';
 import { earlierFailures } from './job-backoff.js';
 import { formatIndexes, parseIndexes } from './job-indexes.js';
@@ -115,8 +116,10 @@ export async function releasePods(
     await Promise.all(pods.slice(at, at + atOnceMax).map((pod) => releasePod(context, pod, call)));
 }
 
-async function releasePod(context: ControllerContext, { metadata }: Pod, call: CallContext): Promise<void> {
-  const { namespace, name } = metadata;
-  const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
+async function releasePod(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
+  const { namespace, name, resourceVersion } = pod.metadata;
+  // An orphan that a job has adopted meanwhile must keep the finalizer.
+  const unchanged = controllerOf(pod) === undefined ? { resourceVersion } : {};
+  const patch = { metadata: { ...unchanged, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
   await unlessGone(context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, call));
 }

@@ -89,3 +89,11 @@ t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", as
   t.match(await sh('sleep 1; kubelab status | grep dns-0'), /running/);
   t.match(await shell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
 });
+
+t.test('kubectl fails at once if no apiserver listens', async (t) => {
+  t.match(await sh('kubelab stop apiserver-0; k get service web -o name'), /service\/web/);
+  t.match(
+    await sh('kubelab stop apiserver-1; timeout 1 k get pods'),
+    /Unable to connect to the server: nobody listens/,
+  );
+});

@@ -1,4 +1,3 @@
-import { connectApiserver } from '@kubelab/client';
 import { dialWire, type WireContext } from '@kubelab/wire';
 import { builtInKubectl, KubectlError, type ServerLink, userFiles } from 'kubelab/in-tab';
 import type { ShellContext } from '../contract.js';
@@ -6,6 +5,7 @@ import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
 import { Options } from '../pods/system/options.js';
 import { onAbort, pathOf, printLines } from '../pods/system/task.js';
+import { apiTransport } from './api-transport.js';
 import { commandWorld } from './command-world.js';
 import { podCommand } from './pod-command.js';
 import { type Session, stdinBytes, terminalOf } from './session.js';
@@ -69,7 +69,7 @@ function linkOf(
   if (addresses.length === 0)
     throw new KubectlError('in a browser tab, --server takes a URL such as https://apiserver-0');
   return {
-    transport: connectApiserver(wire, { addresses, tls }),
+    transport: apiTransport(wire, addresses, tls),
     server: server ?? 'https://kubernetes.default.svc',
     inputIsTerminal: false,
     connect: (request) => podCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),

@@ -1,0 +1,44 @@
+import { type ApiTransport, connectApiserver } from '@kubelab/client';
+import type { WireContext } from '@kubelab/wire';
+import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
+import { ConnectionError } from 'kubelab/in-tab';
+
+const connectMs = 2_000;
+const normalClosure = 1000;
+
+/** A component waits for an apiserver to come back. kubectl fails at once if none accepts a connection. */
+export function apiTransport(
+  wire: WireContext,
+  addresses: readonly Address[],
+  tls: TlsMaterial,
+): ApiTransport {
+  const open = async () => {
+    const reasons: string[] = [];
+    for (const address of addresses) {
+      try {
+        const connection = await wire.world.network.connect({
+          address,
+          tls,
+          timeoutMs: connectMs,
+          messageBytesMax: 1_024,
+        });
+        connection.close(normalClosure, 'the apiserver listens');
+        return connectApiserver(wire, { addresses, tls });
+      } catch (error) {
+        if (!(error instanceof NetworkError)) throw error;
+        reasons.push(error.message);
+      }
+    }
+    throw new ConnectionError(`Unable to connect to the server: ${reasons.join('; ')}`);
+  };
+  let opened: Promise<ApiTransport> | undefined;
+  const transport = () => {
+    opened ??= open();
+    return opened;
+  };
+  return {
+    request: async (request) => (await transport()).request(request),
+    stream: async (request) => (await transport()).stream(request),
+    close: async () => (await opened)?.close(),
+  };
+}

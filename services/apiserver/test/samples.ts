@@ -160,7 +160,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       usages: ['client auth'],
       expirationSeconds: 3600,
     },
-    status: { certificate: Buffer.from('x').toString('base64') },
+    status: { certificate: btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n') },
     cells: ['sample', /./, 'example.com/signer', 'kubernetes-admin', '60m', 'Pending,Issued'],
   },
   Lease: { spec: { holderIdentity: 'me' }, cells: ['sample', 'me'] },
@@ -217,8 +217,8 @@ export const samples: Readonly<Record<string, Sample>> = {
   DeviceClass: { spec: { selectors: [{ cel: { expression: 'true' } }] } },
   ResourceClaim: {
     spec: { devices: { requests: [deviceRequest] } },
-    status: { reservedFor: [{ resource: 'pods', name: 'x', uid: 'u' }] },
-    cells: ['sample', 'reserved,pending'],
+    status: { allocation: { devices: {} }, reservedFor: [{ resource: 'pods', name: 'x', uid: 'u' }] },
+    cells: ['sample', 'allocated,reserved'],
   },
   ResourceClaimTemplate: { spec: { spec: { devices: { requests: [deviceRequest] } } } },
   ResourceSlice: {

@@ -173,7 +173,8 @@ t.test('the surface', async (t) => {
       t.match(made.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
       const approved = { type: 'Approved', status: 'True', reason: 'Test' };
       const conditions = [approved, { type: 'Other', status: 'True' }];
-      const status = { conditions, certificate: 'AAAA' };
+      const certificate = btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+const status = { conditions, certificate };
       const body = { ...Object(made.json), spec: { ...spec, username: 'root' }, status };
       const put = await call('PUT', `${path}/c/approval`, { body });
       t.equal(put.at('spec.username'), 'jane');
@@ -184,10 +185,10 @@ t.test('the surface', async (t) => {
       t.same(noted.at('metadata.annotations'), { by: 'hand' });
       t.same(noted.at('status'), put.at('status'));
       const issued = await call('PATCH', `${path}/c/status`, {
-        body: { status: { certificate: 'AAAA' } },
+        body: { status: { certificate } },
         headers: merge,
       });
-      t.match(issued.at('status'), { conditions: [approved], certificate: 'AAAA' });
+      t.match(issued.at('status'), { conditions: [approved], certificate });
       t.match(
         (await call('GET', path, { query: { fieldSelector: 'spec.signerName=example.com/s' } })).at(
           'items.0.metadata.name',

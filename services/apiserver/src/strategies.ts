@@ -11,6 +11,7 @@ import {
 } from './registry/strategies/devices.js';
 import {
   autoscalerStrategy,
+  csiDriverStrategy,
   limitRangeStrategy,
   serviceAccountStrategy,
   storageClassStrategy,
@@ -51,6 +52,7 @@ export function strategies(parts: {
     'resource.k8s.io/DeviceClass': deviceClassStrategy,
     'resource.k8s.io/ResourceClaim': resourceClaimStrategy(findNamespace),
     'resource.k8s.io/ResourceClaimTemplate': claimTemplateStrategy(findNamespace),
+    'storage.k8s.io/CSIDriver': csiDriverStrategy,
     'storage.k8s.io/StorageClass': storageClassStrategy,
     '/Service': {
       defaultStatus: defaultIpModes,

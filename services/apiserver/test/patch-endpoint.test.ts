@@ -186,8 +186,7 @@ const rows: readonly Row[] = [
     type: 'merge',
     body: { metadata: { namespace: 'kube-system' } },
     code: 400,
-    message:
-      'the namespace of the object (kube-system) does not match the namespace on the request (default)',
+    message: 'the namespace of the provided object does not match the namespace sent on the request',
   },
   {
     name: 'another kind',

@@ -174,7 +174,7 @@ t.test('the surface', async (t) => {
       const approved = { type: 'Approved', status: 'True', reason: 'Test' };
       const conditions = [approved, { type: 'Other', status: 'True' }];
       const certificate = btoa('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
-const status = { conditions, certificate };
+      const status = { conditions, certificate };
       const body = { ...Object(made.json), spec: { ...spec, username: 'root' }, status };
       const put = await call('PUT', `${path}/c/approval`, { body });
       t.equal(put.at('spec.username'), 'jane');

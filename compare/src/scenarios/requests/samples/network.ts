@@ -49,6 +49,8 @@ export const networkSamples: readonly Sample[] = [
     body: `{addressType: IPv4, ports: [{name: a, port: 80, protocol: UDP, appProtocol: a}],
       endpoints: [{addresses: [10.0.0.1], hostname: a, nodeName: a, zone: a, conditions: {ready: true},
         hints: {forZones: [{name: a}], forNodes: [{name: a}]}}]}`,
+    // In Kubernetes, an update with this dropped field counts as a generation (docs/divergence.md).
+    fixed: ['endpoints.0.deprecatedTopology'],
     also: { addressType: ['IPv6', 'FQDN'], 'metadata.labels': [{ a: 'b' }] },
   },
   {
@@ -59,7 +61,8 @@ export const networkSamples: readonly Sample[] = [
   {
     kind: 'discovery.k8s.io/v1 EndpointSlice',
     body: "{addressType: IPv6, endpoints: [{addresses: ['fd00::1']}]}",
-    only: ['endpoints.0.addresses'],
+    createOnly: true,
+    only: ['endpoints.0.addresses', 'endpoints.0.deprecatedTopology'],
   },
   {
     kind: 'networking.k8s.io/v1 Ingress',

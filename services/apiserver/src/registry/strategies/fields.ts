@@ -1,4 +1,5 @@
 import {
+  deepEqual,
   fromStored,
   type KubeObject,
   knownKind,
@@ -29,6 +30,13 @@ export const limitRangeStrategy: Strategy = {
 export const storageClassStrategy: Strategy = {
   prepareUpdate: (object: StorageClass, old: StorageClass) => {
     if (object.reclaimPolicy === '' && old.reclaimPolicy === 'Delete') object.reclaimPolicy = 'Delete';
+  },
+};
+
+/** A new CSIDriver has no generation, but changes of its spec count. */
+export const csiDriverStrategy: Strategy = {
+  prepareUpdate: ({ metadata, spec }, old) => {
+    if (!deepEqual(spec, old.spec)) metadata.generation = (old.metadata.generation ?? 0) + 1;
   },
 };
 

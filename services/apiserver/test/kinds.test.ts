@@ -164,8 +164,8 @@ t.test('every kind', async (t) => {
       t.equal(failure(applied), '', 'apply');
       t.equal(
         applied.at('metadata.generation'),
-        kind.kind === 'Deployment' ? 2 : made.at('metadata.generation'),
-        'only the annotations of a Deployment make a new generation',
+        ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : made.at('metadata.generation'),
+        'only the annotations of a Deployment and the labels of a slice make a new generation',
       );
 
       if (kind.hasStatus && wanted !== undefined) {
@@ -208,7 +208,7 @@ t.test('every kind', async (t) => {
       }
       if (kind === definitionKind)
         await eventually('cleaned up', async () => (await call('GET', path)).code === 404);
-      if (kind.kind.startsWith('PersistentVolume')) {
+      if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
         const { code } = await call('PATCH', path, { body, headers: merge });
         t.equal(code, 200, 'what may be in use waits for its controller');

@@ -130,7 +130,7 @@ export function isPodLevelResource(name: string): boolean {
   return name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
 }
 
-export function hasPodLevelResources({ resources }: PodSpec): boolean {
+function hasPodLevelResources({ resources }: PodSpec): boolean {
   return Object.keys({ ...resources?.requests, ...resources?.limits }).some(isPodLevelResource);
 }
 

@@ -36,7 +36,7 @@ const portPrefix = `${internalPrefix}/nodeports/`;
 /**
  * Allocates ClusterIPs and NodePorts. Each allocation is a key in the store. The transaction that writes the
  * Service also creates this key, so two apiservers cannot allocate the same address. The transaction that
- * deletes the Service deletes the key. Addresses also get an IPAddress, with which clients can reserve others.
+ * deletes the Service deletes the key. Addresses also get an IPAddress, with which clients reserve others.
  */
 export class ServiceAllocator {
   readonly #world: World;

@@ -40,6 +40,12 @@ t.test('the web page includes the licences of its packages and its font', async 
   t.match(read('services/dashboard/dist/site/index.html'), `href="./${file}"`);
 });
 
+t.test("the tab's worker includes the licences of its packages", async (t) => {
+  const licenses = [...read(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
+  t.ok(licenses.length > 5);
+  for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);
+});
+
 t.test('all packages have the licence of the project', async (t) => {
   t.match(read('LICENSE'), /Apache License\s+Version 2\.0/);
   t.equal(JSON.parse(read('package.json')).license, 'Apache-2.0');

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createRealWorld } from '@kubelab/world';
@@ -8,7 +8,7 @@ import { writeSite } from '../src/site/write-site.js';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const quiet = () => undefined;
 const terminal = { print: quiet, write: quiet, progress: quiet, colour: false };
-const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3', terminal };
+const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3', terminal, env: {} };
 const labApplying = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
 const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';
 
@@ -34,6 +34,7 @@ t.test("a teacher's files make another build, and only those in use are publishe
   t.not(buildOf(folder), first);
   t.notOk(existsSync(join(folder, `assets/worker-${first}.js`)));
   t.ok(existsSync(join(folder, 'CNAME')));
+  t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'servers can read it');
   const { files } = JSON.parse(readFileSync(join(folder, `assets/site-${buildOf(folder)}.json`), 'utf8'));
   const paths = [...new Map<string, string>(files).keys()];
   t.same(

@@ -62,8 +62,9 @@ t.test('Chromium', async (t) => {
 
   await page.goto(`${site.url}#/start?moment=${moment}`);
   t.equal(await momentOf(page), moment, 'a link reaches the hash of Node.js');
+  await page.getByRole('button', { name: 'Terminal', exact: true }).click();
   await page.getByText('kubectl logs deployment/web').first().waitFor();
-  await page.waitForLoadState('networkidle');
+  await page.evaluate('document.fonts.ready.then(() => true)');
   // Only `kubectl explain` loads the texts.
   const bytes = site.requests
     .filter(({ url }) => !url.includes('/texts-'))
@@ -77,6 +78,7 @@ t.test('Chromium', async (t) => {
     .click();
   await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: /Rewind to/ }).click()]);
   const rewound = await momentOf(page);
+  await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
   await page.reload();
   t.equal(await momentOf(page), rewound, 'work survives a reload');

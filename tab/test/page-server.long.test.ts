@@ -54,7 +54,7 @@ async function readEverything(page: TestPage): Promise<string[]> {
 
 t.test('reads, watches and speeds leave the run as it is', async (t) => {
   const page = open(t);
-  await page.call('setSpeed', 10);
+  await page.call('setSpeed', 5);
   const live = page.socket('/dashboard/live');
   const watch = page.socket('/api/v1/pods?watch=true');
   for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow']) page.socket(stream(method), {});
@@ -67,7 +67,6 @@ t.test('reads, watches and speeds leave the run as it is', async (t) => {
   t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
   await lookFor(5_000);
   const followed = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
-  await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
   const lines = [
     'kubectl create deployment web --image=nginx --replicas=4',
     'kubelab kill leader',
@@ -80,12 +79,14 @@ t.test('reads, watches and speeds leave the run as it is', async (t) => {
     await page.call('run', line);
     await lookFor(2_000);
   }
+  await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
+  await lookFor(2_000);
   await page.call('pause');
   t.same(await readEverything(page), [], 'all reads work during a pause');
   t.equal((await followed).status, 200);
   t.match(watch(), '"phase":"Running"');
   await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
-  t.same(page.labels, ['POST /api/v1/namespaces/default/pods', 'verdict start', ...lines]);
+  t.same(page.labels, ['POST /api/v1/namespaces/default/pods', ...lines, 'verdict start']);
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Site } from '@kubelab/dashboard/tab';
 import { type Disk, readUserFile } from '@kubelab/world';
 import type { CommandHost } from '../command-host.js';
+import { giveToOwnerOf } from '../commands/compose/owner.adapter.js';
 import { UsageError } from '../output.js';
 import { type OwnFolders, readSiteFiles } from './site-files.js';
 
@@ -13,7 +14,7 @@ const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-
 
 /** Writes the web page, the worker and the labs. It replaces only its own files of an earlier site. */
 export async function writeSite(
-  host: Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal'>,
+  host: Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal' | 'env'>,
   folder: string,
   own: OwnFolders,
 ): Promise<void> {
@@ -31,7 +32,12 @@ export async function writeSite(
     .digest('hex')
     .slice(0, 8);
   const site: Site = { version: host.version, build, files };
-  const write = (name: string, data: string | Uint8Array) => disk.writeFileAtomic(join(folder, name), data);
+  const written = [folder, join(folder, 'assets')];
+  const write = (name: string, data: string | Uint8Array) => {
+    written.push(join(folder, name));
+    // A file server often runs as another user.
+    return disk.writeFileAtomic(join(folder, name), data, { mode: 0o644 });
+  };
 
   await disk.remove(join(folder, 'assets'));
   await disk.makeDirectory(join(folder, 'assets'));
@@ -49,6 +55,8 @@ export async function writeSite(
   );
   await write(licensesFile, licenses.join('\n'));
   await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
+  // In docker compose this process is root, and its working directory is the user's.
+  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await giveToOwnerOf('.', written);
   host.terminal.print(`Wrote the site to ${folder} (build ${build}). Put it on any file server.`);
   host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");
 }

@@ -5,7 +5,7 @@ import type { Run } from './run.js';
 
 /** Real time between two advances. Each wakeup costs more than the events of an idle cluster. */
 const tickMs = 100;
-/** A slow machine gives up the rest of an advance after this long, so that the user's calls get their turn. */
+/** A slow machine gives up the rest of an advance after this long, so that the page gets its turn. */
 const workMsMax = 100;
 /** But it runs this many events, so that the page's polls cannot take all of its time. */
 const eventsMin = 500;

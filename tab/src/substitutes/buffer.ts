@@ -1,7 +1,7 @@
 import { Buffer } from 'buffer/index.js';
 
 /*
- * The package `buffer`, with what Node.js has beyond it: base64url, and Uint8Array wherever a Buffer is taken.
+ * The package `buffer`, with the additions of Node.js: base64url, and Uint8Array wherever a Buffer is taken.
  * Long texts use the browser's codecs, which are much faster.
  */
 

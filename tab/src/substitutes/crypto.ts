@@ -3,7 +3,7 @@ import { sha1 } from '@noble/hashes/legacy.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import type { CHash } from '@noble/hashes/utils.js';
 
-/* The hashes of node:crypto. Those of the browser are asynchronous, which would change the order of events. */
+/* The hashes of node:crypto. The browser's are asynchronous, which would change the order of events. */
 
 const algorithms = new Map<string, CHash>(Object.entries({ sha1, sha256, sha512 }));
 

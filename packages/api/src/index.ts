@@ -14,8 +14,9 @@ export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
-export { undeclaredFields, undeclaredText } from './patch/declared.js';
+export { undeclaredFields, undeclaredText, untypedIntent } from './patch/declared.js';
 export type { ConvertVersion } from './patch/field-versions.js';
+export { goText } from './patch/go-text.js';
 export { type FailedOperation, jsonPatch } from './patch/json-patch.js';
 export {
   applyIntent,
@@ -25,6 +26,7 @@ export {
   type WriteContext,
 } from './patch/managed-fields.js';
 export { mergePatch } from './patch/merge-patch.js';
+export { ownersFromScale, ownersOfScale } from './patch/scale-owners.js';
 export { strategicMergePatch } from './patch/strategic.js';
 export { rulesOf } from './rules/index.js';
 export { type Field, type FieldType, hasType, objectType } from './schema.js';

@@ -105,7 +105,7 @@ export const statusErrors = {
       details: {
         ...(name === '' ? {} : { name }),
         ...(kind.group === '' ? {} : { group: kind.group }),
-        kind: kind.kind,
+        ...(kind.kind === '' ? {} : { kind: kind.kind }),
         causes,
       },
     });
@@ -192,7 +192,7 @@ export const fieldErrors = {
   tooMany: (field: string, count: number, max: number): FieldError => ({
     reason: 'FieldValueTooMany',
     field,
-    message: `Too many: ${count}: must have at most ${max} items`,
+    message: `Too many: ${count}: must have at most ${max} ${max === 1 ? 'item' : 'items'}`,
   }),
   tooLong: (field: string, max: number): FieldError => ({
     reason: 'FieldValueTooLong',

@@ -11,28 +11,27 @@ import type { Extension } from './aggregation/extension.js';
 import { relay, unavailable } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
 import { asImpersonated } from './auth/impersonate.js';
+import { decodeBody } from './endpoints/bodies.js';
 import { componentStatuses } from './endpoints/component-status.js';
 import { connectOptions } from './endpoints/connect-options.js';
-import { customScale } from './endpoints/custom-scale.js';
 import { evictPod } from './endpoints/eviction.js';
 import { list } from './endpoints/list.js';
 import { acceptedForm, jsonForm } from './endpoints/negotiate.js';
-import { notServed } from './endpoints/not-served.js';
+import { methodNotAllowed, notServed } from './endpoints/not-served.js';
 import {
   createObject,
   deleteCollection,
   deleteObject,
   getObject,
-  getScale,
   type ObjectCall,
   patchObject,
   updateObject,
-  writeScale,
 } from './endpoints/objects.js';
 import { podCommand, podPortForward } from './endpoints/pod-streams.js';
 import { createBinding, podLog } from './endpoints/pods.js';
 import { proxy } from './endpoints/proxy.js';
 import { review } from './endpoints/reviews.js';
+import { scale } from './endpoints/scale.js';
 import { createToken } from './endpoints/token-request.js';
 import { type WatchParts, watch } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
@@ -132,6 +131,7 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
   // could grant access to them.
   if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notServed(call);
+  if (kind.namespaced && info.namespace === '' && info.name !== '') return notServed(call);
   noteKind(parts, state, kind);
   const isRequest =
     reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
@@ -139,7 +139,7 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
     ? jsonForm
     : acceptedForm(call.headers.accept, kind, !isRequest);
   if (info.subresource === '') checkTarget(kind, info);
-  if (reviewKinds.includes(kind)) return review(parts, kind, call, form);
+  if (reviewKinds.includes(kind)) return review(parts, kind, call, form, parts.context.world.clock.nowMs());
   if (kind === componentStatusKind) {
     const { context, registry } = parts;
     return componentStatuses({ world: context.world, storage: registry.storage }, call, info, form);
@@ -173,10 +173,8 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
     case 'get':
       return getObject(request);
     case 'create':
-      if (kind.namespaced && namespace === '')
-        throw statusErrors.badRequest('an empty namespace may not be set during creation');
       if (kind === bindingKind) return createBinding(request);
-      parts.custom.assertCreatable(kind);
+      parts.custom.assertCreatable(kind, () => decodeBody(request).metadata.name);
       return createObject(request);
     case 'update':
       return updateObject(request);
@@ -187,27 +185,30 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
     case 'deletecollection':
       return deleteCollection(request);
     default:
-      throw statusErrors.methodNotAllowed(kind, info.verb);
+      throw methodNotAllowed();
   }
 }
 
 /**
- * Verbs of collections take no name, and verbs of objects need one. Deletecollection needs a
+ * Verbs of collections take no name, and verbs of objects need one. Writes need a
  * namespace if the kind has one.
  */
 function checkTarget(kind: KindInfo, { verb, name, namespace }: RequestInfo & { resource: true }): void {
   const ofCollection = verb === 'create' || verb === 'deletecollection' || verb === 'list';
   const misplaced = verb !== 'watch' && ofCollection !== (name === '');
-  const tooWide = verb === 'deletecollection' && kind.namespaced && namespace === '';
-  if (misplaced || tooWide || !kind.verbs.includes(verb)) throw statusErrors.methodNotAllowed(kind, verb);
+  const tooWide = (verb === 'deletecollection' || verb === 'create') && kind.namespaced && namespace === '';
+  if (verb === 'get' && name.includes('%'))
+    throw statusErrors.badRequest(`Name parameter invalid: ${JSON.stringify(name)}: may not contain '%'`);
+  if (misplaced || tooWide || !kind.verbs.includes(verb)) throw methodNotAllowed();
 }
 
 async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: string): Promise<ApiReply> {
   const { kind, subresource } = request;
   const known = kind.subresources.find((candidate) => candidate.name === subresource);
+  if (known === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
   if (known === undefined) return notServed(request.call);
   // A proxied program decides about methods that are no verbs, such as OPTIONS.
-  if (!known.verbs.includes(verb) && subresource !== 'proxy') throw statusErrors.methodNotAllowed(kind, verb);
+  if (!known.verbs.includes(verb) && subresource !== 'proxy') throw methodNotAllowed();
   const options = connectOptions(request);
   if (options !== undefined) await parts.registry.connect(request.scope, request, known, options);
   switch (subresource) {
@@ -221,11 +222,8 @@ async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: s
         : verb === 'patch'
           ? patchObject(request)
           : updateObject(request);
-    case 'scale': {
-      const paths = parts.custom.scalePaths(kind);
-      if (paths !== undefined) return customScale(request, paths);
-      return verb === 'get' ? getScale(request) : writeScale(request);
-    }
+    case 'scale':
+      return scale(request, parts.custom.scalePaths(kind));
     case 'token':
       return createToken(request, parts.tokens, parts.authorizer);
     case 'binding':

@@ -27,8 +27,9 @@ export interface Received {
   at(path: string): unknown;
 }
 
-/** Kubernetes also answers 500 in this case (storage.ErrResourceVersionSetOnCreate). */
-const like500 = 'resourceVersion should not be set on objects to be created';
+/** Kubernetes also answers 500 to these mistakes of clients. */
+const like500 =
+  /resourceVersion should not be set|failed to create typed patch|unknown patch type|declared merge key|"target\.(name|kind):/;
 
 /**
  * Sends a request and checks the rules for all answers: never a 5xx, errors are a Status, and the processor
@@ -55,7 +56,7 @@ export async function send(server: TestServer, sent: Sent): Promise<Received> {
   const { user, system } = process.cpuUsage(before);
   const text = Buffer.concat(chunks).toString();
   const about = `${describe(sent)} -> ${stream.code} ${text.slice(0, 500)}`;
-  if (stream.code >= 500 && !text.includes(like500)) throw new Error(about);
+  if (stream.code >= 500 && !like500.test(text)) throw new Error(about);
   if ((user + system) / 1_000 > stallMs) throw new Error(`${(user + system) / 1_000} ms: ${about}`);
   const isJson = stream.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson && !isStream ? JSON.parse(text) : undefined;

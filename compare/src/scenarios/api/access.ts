@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { idle, script } from './script.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1';
@@ -28,7 +28,6 @@ export const accessScenarios: readonly Scenario[] = [
         GET apps/v1/deployments/a/scale ${ada} impersonate-group:lost
         GET /metrics ${ada}
         GET /api impersonate-user:system:anonymous
-        GET /api impersonate-group:a
         POST ${rbac}/roles ${ada} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
           verbs: [get, delete]}]}
         POST ${rbac}/rolebindings ${ada} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:

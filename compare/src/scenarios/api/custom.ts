@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { script } from './script.js';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const names = 'names: {plural: things, kind: Thing}';
@@ -37,7 +37,7 @@ export const customScenarios: readonly Scenario[] = [
         GET ${things} table
         PUT ${things}/a {${thing}}
         STRATEGIC ${things}/a {}
-        MERGE ${things}/a/status {metadata: {labels: {a: b}}, status: {size: 2, pods: a=b}}
+        MERGE ${things}/a/status {spec: {size: 7}, status: {size: 2, pods: a=b}}
         MERGE ${things}/a/scale {spec: {replicas: 3}}
         MERGE ${things}/a/scale {spec: {replicas: -3}}
         JSON ${things}/a/scale [{op: replace, path: /spec/replicas, value: 0}]

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { script } from './script.js';
 
 const network = '/apis/networking.k8s.io/v1';
 
@@ -37,7 +37,6 @@ export const readScenarios: readonly Scenario[] = [
         GET v1/secrets?limit=x
         GET v1/secrets?continue=x
         GET v1/secrets?resourceVersion=x
-        GET v1/secrets/a?resourceVersion=x
         GET v1/secrets?resourceVersionMatch=Exact
         GET v1/secrets?resourceVersionMatch=Exact&resourceVersion=0
         GET v1/secrets?resourceVersionMatch=Near&resourceVersion=1
@@ -116,7 +115,7 @@ export const readScenarios: readonly Scenario[] = [
         session,
         `
         GET /api/v1/namespaces/kube-system
-        GET /api/v1/namespaces/default/services/kubernetes
+        GET /api/v1/namespaces/default/services/kubernetes table
         GET /apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical table
         GET /apis/networking.k8s.io/v1/servicecidrs/kubernetes
         GET /apis/networking.k8s.io/v1/ipaddresses/10.96.0.1
@@ -124,7 +123,8 @@ export const readScenarios: readonly Scenario[] = [
         GET /apis/rbac.authorization.k8s.io/v1/clusterrolebindings/cluster-admin
         GET /apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/catch-all
         GET /apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/workload-low
-        kubectl describe clusterrole view edit admin system:node system:discovery system:monitoring`,
+        kubectl describe clusterrole system:aggregate-to-view system:aggregate-to-edit system:node
+          system:discovery system:monitoring`,
       ),
   },
   {

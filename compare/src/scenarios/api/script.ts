@@ -18,7 +18,10 @@ const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.t
  */
 export async function script(session: Session, text: string): Promise<void> {
   const indentation = /\n */.exec(text)?.[0] ?? '\n';
-  const steps = text.replaceAll('$NS', session.namespace).trim().split(new RegExp(`${indentation}(?! )`));
+  const steps = text
+    .replaceAll('$NS', session.namespace)
+    .trim()
+    .split(new RegExp(`${indentation}(?! )`));
   for (const step of steps.map((lines) => lines.replace(/\n */g, ' '))) {
     const [command = '', input] = step.split(' < ');
     if (step === 'settle') await session.settle();
@@ -44,19 +47,36 @@ function requestOf(step: string, namespace: string): Request {
       ...Object.fromEntries(given),
     },
     body: body === undefined || options.includes('raw') ? body : yaml(body),
-    select: (answer) => (options.includes('quiet') && answer.code < 300 ? { ...answer, body: null } : withoutProse(answer)),
+    select: (answer) =>
+      options.includes('quiet') && answer.code < 300 ? { ...answer, body: null } : withoutProse(answer),
   };
 }
 
-/** Reduces a Table to its columns and cells. The descriptions of columns are Kubernetes' own prose. */
+/**
+ * Reduces a Table to its columns and cells, because the descriptions are Kubernetes' own prose. In discovery,
+ * only the presence of the opaque storageVersionHash counts.
+ */
 export function withoutProse(answer: Answer): Answer {
   const { body } = answer;
+  if (isObject(body) && Array.isArray(body.resources)) {
+    const resources = body.resources.map((resource) => ({
+      ...resource,
+      storageVersionHash: typeof resource.storageVersionHash,
+    }));
+    return { ...answer, body: { ...body, resources } };
+  }
   if (!isObject(body) || !Array.isArray(body.columnDefinitions) || !Array.isArray(body.rows)) return answer;
-  const columns = body.columnDefinitions.map(({ name, type, format, priority }) => `${name} ${type} ${format} ${priority}`);
-  return { ...answer, body: { columns, rows: body.rows.map(({ cells, conditions }) => ({ cells, conditions })) } };
+  const columns = body.columnDefinitions.map(
+    ({ name, type, format, priority }) => `${name} ${type} ${format} ${priority}`,
+  );
+  return {
+    ...answer,
+    body: { columns, rows: body.rows.map(({ cells, conditions }) => ({ cells, conditions })) },
+  };
 }
 
 /** The spec of a pod that no scheduler takes, and that admission leaves nearly as it is. */
-export const idle = 'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
+export const idle =
+  'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
 export const template = `template: {metadata: {labels: {app: a}}, spec: {${idle}}}`;
 export const workload = `selector: {matchLabels: {app: a}}, ${template}`;

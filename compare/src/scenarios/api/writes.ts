@@ -43,7 +43,6 @@ export const writeScenarios: readonly Scenario[] = [
         PUT v1/configmaps/a {metadata: {name: b}}
         PUT v1/configmaps/a {metadata: {}}
         PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '1'}}
-        PUT v1/configmaps/a {metadata: {name: a, resourceVersion: x}}
         PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '0'}, data: {c: e}}
         PUT v1/configmaps/a {metadata: {name: a, uid: other}}
         PUT v1/configmaps/a {metadata: {name: a, deletionTimestamp: '2001-01-01T00:00:00Z'}}
@@ -54,12 +53,24 @@ export const writeScenarios: readonly Scenario[] = [
           {holderIdentity: a}}
         PUT coordination.k8s.io/v1/leases/a {metadata: {name: a}}
         PUT coordination.k8s.io/v1/leases/b {metadata: {name: b, uid: u}}
-        PUT v1/services/a/status {metadata: {name: a}, spec: {ports: [{port: 80}]}}
         PUT v1/services/a {metadata: {name: a}, spec: {ports: [{port: 80}]}}
         PUT v1/services/a?fieldManager=other {metadata: {name: a}, spec: {ports: [{port: 81}]}}
         POST v1/secrets {metadata: {name: a}, stringData: {a: b}}
         POST v1/serviceaccounts {metadata: {name: a}}
         MERGE v1/serviceaccounts/a {secrets: [{name: a}]}`,
+      ),
+  },
+  {
+    name: 'api-slips',
+    divergence: 'slips of kube-apiserver',
+    run: (session) =>
+      script(
+        session,
+        `
+        PUT v1/serviceaccounts/default {metadata: {name: default, resourceVersion: x}}
+        GET v1/serviceaccounts/default?resourceVersion=x
+        GET /api impersonate-group:a
+        PUT v1/services/a/status {metadata: {name: a}, spec: {ports: [{port: 80}]}}`,
       ),
   },
   {

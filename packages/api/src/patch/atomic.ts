@@ -9,6 +9,7 @@ const atomicItems: ReadonlySet<string> = new Set([
   `${core}.NodeSelectorTerm`,
   `${core}.ObjectReference`,
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector',
+  'io.k8s.api.admissionregistration.v1.Variable',
   ownerReferenceType,
 ]);
 

@@ -1,7 +1,8 @@
-import type { KindInfo } from '../contract.js';
+import type { ApiError, KindInfo, KubeObject } from '../contract.js';
 import { decodeObject } from '../decode.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
+import { apiError } from '../status-errors.js';
 import { itemKey, pathText } from './field-set.js';
 
 /**
@@ -51,4 +52,16 @@ function ofValue(type: FieldType, field: Field | undefined, value: unknown, path
     const element = isKeyed ? pathText([itemKey(field, item)]) : `[${at}]`;
     return ofValue(type.of, undefined, item, `${path}${element}`);
   });
+}
+
+/** The error for an intent that does not fit the schema. Kubernetes gives it code 500 and no reason. */
+export function untypedIntent(
+  { group, version, kind }: KindInfo,
+  { metadata: { namespace = '', name } }: KubeObject,
+  why: string,
+): ApiError {
+  return apiError(
+    '',
+    `failed to create typed patch object (${namespace}/${name}; ${group}/${version}, Kind=${kind}): ${why}`,
+  );
 }

@@ -105,8 +105,11 @@ export function valueSet(
   const set: Record<string, FieldSet> = isMember ? { [self]: emptySet } : {};
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
     const of = field.listType === 'set' ? untyped : type.of;
-    for (const item of value)
-      set[elementOf(field, item)] = valueSet(of, undefined, item, members) ?? emptySet;
+    for (const item of value) {
+      const element = elementOf(field, item);
+      // Items with the same key are owned together.
+      set[element] = element in set ? emptySet : (valueSet(of, undefined, item, members) ?? emptySet);
+    }
   } else if (type.is === 'map' && isObject(value)) {
     for (const key in value) set[`f:${key}`] = valueSet(type.of, undefined, value[key], members) ?? emptySet;
   } else if (type.is === 'object' && isObject(value)) objectSet(type.name, value, members, set);

@@ -91,7 +91,9 @@ function pointer(text: string): string[] {
 
 /** Kubernetes' error for an operation that cannot be applied. It contains no details. */
 function rejected() {
-  return apiError('Invalid', 'the server rejected our request due to an error in our request');
+  return apiError('Invalid', 'the server rejected our request due to an error in our request', {
+    details: {},
+  });
 }
 
 /** Kubernetes has no such limit. */
@@ -126,7 +128,7 @@ function applyOperation(document: unknown, operation: Operation, budget: { copie
       return add(remove(document, from ?? []), path, moved);
     }
     default:
-      throw statusErrors.badRequest(`error decoding patch: unknown operation "${op}"`);
+      throw rejected();
   }
 }
 

@@ -4,10 +4,11 @@ import { groupVersionOf } from '../kinds.js';
 import { normalize } from '../normalize/normalize.js';
 import { withNulls } from '../normalize/nulls.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
-import { apiError, statusErrors } from '../status-errors.js';
+import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects } from './compare.js';
+import { untypedIntent } from './declared.js';
 import {
   difference,
   elementOf,
@@ -191,17 +192,16 @@ function identity(context: WriteContext, operation: Entry['operation']) {
 /**
  * Applies an intent to the live object (server-side apply, KEP-555). Without `force`, it throws
  * ApiError 409 with all conflicts. Fields that this manager applied earlier and now omits are removed,
- * unless another manager owns them.
+ * unless another manager owns them. `sent` is the intent with its nulls, which the applier owns too.
  */
 export function applyIntent(
-  context: WriteContext & { readonly force: boolean },
+  context: WriteContext & { readonly force: boolean; readonly sent?: KubeObject | undefined },
   live: KubeObject | undefined,
   intent: KubeObject,
 ): KubeObject {
   const { kind } = context;
   const repeated = repeatedItem(kind.schema, intent);
-  if (repeated !== undefined)
-    throw statusErrors.badRequest(`failed to create typed patch object: ${repeated}`);
+  if (repeated !== undefined) throw untypedIntent(kind, intent, repeated);
   const wanted = fieldsOf(kind.schema, intent, 'applied');
   const start: KubeObject =
     live === undefined
@@ -238,7 +238,8 @@ export function applyIntent(
   }));
   const time =
     live !== undefined && sameContent(start, result) ? (mine?.time ?? '') : timestamp(context.nowMs);
-  writeEntries(result, [...left, { time, set: wanted, ...identity(context, 'Apply') }]);
+  const set = context.sent === undefined ? wanted : fieldsOf(kind.schema, context.sent, 'applied');
+  writeEntries(result, [...left, { time, set, ...identity(context, 'Apply') }]);
   return result;
 }
 
@@ -296,13 +297,16 @@ function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, co
 }
 
 function throwConflicts(conflicts: readonly Conflict[]): void {
-  const causes = conflicts.flatMap(({ entry, set }) =>
-    paths(set).map(
-      (path): Required<Pick<StatusCause, 'message' | 'field'>> => ({
-        message: ownerText(entry),
-        field: pathText(path),
-      }),
-    ),
+  const byManager = conflicts.toSorted((a, b) => (a.entry.manager < b.entry.manager ? -1 : 1));
+  const causes = byManager.flatMap(({ entry, set }) =>
+    paths(set)
+      .sort(inWalkOrder)
+      .map(
+        (path): Required<Pick<StatusCause, 'message' | 'field'>> => ({
+          message: ownerText(entry),
+          field: pathText(path),
+        }),
+      ),
   );
   if (causes.length === 0) return;
   const [first] = causes;
@@ -313,6 +317,13 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
   throw apiError('Conflict', text, {
     details: { causes: causes.map((cause) => ({ reason: 'FieldManagerConflict', ...cause })) },
   });
+}
+
+/** At each level, Kubernetes lists leaves before the paths below their siblings. */
+function inWalkOrder(a: readonly string[], b: readonly string[]): number {
+  const rank = (path: readonly string[]) =>
+    path.map((element, at) => `${Number(at < path.length - 1)}${element}`).join('\0');
+  return rank(a) < rank(b) ? -1 : 1;
 }
 
 function ownerText(entry: Entry): string {

@@ -7,7 +7,7 @@ import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from '.
 /**
  * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
  * container is kept if anybody owns something in it, or if the applier owns the container itself because an
- * update created it. Keys of such items are kept too.
+ * update created it. An abandoned item of a list goes even if others own some of its fields.
  */
 export function removePaths(
   typeName: string,
@@ -19,7 +19,8 @@ export function removePaths(
   const isKept = (outer: readonly string[]) => subtree(kept, outer) !== undefined;
   const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
-    if (!isKept(path) && !isKeyOfKept(owned, path)) removePath(removal, object, path);
+    const isItem = path.at(-1)?.startsWith('k:') === true;
+    if (isItem || (!isKept(path) && !isKeyOfKept(owned, path))) removePath(removal, object, path);
   }
 }
 

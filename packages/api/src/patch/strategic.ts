@@ -1,7 +1,8 @@
 import { jsonText } from '../json/exact-json.js';
 import { equalityText, isObject, type JsonObject } from '../json/json.js';
 import { type Field, objectType } from '../schema.js';
-import { statusErrors } from '../status-errors.js';
+import { apiError, statusErrors } from '../status-errors.js';
+import { goText } from './go-text.js';
 
 /**
  * Applies a strategic merge patch (Kubernetes' contributors' guide, "strategic merge patch"). It is a merge
@@ -53,7 +54,7 @@ function directiveOf(patch: JsonObject): 'delete' | 'merge' | 'replace' {
   const { $patch = 'merge' } = patch;
   if ($patch === 'delete' || $patch === 'merge' || $patch === 'replace') return $patch;
   const name = typeof $patch === 'string' ? $patch : jsonText($patch);
-  throw badPatch(`unknown patch type: ${name} in map: ${jsonText(patch)}`);
+  throw apiError('', `unknown patch type: ${name} in map: ${goText(patch)}`);
 }
 
 /** All keys that the patch sets must be in `$retainKeys`. */
@@ -116,7 +117,7 @@ function mergeList(
   if (items.some((item) => item.$patch === 'replace')) return plain.map(withoutDirectives);
   for (const item of items) {
     if (item[mergeKey] !== undefined && item[mergeKey] !== null) continue;
-    throw badPatch(`map: ${jsonText(item)} does not contain declared merge key: ${mergeKey}`);
+    throw apiError('', `map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
   }
   assertInOrder(plain, order, mergeKey);
   const of = field.type.is === 'list' && field.type.of.is === 'object' ? field.type.of.name : undefined;

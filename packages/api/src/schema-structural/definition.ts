@@ -261,6 +261,12 @@ function storedVersionErrors(
   return stored.flatMap((name, at) =>
     versions.some((version) => version.name === name)
       ? []
-      : [fieldErrors.invalid(`status.storedVersions[${at}]`, name, 'must appear in spec.versions')],
+      : [
+          fieldErrors.invalid(
+            `status.storedVersions[${at}]`,
+            name,
+            `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`,
+          ),
+        ],
   );
 }

@@ -23,5 +23,5 @@ export function embeddedErrors(schema: Schema, value: unknown, path: string): Fi
   const missing = ['apiVersion', 'kind'].filter(
     (name) => typeof value[name] !== 'string' || value[name] === '',
   );
-  return [...missing.map((name) => fieldErrors.required(`${path}.${name}`, 'must not be empty')), ...inner];
+  return [...missing.map((name) => fieldErrors.required(`${path}.${name}`)), ...inner];
 }

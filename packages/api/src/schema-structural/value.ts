@@ -202,7 +202,7 @@ function checkEnum(schema: Schema, value: unknown, path: string, { errors }: Res
   const values = schema.enum ?? [];
   if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
   const supported = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
-  errors.push(fieldErrors.notSupported(shown(path), value ?? 'null', supported));
+  errors.push(fieldErrors.notSupported(shown(path), value, supported));
 }
 
 function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: Result): void {

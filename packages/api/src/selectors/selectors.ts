@@ -43,7 +43,12 @@ export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: S
     if (operator === 'DoesNotExist') return `!${key}`;
     return `${key} ${operator === 'In' ? 'in' : 'notin'} (${[...values].sort().join(',')})`;
   });
-  return [...equal.sort(), ...others].join(',');
+  return [...equal, ...others].sort(byKey).join(',');
+}
+
+function byKey(a: string, b: string): number {
+  const [first = '', second = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
+  return Number(first > second) - Number(first < second);
 }
 
 function knownOperator(text: string): Requirement['operator'] {
@@ -162,7 +167,6 @@ const selectable: Readonly<Record<string, readonly string[]>> = {
     'reportingController',
     'type',
   ],
-  ReplicaSet: ['status.replicas'],
   ReplicationController: ['status.replicas'],
   Job: ['status.successful'],
   CertificateSigningRequest: ['spec.signerName'],
@@ -187,7 +191,7 @@ export function assertSelectable(
  * Kubernetes has different texts for jobs, for kinds with their own selectable fields, and for all others.
  */
 function unsupportedField(kind: string, field: string, hasOwn: boolean): string {
-  if (kind === 'batch Job') return `field label ${JSON.stringify(field)} not supported for batchv1.Job`;
+  if (kind === 'batch Job') return `field label ${JSON.stringify(field)} not supported for Job`;
   if (hasOwn) return `field label not supported: ${field}`;
   return `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
@@ -209,6 +213,7 @@ function fieldText(object: object, field: string): string {
   for (const key of path.split('.'))
     value = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
   if (field === 'spec.unschedulable' || field === 'spec.hostNetwork') return String(value === true);
+  if (field === 'source' && value === undefined) return fieldText(object, 'reportingComponent');
   const isCount = path === 'status.succeeded' || path === 'status.replicas';
   return value === undefined || value === null ? (isCount ? '0' : '') : String(value);
 }

@@ -56,11 +56,9 @@ export class Authorizer {
       }
       silent.push(decision);
     }
-    const errors = silent.flatMap(({ error }) => error ?? []);
     return {
       allowed: false,
       reason: silent.flatMap(({ reason }) => (reason === '' ? [] : [reason])).join('\n'),
-      ...(errors.length === 0 ? {} : { error: errors.join(', ') }),
     };
   }
 

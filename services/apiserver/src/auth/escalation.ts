@@ -70,8 +70,7 @@ function checkBinding(
   const asked = { verb: 'bind', group: rbacGroup, resource, subresource: '', namespace, name: roleRef.name };
   if (authorizer.allows(user, asked)) return;
   const wanted = authorizer.rulesOf(roleRef, kind === roleBindingKind ? namespace : '');
-  if (wanted === undefined)
-    throw statusErrors.notFound({ group: rbacGroup, resource: resource.slice(0, -1) }, roleRef.name);
+  if (wanted === undefined) throw statusErrors.notFound(kind, roleRef.name);
   assertHeld(authorizer.rulesFor(user, namespace), wanted, { user, kind, name });
 }
 

@@ -48,7 +48,7 @@ export class Rbac {
     }
     if (errors.length === 0) return { allowed: false, reason: '' };
     const all = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
-    return { allowed: false, reason: `RBAC: ${all}`, error: all };
+    return { allowed: false, reason: `RBAC: ${all}` };
   }
 
   /** Returns all rules of a user in a namespace, and an error for each bound role that does not exist. */

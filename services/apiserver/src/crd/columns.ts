@@ -22,7 +22,7 @@ function columnOf({ name, type, jsonPath, priority, description, format }: Colum
     format: format ?? '',
     cell: (object: KubeObject, nowMs: number) => {
       const [value] = path?.(object) ?? [];
-      return value === undefined || value === null ? '' : cellOf(value, type, nowMs);
+      return value === undefined || value === null ? null : cellOf(value, type, nowMs);
     },
   };
 }
@@ -31,17 +31,17 @@ function columnOf({ name, type, jsonPath, priority, description, format }: Colum
 function cellOf(value: unknown, type: string, nowMs: number): Cell {
   switch (type) {
     case 'integer':
-      return typeof value === 'bigint' ? String(value) : typeof value === 'number' ? Math.trunc(value) : '';
+      return typeof value === 'bigint' ? String(value) : typeof value === 'number' ? Math.trunc(value) : null;
     case 'number':
-      return typeof value === 'number' ? value : typeof value === 'bigint' ? Number(value) : '';
+      return typeof value === 'number' ? value : typeof value === 'bigint' ? Number(value) : null;
     case 'boolean':
-      return typeof value === 'boolean' ? value : '';
+      return typeof value === 'boolean' ? value : null;
     case 'date':
       return typeof value === 'string'
         ? Number.isNaN(Date.parse(value))
           ? '<invalid>'
           : age(value, nowMs)
-        : '';
+        : null;
     default:
       return typeof value === 'string' ? value : typeof value === 'object' ? jsonText(value) : String(value);
   }

@@ -20,6 +20,7 @@ import { setCustomColumns } from '../printers/custom-columns.js';
 import { type CompiledRules, compileRules } from './cel/rules.js';
 import { customColumns } from './columns.js';
 import type { Converter } from './conversion.js';
+import { compareVersions } from './version-order.js';
 
 /** A version of a definition, ready to be served. */
 export interface ServedVersion {
@@ -50,13 +51,14 @@ const blocking = [
   'FieldValueNotSupported',
   'FieldValueRequired',
   'FieldValueTooLong',
+  'FieldValueTooMany',
   'FieldValueTypeInvalid',
 ];
 const notAsked: FieldError = {
   reason: 'FieldValueInvalid',
   field: '<nil>',
   message:
-    'Invalid value: "null": some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
+    'Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
 };
 
 /** Makes type names unique for each definition and each of its states. */
@@ -77,6 +79,11 @@ export function serveVersion(
   const dispose = defineSchemaTypes(typeName, schema);
   const storage = versions.find((candidate) => candidate.storage)?.name ?? version.name;
   const { kind, listKind, plural, singular, shortNames, categories } = names;
+  const [newest] = versions
+    .filter((other) => other.served && !other.deprecated && compareVersions(other.name, version.name) < 0)
+    .map(({ name }) => name)
+    .sort(compareVersions);
+  const advice = newest === undefined ? '' : `; use ${group}/${newest} ${kind}`;
   const info: KindInfo = {
     group,
     version: version.name,
@@ -94,7 +101,10 @@ export function serveVersion(
     hasGeneration: true,
     hasStatus: version.subresources?.status !== undefined,
     ...(version.deprecated === true
-      ? { deprecation: version.deprecationWarning ?? `${group}/${version.name} ${kind} is deprecated` }
+      ? {
+          deprecation:
+            version.deprecationWarning ?? `${group}/${version.name} ${kind} is deprecated${advice}`,
+        }
       : {}),
     custom: {
       ...customKind(schema, version, groupVersionOf({ group, version: storage }), timeRules),

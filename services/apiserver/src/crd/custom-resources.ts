@@ -10,6 +10,7 @@ import {
   type Service,
   serviceKind,
   statusErrors,
+  withCondition,
 } from '@kubelab/api';
 import { StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
@@ -30,6 +31,12 @@ import { compareVersions } from './version-order.js';
 
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 const againMs = 500;
+const deleting = {
+  type: 'Terminating',
+  status: 'True',
+  reason: 'InstanceDeletionInProgress',
+  message: 'CustomResource deletion is in progress',
+};
 
 interface Entry {
   readonly definition: CustomResourceDefinition;
@@ -121,11 +128,11 @@ export class CustomResources {
   }
 
   /** Rejects new objects while their definition is being deleted. */
-  assertCreatable(kind: KindInfo): void {
+  assertCreatable(kind: KindInfo, name: () => string): void {
     const entry = this.#entries.get(`${kind.resource}.${kind.group}`);
     if (entry?.definition.metadata.deletionTimestamp === undefined) return;
     const text = 'create not allowed while custom resource definition is terminating';
-    throw new ApiError({ ...statusErrors.methodNotAllowed(kind, 'create').status, message: text });
+    throw statusErrors.forbidden(kind, name(), text);
   }
 
   /** Built-in and custom groups and versions, in the order of discovery. */
@@ -291,8 +298,19 @@ export class CustomResources {
     if (!finalizers.includes(cleanupFinalizer)) return true;
     const storage = this.#entries.get(name)?.versions.find(({ version }) => version.storage);
     const left = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
-    if (left > 0) return false;
     const ref = { kind: definitionKind, namespace: '', name };
+    if (left > 0) {
+      await this.#registry.mutate(
+        serverScope(this.#world),
+        ref,
+        'status',
+        ({ status }: CustomResourceDefinition) => {
+          if (status !== undefined)
+            status.conditions = withCondition(status.conditions, deleting, this.#world.clock.nowMs());
+        },
+      );
+      return false;
+    }
     await this.#registry.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {
       metadata.finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
     });

@@ -74,7 +74,8 @@ function resourceList(
     plainResource(kind),
     ...kind.subresources.map((sub) => plainSubresource(kind, sub)),
   ]);
-  return reply(call, 200, { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources }, jsonForm);
+  const apiVersion = group === '' ? undefined : 'v1';
+  return reply(call, 200, { kind: 'APIResourceList', apiVersion, groupVersion, resources }, jsonForm);
 }
 
 /** Sorts built-in kinds and their subresources by name. Custom kinds keep the order of their definitions. */
@@ -98,7 +99,7 @@ function plainResource(kind: KindInfo) {
     verbs: kind.verbs,
     ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
     ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
-    ...(kind.verbs.includes('get') ? { storageVersionHash: storageVersionHash(kind) } : {}),
+    ...(kind.verbs.includes('watch') ? { storageVersionHash: storageVersionHash(kind) } : {}),
   };
 }
 
@@ -133,7 +134,7 @@ function aggregatedList(
   const items = groups
     .filter((group) => (group === '') === (root === 'api'))
     .map((group) => ({
-      metadata: group === '' ? { creationTimestamp: null } : { name: group, creationTimestamp: null },
+      metadata: group === '' ? {} : { name: group },
       versions: all
         .filter((served) => served.group === group)
         .map((served) => ({
@@ -153,7 +154,8 @@ function aggregatedList(
 }
 
 function aggregatedResource(kind: KindInfo) {
-  const { group, version } = kind;
+  // For built-in kinds, Kubernetes leaves out the group and version of the enclosing list.
+  const { group, version } = kind.custom === undefined ? { group: '', version: '' } : kind;
   return {
     resource: kind.resource,
     responseKind: { group, version, kind: kind.kind },

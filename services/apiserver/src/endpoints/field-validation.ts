@@ -3,6 +3,7 @@ import {
   apiError,
   fieldErrors,
   goKindOf,
+  goText,
   isObject,
   type KindInfo,
   statusErrors,
@@ -87,13 +88,4 @@ function withoutOrdered(patch: unknown): unknown {
       .filter(([key]) => !key.startsWith(prefix) && !(`${prefix}${key}` in patch))
       .map(([key, value]) => [key, withoutOrdered(value)]),
   );
-}
-
-/** Formats a JSON value like Go's `%+v`: `map[a:1 b:[x y]]`. */
-function goText(value: unknown): string {
-  if (value === null || value === undefined) return '<nil>';
-  if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;
-  if (!isObject(value)) return String(value);
-  const keys = Object.keys(value).sort();
-  return `map[${keys.map((key) => `${key}:${goText(value[key])}`).join(' ')}]`;
 }

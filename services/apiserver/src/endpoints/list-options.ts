@@ -127,6 +127,8 @@ export function encodeContinue(kind: KindInfo, namespace: string, next: Continua
 export function decodeContinue(kind: KindInfo, namespace: string, text: string): Continuation {
   const invalid = (why: string) =>
     statusErrors.badRequest(`invalid continue token: continue key is not valid${why}`);
+  const wrongAt = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
+  if (wrongAt >= 0) throw invalid(`: illegal base64 data at input byte ${wrongAt}`);
   const token = parsedToken(text);
   if (token === undefined) throw invalid('');
   const { v, rv, start } = token;

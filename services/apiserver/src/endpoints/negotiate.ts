@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
+  apiError,
   bodyBytesMax,
   isObject,
   jsonText,
@@ -63,7 +64,12 @@ export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTab
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
       return { form: 'partial', type, version: v };
   }
-  throw statusErrors.notAcceptable(kind?.custom === undefined ? [...accepted, protobufType] : accepted);
+  if (kind?.custom !== undefined) throw statusErrors.notAcceptable(accepted);
+  const types = [...accepted, protobufType];
+  if (wanted.some(({ type }) => types.includes(type))) throw statusErrors.notAcceptable(types);
+  throw apiError('NotAcceptable', `406: Not Acceptable\n\nAvailable representations: ${types.join(', ')}`, {
+    details: {},
+  });
 }
 
 /** The form of an error's Status. It falls back to JSON if no accepted form can be served. */
@@ -111,7 +117,9 @@ export function includeObjectOf(call: ApiCall): string {
   if (wanted === '') return 'Metadata';
   if (['None', 'Metadata', 'Object'].includes(wanted)) return wanted;
   const detail = "must be 'Metadata', 'Object', 'None', or empty";
-  throw statusErrors.badRequest(`includeObject: Invalid value: ${JSON.stringify(wanted)}: ${detail}`);
+  throw statusErrors.badRequest(
+    `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(wanted)}: ${detail}`,
+  );
 }
 
 /** The media type of a body, without parameters. */

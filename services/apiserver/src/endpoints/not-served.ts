@@ -1,9 +1,12 @@
+import { type ApiError, apiError, groupVersions } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { jsonForm, reply, textReply } from './negotiate.js';
 
-/** The response for an unknown path: a Status below /api and /apis, and plain text elsewhere. */
+/** The response for an unknown path: a Status below /api and built-in groups, and plain text elsewhere. */
 export function notServed(call: ApiCall): ApiReply {
-  const isResource = /^\/apis?\//.test(call.path);
+  const [, root, name] = call.path.split('/');
+  const isResource =
+    root === 'api' || (root === 'apis' && groupVersions().some(({ group }) => group === name));
   if (!isResource) return textReply(404, '404 page not found\n');
   const status = {
     kind: 'Status',
@@ -16,4 +19,9 @@ export function notServed(call: ApiCall): ApiReply {
     code: 404,
   };
   return reply(call, 404, status, jsonForm);
+}
+
+export function methodNotAllowed(): ApiError {
+  const text = 'the server does not allow this method on the requested resource';
+  return apiError('MethodNotAllowed', text, { details: {} });
 }

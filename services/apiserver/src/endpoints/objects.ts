@@ -1,27 +1,17 @@
 import {
-  ApiError,
-  decodeAs,
-  decodeObject,
   type FieldError,
   fieldErrors,
   isObject,
-  jsonText,
   type KindInfo,
   type KubeObject,
-  labelSelectorText,
-  type Scale,
-  scaleKind,
-  scaleSchema,
   statusErrors,
-  undeclaredText,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { partialMetadata } from '../printers/partial.js';
-import { scaleColumns } from '../printers/scale-columns.js';
-import { tableFor, tableOf } from '../printers/table.js';
+import { tableFor } from '../printers/table.js';
 import { type Aspect, mainAspect, statusAspect } from '../registry/aspects.js';
-import type { Patch } from '../registry/patches.js';
 import type { ObjectRef } from '../registry/preconditions.js';
+import { checkNamed, checkNamespace } from '../registry/preconditions.js';
 import type { Registry } from '../registry/registry.js';
 import { continuedBy } from '../registry/trace-annotation.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
@@ -30,22 +20,11 @@ import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
 import { rememberJson } from '../storage/stored-json.js';
-import { invalidPatch, patchStrictness, restoringText, wholeStrictness } from './field-validation.js';
+import { decodeBody, readPatch } from './bodies.js';
 import { selection, turnsOf } from './list.js';
 import { listReply } from './list-body.js';
 import { readResourceVersion } from './list-options.js';
-import {
-  type AcceptedForm,
-  assertBodyType,
-  contentType,
-  includeObjectOf,
-  kindReply,
-  optionalBody,
-  type ParsedBody,
-  parseBody,
-  patchTypes,
-  reply,
-} from './negotiate.js';
+import { type AcceptedForm, includeObjectOf, kindReply, optionalBody, reply } from './negotiate.js';
 import { approvalAspect, finalizeAspect } from './object-aspects.js';
 import { ephemeralAspect, resizeAspect } from './pod-aspects.js';
 
@@ -85,20 +64,14 @@ async function cached(request: ObjectCall, revision: number): Promise<KubeObject
 export async function createObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, scope, registry } = request;
   const sent = decodeBody(request);
-  checkNamespace(kind, namespace, sent);
+  checkNamespace(request, sent);
   return objectReply(request, 201, await registry.create(continuedBy(scope, sent), kind, namespace, sent));
 }
 
 export async function updateObject(request: ObjectCall): Promise<ApiReply> {
-  const { kind, namespace, name, scope, registry } = request;
+  const { scope, registry } = request;
   const sent = decodeBody(request);
-  if (sent.metadata.name === '') sent.metadata.name = name;
-  if (sent.metadata.name !== name) {
-    throw statusErrors.badRequest(
-      `the name of the object (${sent.metadata.name}) does not match the name on the URL (${name})`,
-    );
-  }
-  checkNamespace(kind, namespace, sent);
+  checkNamed(request, sent);
   const { object, created } = await registry.update(scope, ref(request), sent, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
@@ -114,6 +87,8 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, registry, call, form } = request;
   const scope = deletionScope(request);
   const { object, gone } = await registry.delete(scope, ref(request), readDeleteOptions(call));
+  if (!gone && olderPolicy(optionalBody(call), call.query) === 'Background')
+    return objectReply(request, 202, object);
   if (!gone || (kind.custom === undefined && kindsAnsweredWhole.has(kind.kind)))
     return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
@@ -131,8 +106,8 @@ function deletionScope({ scope, call }: ObjectCall): RequestScope {
   const { dryRun } = optionalBody(call);
   if (!Array.isArray(dryRun) || dryRun.length === 0) return scope;
   if (dryRun.every((value) => value === 'All')) return { ...scope, dryRun: true };
-  const text = `dryRun: Unsupported value: "${dryRun.join(',')}": supported values: "All"`;
-  throw statusErrors.badRequest(text);
+  const error = fieldErrors.notSupported('dryRun', dryRun, ['All']);
+  throw statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
 }
 
 /** Kinds whose deletion returns the deleted object, like in Kubernetes. */
@@ -174,89 +149,6 @@ function isNotFound(error: unknown): boolean {
   return error instanceof Error && Reflect.get(error, 'reason') === 'NotFound';
 }
 
-/* ---------------------------------------------------------------- scale: a view of spec.replicas */
-
-function scaleOf(object: KubeObject): Scale {
-  const spec = isObject(object.spec) ? object.spec : {};
-  const status = isObject(object.status) ? object.status : {};
-  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
-  return {
-    kind: 'Scale',
-    apiVersion: 'autoscaling/v1',
-    metadata: {
-      name,
-      namespace: namespace ?? '',
-      uid: uid ?? '',
-      resourceVersion: resourceVersion ?? '',
-      creationTimestamp: creationTimestamp ?? '',
-    },
-    spec: { replicas: typeof spec.replicas === 'number' ? spec.replicas : 0 },
-    status: {
-      replicas: typeof status.replicas === 'number' ? status.replicas : 0,
-      selector: selectorOf(spec.selector),
-    },
-  };
-}
-
-/** The selector of a ReplicationController is a map of labels. */
-function selectorOf(selector: unknown): string {
-  if (!isObject(selector)) return '';
-  const isSelector = 'matchLabels' in selector || 'matchExpressions' in selector;
-  return labelSelectorText(isSelector ? selector : { matchLabels: selector as Record<string, string> });
-}
-
-export async function getScale(request: ObjectCall): Promise<ApiReply> {
-  return scaleReply(request, scaleOf(await request.registry.get(ref(request))));
-}
-
-export async function writeScale(request: ObjectCall): Promise<ApiReply> {
-  const { call, registry, kind, name } = request;
-  const before = await registry.get(ref(request));
-  const current = scaleOf(before);
-  const sent: unknown =
-    call.method === 'PUT' ? parseBody(call).value : mergeScale(current, parseBody(call).value);
-  const { object } = decodeAs(scaleSchema, sent, 'Scale in version "v1" cannot be handled as a Scale');
-  const { body, scope } = await registry.review(request.scope, request, {
-    bodyKind: scaleKind,
-    body: object,
-    old: current,
-  });
-  const replicas = isObject(body.spec) && typeof body.spec.replicas === 'number' ? body.spec.replicas : 0;
-  if (replicas < 0) {
-    const message = `Invalid value: ${replicas}: must be greater than or equal to 0`;
-    throw statusErrors.invalid({ group: 'autoscaling', kind: 'Scale' }, name, [
-      { reason: 'FieldValueInvalid', field: 'spec.replicas', message },
-    ]);
-  }
-  const wanted = isObject(object.metadata) ? object.metadata.resourceVersion : undefined;
-  if (
-    call.method === 'PUT' &&
-    typeof wanted === 'string' &&
-    wanted !== '' &&
-    wanted !== before.metadata.resourceVersion
-  )
-    throw statusErrors.modified(kind, name);
-  const after = await registry.mutate(scope, ref(request), 'scale', (target) => {
-    target.spec = { ...(isObject(target.spec) ? target.spec : {}), replicas };
-  });
-  return scaleReply(request, scaleOf(after));
-}
-
-function scaleReply({ call, form, world }: ObjectCall, scale: Scale): ApiReply {
-  if (form.form !== 'table') return reply(call, 200, scale, form);
-  const includeObject = includeObjectOf(call);
-  const metadata = { resourceVersion: scale.metadata.resourceVersion ?? '' };
-  const options = { nowMs: world.clock.nowMs(), includeObject, metadata, version: form.version };
-  return reply(call, 200, tableOf(scaleColumns, [scale], options), form);
-}
-
-function mergeScale(current: Scale, patch: unknown): unknown {
-  const spec = isObject(patch) && isObject(patch.spec) ? patch.spec : {};
-  return { ...current, spec: { ...current.spec, ...spec } };
-}
-
-/* ---------------------------------------------------------------- bodies */
-
 function ref({ kind, namespace, name }: ObjectCall): ObjectRef {
   return { kind, namespace, name };
 }
@@ -268,79 +160,6 @@ function aspectOf({ subresource }: ObjectCall): Aspect {
   if (subresource === 'ephemeralcontainers') return ephemeralAspect;
   if (subresource === 'resize') return resizeAspect;
   return mainAspect;
-}
-
-const shownBytesMax = 30;
-
-/**
- * If the body is not valid JSON, the error quotes its beginning: as text if it starts with
- * `{`, else as hexadecimal digits.
- */
-function parseObject(call: ApiCall, kind: KindInfo): ParsedBody {
-  try {
-    return parseBody(call);
-  } catch (error) {
-    const [, why] = /^error decoding JSON: (.*)$/s.exec(error instanceof ApiError ? error.message : '') ?? [];
-    if (why === undefined) throw error;
-    const bytes = Buffer.from(call.body);
-    const shown = bytes.subarray(0, shownBytesMax).toString(bytes[0] === 0x7b ? 'utf8' : 'hex');
-    const summary = bytes.length === 0 ? '<empty>' : bytes.length > shownBytesMax ? `${shown} ...` : shown;
-    const what = `the object provided is unrecognized (must be of type ${kind.kind})`;
-    throw statusErrors.badRequest(
-      `${what}: couldn't get version/kind; json parse error: ${why} (${summary})`,
-    );
-  }
-}
-
-function decodeBody(request: ObjectCall): KubeObject {
-  const { call, kind, scope } = request;
-  assertBodyType(call, kind);
-  const { value, duplicates } = parseObject(call, kind);
-  const { object, unknownFields } = decodeObject(kind, value);
-  wholeStrictness(
-    call,
-    kind,
-    [...unknownFields.map((field) => `unknown field "${field}"`), ...duplicates],
-    scope,
-  );
-  return object;
-}
-
-function readPatch(request: ObjectCall): Patch {
-  const { call, kind, scope } = request;
-  const type = Object.entries(patchTypes).find(([name]) => name === contentType(call))?.[1];
-  // Strategic merge patches exist for built-in kinds only, whose Go types define the merge strategies.
-  const supported = Object.keys(patchTypes).filter(
-    (name) => kind.custom === undefined || !name.includes('strategic'),
-  );
-  if (type === undefined || (type === 'strategic' && kind.custom !== undefined))
-    throw statusErrors.unsupportedMediaType(supported);
-  const { value, duplicates } = parseBody(call);
-  const force = readBoolean(call.query, 'force');
-  if (type === 'apply') return { type, intent: decodeDeclared(kind, value), force };
-  const unknownFields = (fields: readonly string[], outcome: unknown) => {
-    const findings = [...duplicates, ...fields.map((field) => `unknown field "${field}"`)];
-    patchStrictness(call, findings, scope, () => (type === 'strategic' ? value : jsonText(outcome)));
-  };
-  const undecodable = (error: ApiError, outcome: unknown) =>
-    type === 'strategic'
-      ? invalidPatch(restoringText(error.message), value)
-      : invalidPatch(error.message, jsonText(outcome));
-  return { type, patch: value, unknownFields, undecodable };
-}
-
-/**
- * Rejects unknown fields in a server-side apply regardless of fieldValidation, because the applier becomes
- * their owner. Kubernetes answers with the same message and code 500.
- */
-function decodeDeclared(kind: KindInfo, intent: unknown): KubeObject {
-  const { object, unknownFields } = decodeObject(kind, intent);
-  const text = undeclaredText(kind, intent, unknownFields);
-  if (text === undefined) return object;
-  const { namespace = '', name } = object.metadata;
-  const { group, version } = kind;
-  const label = `${namespace}/${name}; ${group}${group === '' ? '' : '/'}${version}, Kind=${kind.kind}`;
-  throw statusErrors.badRequest(`failed to create typed patch object (${label}): ${text}`);
 }
 
 function readDeleteOptions(call: ApiCall): DeleteOptions {
@@ -388,14 +207,6 @@ export function deleteOptionsOf(body: Record<string, unknown>, query: ApiCall['q
     propagationPolicy,
     preconditions: { uid: text(conditions.uid), resourceVersion: text(conditions.resourceVersion) },
   };
-}
-
-function checkNamespace(kind: KindInfo, namespace: string, sent: KubeObject): void {
-  const given = sent.metadata.namespace ?? '';
-  if (!kind.namespaced || given === '' || given === namespace) return;
-  throw statusErrors.badRequest(
-    `the namespace of the provided object does not match the namespace sent on the request`,
-  );
 }
 
 function objectReply(request: ObjectCall, code: number, object: KubeObject): ApiReply {

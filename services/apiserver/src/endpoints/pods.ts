@@ -18,6 +18,7 @@ import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { KubeletLink } from '../kubelets/contract.js';
 import { openKubelet, podOfNode } from '../kubelets/open.js';
+import { checkPreconditions } from '../registry/preconditions.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import { continuePodTrace } from './binding-trace.js';
@@ -67,36 +68,39 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   const { annotations } = body.metadata;
   const target = isObject(body.target) ? body.target : {};
   const node = typeof target.name === 'string' ? target.name : '';
-  if (node === '') throw statusErrors.badRequest('Binding: target.name: Required value');
+  if ((target.kind || 'Node') !== 'Node') {
+    const { message } = fieldErrors.notSupported('', target.kind, ['Node', '<empty>']);
+    throw apiError('', `target.kind: ${message}`);
+  }
+  if (node === '') throw apiError('', 'target.name: Required value');
   // A request to the resource `bindings` has no subresource.
   const asBinding = { ...scope, request: { verb: 'create', subresource: 'binding' } };
-  await registry.mutate(asBinding, { kind: podKind, namespace, name }, 'binding', (found) => {
-    const pod = found as Pod;
+  const ref = { kind: podKind, namespace, name };
+  const assign = (pod: Pod) => {
+    checkPreconditions(ref, pod, body.metadata);
+    const obstacle = obstacleOf(pod);
+    if (obstacle !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${obstacle}`);
     if (pod.spec === undefined) return;
-    if (pod.metadata.deletionTimestamp !== undefined)
-      throw statusErrors.conflict(
-        bindingResource,
-        name,
-        `pod ${name} is being deleted, cannot be assigned to a host`,
-      );
-    if ((pod.spec.nodeName ?? '') !== '')
-      throw statusErrors.conflict(
-        bindingResource,
-        name,
-        `pod ${name} is already assigned to node "${pod.spec.nodeName}"`,
-      );
     pod.spec.nodeName = node;
-    // Schedulers may add annotations to the pod with the binding (registry/core/pod/storage, assignPod).
-    if (annotations !== undefined)
-      Object.assign(pod.metadata, { annotations: { ...pod.metadata.annotations, ...annotations } });
-    const others = (pod.status?.conditions ?? []).filter((condition) => condition.type !== 'PodScheduled');
-    const scheduled = {
+    if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
+    const conditions = pod.status?.conditions ?? [];
+    const at = conditions.findIndex(({ type }) => type === 'PodScheduled');
+    const lastTransitionTime = timestamp(world.clock.nowMs());
+    conditions[at < 0 ? conditions.length : at] = {
       type: 'PodScheduled',
       status: 'True',
-      lastTransitionTime: timestamp(world.clock.nowMs()),
+      lastTransitionTime,
     };
-    Reflect.set(found, 'status', { ...pod.status, conditions: [...others, scheduled] });
-  });
+    pod.status = { ...pod.status, conditions };
+  };
+  // A binding leaves managedFields as they are.
+  await registry.mutate(asBinding, ref, 'binding', assign, { tracked: true });
+}
+
+function obstacleOf({ metadata, spec }: Pod): string | undefined {
+  if (metadata.deletionTimestamp !== undefined) return 'is being deleted, cannot be assigned to a host';
+  if (spec?.nodeName !== undefined) return `is already assigned to node "${spec.nodeName}"`;
+  return spec?.schedulingGates === undefined ? undefined : 'has non-empty .spec.schedulingGates';
 }
 
 const logParameters = ['sinceSeconds', 'sinceTime', 'tailLines', 'limitBytes'] as const;
@@ -129,7 +133,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   const pod = (await registry.get({ kind: podKind, namespace, name })) as Pod;
   const container = containerName(pod, call.query.container?.[0]);
   const node = pod.spec?.nodeName ?? '';
-  if (node === '') return { code: 200, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
+  if (node === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
   const options: Record<string, string> = {};
   for (const parameter of logParameters)
     if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];

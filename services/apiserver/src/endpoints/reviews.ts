@@ -1,10 +1,21 @@
-import { type FieldError, fieldErrors, isObject, type KindInfo, statusErrors } from '@kubelab/api';
+import {
+  decodeObject,
+  type FieldError,
+  fieldErrors,
+  isObject,
+  type KindInfo,
+  normalizeObject,
+  statusErrors,
+  timestamp,
+  trackUpdate,
+} from '@kubelab/api';
 import type { Attributes } from '../auth/attributes.js';
 import type { Authorizer } from '../auth/authorize.js';
 import type { Tokens } from '../auth/tokens/index.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';
 import { type AcceptedForm, parseBody, reply } from './negotiate.js';
+import { managerOf } from './write-options.js';
 
 interface ReviewParts {
   readonly authorizer: Authorizer;
@@ -24,16 +35,19 @@ export async function review(
   kind: KindInfo,
   call: ApiCall,
   form: AcceptedForm,
+  nowMs: number,
 ): Promise<ApiReply> {
   const { value } = parseBody(call);
-  const spec = isObject(value) && isObject(value.spec) ? value.spec : {};
+  const { object } = decodeObject(kind, value);
+  normalizeObject(kind, object);
+  const spec = isObject(object.spec) ? object.spec : {};
   const status = (await answers[kind.kind]?.(parts, call, spec)) ?? {};
-  const head = {
-    kind: kind.kind,
-    apiVersion: `${kind.group}/${kind.version}`,
-    metadata: { creationTimestamp: null },
-  };
-  return reply(call, 201, { ...head, ...(kind.kind === 'SelfSubjectReview' ? {} : { spec }), status }, form);
+  trackUpdate({ kind, manager: managerOf(call), subresource: '', nowMs }, undefined, object);
+  const metadata =
+    kind.kind === 'SelfSubjectReview'
+      ? { creationTimestamp: timestamp(nowMs) }
+      : { managedFields: object.metadata.managedFields };
+  return reply(call, 201, { ...object, metadata, status }, form);
 }
 
 const answers: Readonly<
@@ -42,16 +56,16 @@ const answers: Readonly<
   SelfSubjectReview: (_parts, { user }) => ({ userInfo: userStatus(user) }),
   TokenReview: ({ tokens }, _call, spec) => reviewToken(tokens, spec),
   SelfSubjectAccessReview: ({ authorizer }, { user }, spec) => {
-    assertValid('SelfSubjectAccessReview', attributeErrors(spec));
+    assertValid(attributeErrors(spec));
     return accessOf(authorizer, user, spec);
   },
   SubjectAccessReview: ({ authorizer }, _call, spec) => {
-    assertValid('SubjectAccessReview', [...attributeErrors(spec), ...subjectErrors(spec)]);
+    assertValid([...attributeErrors(spec), ...subjectErrors(spec)]);
     return accessOf(authorizer, subjectOf(spec), spec);
   },
   LocalSubjectAccessReview: ({ authorizer }, call, spec) => {
     const [, inside = ''] = /\/namespaces\/([^/]+)\//.exec(call.path) ?? [];
-    assertValid('LocalSubjectAccessReview', [
+    assertValid([
       ...attributeErrors(spec),
       ...subjectErrors(spec),
       ...localErrors(spec, decodeURIComponent(inside)),
@@ -109,11 +123,10 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
 }
 
 function accessOf(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
-  const { allowed, reason, error } = authorizer.authorize(user, attributesOf(spec));
+  const { allowed, reason } = authorizer.authorize(user, attributesOf(spec));
   return {
     allowed,
     ...(reason === '' ? {} : { reason }),
-    ...(error === undefined ? {} : { evaluationError: error }),
   };
 }
 
@@ -123,8 +136,9 @@ function subjectOf(spec: Spec): UserInfo {
   return { name: textIn(spec, 'user'), groups };
 }
 
-function assertValid(kind: string, errors: readonly FieldError[]): void {
-  if (errors.length > 0) throw statusErrors.invalid({ group: authorization, kind }, '', errors);
+/** Kubernetes' message names no kind. */
+function assertValid(errors: readonly FieldError[]): void {
+  if (errors.length > 0) throw statusErrors.invalid({ group: authorization, kind: '' }, '', errors);
 }
 
 function attributeErrors(spec: Spec): FieldError[] {

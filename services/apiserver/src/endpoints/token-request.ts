@@ -11,6 +11,7 @@ import {
   statusErrors,
   timestamp,
   tokenRequestKind,
+  trackUpdate,
 } from '@kubelab/api';
 import { type BoundObject, signToken, type TokenClaims } from '@kubelab/pki/tokens';
 import { assertTokenForOwnPod } from '../admission/node-restriction.js';
@@ -80,14 +81,24 @@ export async function createToken(
     warnAfter: isExtended ? nowSeconds + spec.seconds : undefined,
     id: world.random.uuid(),
   };
+  const sent: KubeObject = {
+    ...body,
+    spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.seconds },
+  };
+  const write = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
+  trackUpdate({ kind: tokenRequestKind, ...write }, undefined, sent);
   const answer = {
     kind: 'TokenRequest',
     apiVersion: `${group}/v1`,
-    metadata: { name, namespace, creationTimestamp: timestamp(nowSeconds * 1000) },
+    metadata: {
+      ...sent.metadata,
+      uid: account.metadata.uid,
+      creationTimestamp: timestamp(nowSeconds * 1000),
+    },
     spec: {
       audiences: spec.audiences,
       expirationSeconds: spec.seconds,
-      boundObjectRef: spec.bound ?? null,
+      boundObjectRef: wanted === undefined ? null : { ...wanted, uid: wanted.uid || undefined },
     },
     status: {
       token: scope.dryRun ? '' : signToken(tokens.config.keys.signingKey, tokens.config.issuer, claims),
@@ -115,7 +126,7 @@ function checkMetadata(
         'must match the service account namespace if specified',
       ),
     );
-  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
+  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, wanted.name, errors);
 }
 
 function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {

@@ -106,8 +106,7 @@ function dryRunErrors({ query }: ApiCall): FieldError[] {
     {
       reason: 'FieldValueNotSupported',
       field: 'dryRun',
-      // Formatted like a list in Go.
-      message: `Unsupported value: []string{${quoted(given)}}: supported values: "All"`,
+      message: `Unsupported value: ${JSON.stringify(given)}: supported values: "All"`,
     },
   ];
 }

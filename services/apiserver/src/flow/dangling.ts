@@ -1,8 +1,8 @@
 import { deepEqual, type FlowSchema, type FlowSchemaCondition, withCondition } from '@kubelab/api';
 import { flowSchemaKind, priorityLevelKind } from '../admission/kinds.js';
-import { CheckOnChange, type CheckParts, ifExists } from '../registry/check-on-change.js';
+import { applyStatus } from '../registry/apply-status.js';
+import { CheckOnChange, type CheckParts } from '../registry/check-on-change.js';
 import type { Registry } from '../registry/registry.js';
-import { serverScope } from '../request/scope.js';
 
 /**
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).
@@ -11,13 +11,14 @@ import { serverScope } from '../request/scope.js';
 export function danglingSchemas(parts: CheckParts, registry: Registry): CheckOnChange {
   const { world, storage } = parts;
   const report = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
-    const nowMs = world.clock.nowMs();
-    if (deepEqual(withDangling(schema, levels, nowMs), schema.status?.conditions)) return;
-    const ref = { kind: flowSchemaKind, namespace: '', name: schema.metadata.name };
-    await ifExists(
-      registry.mutate(serverScope(world), ref, 'status', (object: FlowSchema) => {
-        object.status = { ...object.status, conditions: withDangling(object, levels, nowMs) };
-      }),
+    const all = withDangling(schema, levels, world.clock.nowMs());
+    if (deepEqual(all, schema.status?.conditions)) return;
+    const conditions = all.filter(({ type }) => type === 'Dangling');
+    await applyStatus(
+      { world, registry },
+      'api-priority-and-fairness-config-consumer-v1',
+      { kind: flowSchemaKind, name: schema.metadata.name },
+      { conditions },
     );
   };
   const run = async () => {

@@ -1,6 +1,12 @@
-import { formatAge, type KubeObject, type LabelSelector, type PodSpec } from '@kubelab/api';
+import {
+  formatAge,
+  type KubeObject,
+  type LabelSelector,
+  labelSelectorText,
+  type PodSpec,
+} from '@kubelab/api';
 
-export type Cell = string | number | boolean;
+export type Cell = string | number | boolean | null;
 
 export interface Column {
   readonly name: string;
@@ -40,12 +46,5 @@ export function containers(spec: PodSpec | undefined, field: 'name' | 'image'): 
 }
 
 export function selectorText(selector: LabelSelector | undefined): string {
-  const labels = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const expressions = (selector?.matchExpressions ?? []).map(({ key, operator, values }) => {
-    if (operator === 'Exists') return key;
-    if (operator === 'DoesNotExist') return `!${key}`;
-    return `${key} ${operator.toLowerCase()} (${(values ?? []).join(',')})`;
-  });
-  const all = [...labels, ...expressions];
-  return all.length === 0 ? none : all.join(',');
+  return labelSelectorText(selector ?? {}) || none;
 }

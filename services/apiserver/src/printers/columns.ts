@@ -27,7 +27,7 @@ import {
   wide,
 } from './column.js';
 import { extensionColumns } from './extension-columns.js';
-import { readyText, restartsText, statusText } from './pod-status.js';
+import { readinessGatesText, readyText, restartsText, statusText } from './pod-status.js';
 import { storageColumns } from './storage-columns.js';
 import { workloadColumns } from './workload-columns.js';
 
@@ -37,15 +37,10 @@ const pod = [
   column<Pod>('Status', statusText),
   column<Pod>('Restarts', restartsText),
   ageColumn,
-  column<Pod>('IP', (object) => object.status?.podIP ?? none, wide),
+  column<Pod>('IP', (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? none, wide),
   column<Pod>('Node', (object) => object.spec?.nodeName ?? none, wide),
   column<Pod>('Nominated Node', (object) => object.status?.nominatedNodeName ?? none, wide),
-  column<Pod>(
-    'Readiness Gates',
-    (object) =>
-      (object.spec?.readinessGates ?? []).length === 0 ? none : `${object.spec?.readinessGates?.length}`,
-    wide,
-  ),
+  column<Pod>('Readiness Gates', readinessGatesText, wide),
 ];
 
 function nodeAddress(object: Node, type: string): string {
@@ -63,7 +58,8 @@ function nodeRoles(object: Node): string {
   const roles = Object.keys(object.metadata.labels ?? {})
     .filter((label) => label.startsWith(prefix))
     .map((label) => label.slice(prefix.length));
-  return roles.length === 0 ? none : roles.sort().join(',');
+  const all = new Set([...roles, object.metadata.labels?.['kubernetes.io/role']].filter(Boolean));
+  return [...all].sort().join(',') || none;
 }
 
 const node = [
@@ -110,7 +106,7 @@ function externalIp({ spec, status }: Service): string {
   const ingress = (status?.loadBalancer?.ingress ?? []).map(
     (address) => address.ip ?? address.hostname ?? '',
   );
-  const all = [...ingress, ...(spec?.externalIPs ?? [])];
+  const all = [...new Set(ingress.sort()), ...(spec?.externalIPs ?? [])];
   if (all.length > 0) return all.join(',');
   return spec?.type === 'LoadBalancer' ? '<pending>' : none;
 }
@@ -133,31 +129,35 @@ const service = [
   column<Service>('Selector', ({ spec }) => selectorText({ matchLabels: spec?.selector ?? {} }), wide),
 ];
 
+/** `a,b,c + 2 more...` */
+function firstThree(all: readonly string[]): string {
+  const shown = all.slice(0, 3).join(',');
+  return all.length > 3 ? `${shown} + ${all.length - 3} more...` : shown;
+}
+
 function endpointsText({ subsets = [] }: Endpoints): string {
   const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
-    addresses.flatMap(({ ip }) => (ports.length === 0 ? [ip] : ports.map(({ port }) => `${ip}:${port}`))),
+    ports.length === 0
+      ? addresses.map(({ ip }) => ip)
+      : ports.flatMap(({ port }) =>
+          addresses.map(({ ip }) => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`),
+        ),
   );
-  const shown = all.slice(0, 3).join(',');
-  if (all.length > 3) return `${shown} + ${all.length - 3} more...`;
-  return all.length === 0 ? none : shown;
+  return subsets.length === 0 ? none : firstThree(all);
 }
 
-function sliceEndpoints({ endpoints }: EndpointSlice): string {
-  const all = (endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
-  const shown = all.slice(0, 3).join(',');
-  if (all.length > 3) return `${shown} + ${all.length - 3} more...`;
-  return all.length === 0 ? '<unset>' : shown;
+function sliceEndpoints({ endpoints = [] }: EndpointSlice): string {
+  return firstThree(endpoints.flatMap(({ addresses }) => addresses)) || '<unset>';
 }
 
-function slicePorts({ ports }: EndpointSlice): string {
-  const all = (ports ?? []).map(({ port }) => String(port ?? '*'));
-  return all.length === 0 ? '<unset>' : all.join(',');
+function slicePorts({ ports = [] }: EndpointSlice): string {
+  return firstThree(ports.map(({ port, name }) => String(port ?? name ?? '*'))) || '<unset>';
 }
 
 const event = [
   column<Event>('Last Seen', (object, nowMs) =>
     age(
-      object.lastTimestamp ?? object.series?.lastObservedTime ?? object.eventTime ?? object.firstTimestamp,
+      object.series?.lastObservedTime ?? object.lastTimestamp ?? object.firstTimestamp ?? object.eventTime,
       nowMs,
     ),
   ),
@@ -165,20 +165,24 @@ const event = [
   column<Event>('Reason', ({ reason }) => reason ?? ''),
   column<Event>(
     'Object',
-    ({ involvedObject }) => `${(involvedObject.kind ?? '').toLowerCase()}/${involvedObject.name ?? ''}`,
+    ({ involvedObject: { kind = '', name } }) =>
+      `${kind.toLowerCase()}${name === undefined ? '' : `/${name}`}`,
   ),
   column<Event>('Subobject', ({ involvedObject }) => involvedObject.fieldPath ?? '', wide),
   column<Event>(
     'Source',
     (object) =>
-      [object.source?.component ?? object.reportingComponent ?? '', object.source?.host]
+      [
+        object.source?.component ?? object.reportingComponent ?? '',
+        object.source?.host ?? object.reportingInstance,
+      ]
         .filter(Boolean)
         .join(', '),
     wide,
   ),
-  column<Event>('Message', ({ message }) => message ?? ''),
+  column<Event>('Message', ({ message }) => message?.trim() ?? ''),
   column<Event>('First Seen', (object, nowMs) => age(object.firstTimestamp ?? object.eventTime, nowMs), wide),
-  column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, { ...wide, ...integer }),
+  column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, wide),
   { ...nameColumn, priority: 1 },
 ];
 
@@ -223,18 +227,18 @@ export const columnsByKind: Readonly<Record<string, readonly Column[]>> = {
   '/Namespace': [nameColumn, column<Namespace>('Status', ({ status }) => status?.phase ?? ''), ageColumn],
   '/ConfigMap': [
     nameColumn,
-    column<ConfigMap>('Data', (object) => count(object.data) + count(object.binaryData), integer),
+    column<ConfigMap>('Data', (object) => count(object.data) + count(object.binaryData)),
     ageColumn,
   ],
   '/Secret': [
     nameColumn,
     column<Secret>('Type', ({ type }) => type ?? ''),
-    column<Secret>('Data', (object) => count(object.data), integer),
+    column<Secret>('Data', (object) => count(object.data)),
     ageColumn,
   ],
   '/ServiceAccount': [
     nameColumn,
-    column<ServiceAccount>('Secrets', ({ secrets }) => (secrets ?? []).length, integer),
+    column<ServiceAccount>('Secrets', ({ secrets }) => (secrets ?? []).length),
     ageColumn,
   ],
   'coordination.k8s.io/Lease': [

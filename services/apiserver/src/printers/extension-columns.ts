@@ -26,9 +26,10 @@ const hostsShown = 3;
 
 function ingressHosts({ spec }: Ingress): string {
   const rules = spec?.rules ?? [];
-  const hosts = rules.slice(0, hostsShown).flatMap(({ host }) => ((host ?? '') === '' ? [] : [host]));
+  const hosts = rules.flatMap(({ host }) => host || []).slice(0, hostsShown);
   if (hosts.length === 0) return '*';
-  const more = rules.length > hostsShown ? ` + ${rules.length - hostsShown} more...` : '';
+  const isCut = rules.slice(0, -1).filter(({ host }) => host).length >= hostsShown;
+  const more = isCut ? ` + ${rules.length - hostsShown} more...` : '';
   return `${hosts.join(',')}${more}`;
 }
 
@@ -39,6 +40,7 @@ const ingress = [
   column<Ingress>('Address', ({ status }) =>
     [...new Set((status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname ?? ''))]
       .filter(Boolean)
+      .sort()
       .join(','),
   ),
   column<Ingress>('Ports', ({ spec }) => ((spec?.tls ?? []).length > 0 ? '80, 443' : '80')),

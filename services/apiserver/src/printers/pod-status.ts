@@ -1,17 +1,55 @@
 import type { ContainerStatus, Pod } from '@kubelab/api';
-import { age } from './column.js';
+import { age, none } from './column.js';
 
-/** Number of ready containers and of all containers: `1/2`. */
+const holds = ({ status }: Pod, type: string) =>
+  status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
+const sidecarsOf = ({ spec }: Pod) =>
+  (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+const isSidecar = (pod: Pod, { name }: ContainerStatus) => sidecarsOf(pod).some((spec) => spec.name === name);
+
+/** The position of the init container for which the pod waits, or -1. */
+function awaitedIndex(pod: Pod): number {
+  return (pod.status?.initContainerStatuses ?? []).findIndex(
+    (status) =>
+      status.state?.terminated?.exitCode !== 0 && !(status.started === true && isSidecar(pod, status)),
+  );
+}
+
+/** The containers that count: init containers up to the awaited one, and later sidecars and the main ones. */
+function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly ContainerStatus[] } {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const awaited = awaitedIndex(pod);
+  const init = initContainerStatuses.slice(0, awaited < 0 ? undefined : awaited + 1);
+  if (awaited >= 0 && !holds(pod, 'Initialized')) return { init, main: [] };
+  return { init: init.filter((status) => isSidecar(pod, status)), main: containerStatuses };
+}
+
+/** Number of ready containers and of all containers, with sidecars: `1/2`. */
 export function readyText(pod: Pod): string {
-  const ready = (pod.status?.containerStatuses ?? []).filter(
-    (status) => status.ready && status.state?.running !== undefined,
-  ).length;
-  return `${ready}/${(pod.spec?.containers ?? []).length}`;
+  const { init, main } = countedStatuses(pod);
+  const sidecars = init.filter((status) => status.started === true && isSidecar(pod, status));
+  const ready = [...sidecars, ...main].filter(({ ready, state }) => ready && state?.running !== undefined);
+  return `${ready.length}/${(pod.spec?.containers ?? []).length + sidecarsOf(pod).length}`;
+}
+
+export function readinessGatesText(pod: Pod): string {
+  const gates = pod.spec?.readinessGates ?? [];
+  const open = gates.filter(({ conditionType }) => holds(pod, conditionType));
+  return gates.length === 0 ? none : `${open.length}/${gates.length}`;
+}
+
+/** Marks the row of a pod that has ended. */
+export function podRowConditions({ status }: Pod): object[] | undefined {
+  const reason = status?.phase;
+  if (reason !== 'Succeeded' && reason !== 'Failed') return undefined;
+  const message = reason === 'Failed' ? 'The pod failed.' : 'The pod has completed successfully.';
+  return [{ type: 'Completed', status: 'True', reason, message }];
 }
 
 /** Number of restarts and age of the last one: `3 (5m ago)`. */
 export function restartsText(pod: Pod, nowMs: number): string {
-  const statuses = pod.status?.containerStatuses ?? [];
+  const { init, main } = countedStatuses(pod);
+  const statuses = [...init, ...main];
   const restarts = statuses.reduce((sum, status) => sum + status.restartCount, 0);
   const ends = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
   const last = ends.at(-1);
@@ -30,28 +68,23 @@ export function statusText(pod: Pod): string {
   const base = gated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
   // Sidecars may fail after the pod's work is done, so the other containers determine
   // the status of an initialized pod.
-  const isInitialized =
-    status?.conditions?.some(({ type, status: is }) => type === 'Initialized' && is === 'True') === true;
+  const isInitialized = holds(pod, 'Initialized');
   const init = initText(pod);
   const text = init === undefined || isInitialized ? containersText(pod, init ?? base) : init;
   if (metadata.deletionTimestamp === undefined) return text;
-  return status?.reason === 'NodeLost' ? 'Unknown' : 'Terminating';
+  if (status?.reason === 'NodeLost') return 'Unknown';
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed' ? text : 'Terminating';
 }
 
 /** Describes the first init container that is not finished. */
 function initText(pod: Pod): string | undefined {
-  const specs = pod.spec?.initContainers ?? [];
-  const statuses = pod.status?.initContainerStatuses ?? [];
-  for (const [index, status] of statuses.entries()) {
-    const { state, started } = status;
-    const restartable = specs.find((spec) => spec.name === status.name)?.restartPolicy === 'Always';
-    if (state?.terminated?.exitCode === 0 || (restartable && started === true)) continue;
-    if (state?.terminated !== undefined) return `Init:${endText(state.terminated)}`;
-    const reason = state?.waiting?.reason ?? '';
-    if (reason !== '' && reason !== 'PodInitializing') return `Init:${reason}`;
-    return `Init:${index}/${specs.length}`;
-  }
-  return undefined;
+  const index = awaitedIndex(pod);
+  if (index < 0) return undefined;
+  const { terminated, waiting } = pod.status?.initContainerStatuses?.[index]?.state ?? {};
+  if (terminated !== undefined) return `Init:${endText(terminated)}`;
+  const reason = waiting?.reason ?? '';
+  if (reason !== '' && reason !== 'PodInitializing') return `Init:${reason}`;
+  return `Init:${index}/${pod.spec?.initContainers?.length ?? 0}`;
 }
 
 function containersText(pod: Pod, base: string): string {
@@ -63,10 +96,7 @@ function containersText(pod: Pod, base: string): string {
     else if (ready && state?.running !== undefined) running = true;
   }
   if (text !== 'Completed' || !running) return text;
-  const ready =
-    pod.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ===
-    true;
-  return ready ? 'Running' : 'NotReady';
+  return holds(pod, 'Ready') ? 'Running' : 'NotReady';
 }
 
 function endText(terminated: NonNullable<NonNullable<ContainerStatus['state']>['terminated']>): string {

@@ -3,7 +3,7 @@ import { ageColumn, type Column, column, integer, nameColumn } from './column.js
 
 /** Columns for `kubectl get deployment x --subresource=scale`. */
 export const scaleColumns: readonly Column[] = [
-  nameColumn,
+  { ...nameColumn, format: '' },
   column<Scale>('Desired', ({ spec }) => spec?.replicas ?? 0, integer),
   column<Scale>('Available', ({ status }) => status?.replicas ?? 0, integer),
   ageColumn,

@@ -28,6 +28,10 @@ function accessModes(modes: readonly string[] | undefined): string {
     .join(',');
 }
 
+function className({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string {
+  return metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
+}
+
 const persistentVolume = [
   nameColumn,
   column<PersistentVolume>('Capacity', ({ spec }) => spec?.capacity?.storage ?? ''),
@@ -39,7 +43,7 @@ const persistentVolume = [
   column<PersistentVolume>('Claim', ({ spec }) =>
     spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
   ),
-  column<PersistentVolume>('StorageClass', ({ spec }) => spec?.storageClassName ?? ''),
+  column<PersistentVolume>('StorageClass', className),
   column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unset),
   column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
   ageColumn,
@@ -55,12 +59,12 @@ const persistentVolumeClaim = [
   ),
   column<PersistentVolumeClaim>('Volume', ({ spec }) => spec?.volumeName ?? ''),
   column<PersistentVolumeClaim>('Capacity', (object) =>
-    isBound(object) ? (object.status?.capacity?.storage ?? '') : '',
+    isBound(object) ? (object.status?.capacity?.storage ?? '0') : '',
   ),
   column<PersistentVolumeClaim>('Access Modes', (object) =>
     isBound(object) ? accessModes(object.status?.accessModes) : '',
   ),
-  column<PersistentVolumeClaim>('StorageClass', ({ spec }) => spec?.storageClassName ?? ''),
+  column<PersistentVolumeClaim>('StorageClass', className),
   column<PersistentVolumeClaim>(
     'VolumeAttributesClass',
     ({ spec }) => spec?.volumeAttributesClassName ?? unset,

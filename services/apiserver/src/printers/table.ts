@@ -3,6 +3,7 @@ import { type Cell, type Column, nameColumn } from './column.js';
 import { columnsByKind } from './columns.js';
 import { columnsOfCustom } from './custom-columns.js';
 import { type MetaVersion, partialMetadata } from './partial.js';
+import { podRowConditions } from './pod-status.js';
 
 export interface TableOptions {
   readonly nowMs: number;
@@ -38,10 +39,16 @@ function headOf(columns: readonly Column[], options: Pick<TableOptions, 'metadat
     apiVersion: `meta.k8s.io/${options.version}`,
     metadata: options.metadata,
     columnDefinitions: columns.map(
-      ({ name, type = 'string', priority = 0, format = '', description = '' }) => ({
+      ({
+        name,
+        type = 'string',
+        priority = 0,
+        format = name === 'Name' ? 'name' : '',
+        description = '',
+      }) => ({
         name,
         type,
-        format: name === 'Name' ? 'name' : format,
+        format,
         description,
         priority,
       }),
@@ -63,6 +70,7 @@ function rowOf(
 ) {
   return {
     cells: cellsOf(columns, printed, nowMs),
+    conditions: columns === columnsByKind['/Pod'] ? podRowConditions(printed) : undefined,
     ...(includeObject === 'None'
       ? {}
       : { object: includeObject === 'Object' ? object : partialMetadata(object, version) }),

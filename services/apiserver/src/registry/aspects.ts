@@ -1,4 +1,5 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
+import { deploymentKind } from '@kubelab/api';
 
 /** The part of an object that a request may change, such as the status. */
 export interface Aspect {
@@ -48,6 +49,7 @@ export const statusAspect: Aspect = {
     const { managedFields } = sent.metadata;
     const isAlone = kind.custom !== undefined || ofStatusAlone.has(kind.kind);
     const metadata = isAlone ? { ...old.metadata, managedFields } : { ...sent.metadata };
+    if (kind === deploymentKind) metadata.labels = old.metadata.labels;
     // Kubelets must not change the owners of their pods.
     if (kind.kind === 'Pod') metadata.ownerReferences = old.metadata.ownerReferences;
     const { status: _status, ...rest } = old;

@@ -58,16 +58,17 @@ export function defaultServiceCidr(cidrs: readonly string[]): Wanted {
   ];
 }
 
-/** Sets the condition Ready, unless the object has one or describes other ranges. */
-export function markReady(
+/** Returns a status with the condition Ready, unless the object has one or describes other ranges. */
+export function readyStatus(
   range: ServiceCIDR,
   { cidrs, now }: { cidrs: readonly string[]; now: string },
-): void {
+): object | undefined {
   const conditions = range.status?.conditions ?? [];
-  if (conditions.some(({ type }) => type === 'Ready') || !deepEqual(range.spec?.cidrs, cidrs)) return;
+  if (conditions.some(({ type }) => type === 'Ready') || !deepEqual(range.spec?.cidrs, cidrs))
+    return undefined;
   const message = 'Kubernetes default Service CIDR is ready';
-  const ready = { type: 'Ready', status: 'True', reason: '', message, lastTransitionTime: now };
-  range.status = { ...range.status, conditions: [...conditions, ready] };
+  const ready = { type: 'Ready', status: 'True', message, lastTransitionTime: now };
+  return { conditions: [ready] };
 }
 
 /**

@@ -17,14 +17,13 @@ import {
   namespaceKind,
   roleBindingKind,
   roleKind,
-  type ServiceCIDR,
   serviceKind,
   timestamp,
 } from '@kubelab/api';
 import { prefixEnd, StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import { type Address, NewerFormatError, type Timer, type World } from '@kubelab/world';
-import { serviceCidrKind } from '../admission/kinds.js';
+import { flowSchemaKind, serviceCidrKind } from '../admission/kinds.js';
 import { systemNamespaces } from '../admission/plugins/namespace-lifecycle.js';
 import {
   bootstrapBindings,
@@ -39,13 +38,14 @@ import { type RequestScope, serverScope } from '../request/scope.js';
 import { bytesOf, internalPrefix, objectKeyText, textOf } from '../storage/keys.js';
 import { claimStoreFormat } from '../storage/store-format.js';
 import { UndecodableError } from '../storage/stored-object.js';
+import { applyStatus } from './apply-status.js';
 import {
   admissionObjects,
   defaultServiceCidr,
   defaultStorageClass,
   flowControlObjects,
-  markReady,
   objectsForPods,
+  readyStatus,
   type Wanted,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
@@ -60,6 +60,7 @@ const heartbeatMs = 5_000;
 const instanceTimeoutMs = 15_000;
 const eventTtlMs = 3_600_000;
 const pruneEveryMs = 60_000;
+const flowManager = 'api-priority-and-fairness-config-producer-v1';
 const instancePrefix = `${internalPrefix}/apiservers/`;
 
 /**
@@ -245,6 +246,7 @@ export class Bootstrap {
       },
       spec: {
         type: 'ClusterIP',
+        ipFamilyPolicy: 'SingleStack',
         clusterIP: this.#parts.serviceAddress,
         ports: [{ name: 'https', port: 443, protocol: 'TCP', targetPort: this.#parts.advertise.port }],
       },
@@ -258,10 +260,9 @@ export class Bootstrap {
     const { registry, world, serviceCidrs: cidrs } = this.#parts;
     await this.#absent([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
     const ref = { kind: serviceCidrKind, namespace: '', name: 'kubernetes' };
-    const now = timestamp(world.clock.nowMs());
-    await registry.mutate(this.#scope(), ref, 'status', (range) =>
-      markReady(range as ServiceCIDR, { cidrs, now }),
-    );
+    const status = readyStatus(await registry.get(ref), { cidrs, now: timestamp(world.clock.nowMs()) });
+    if (status !== undefined)
+      await applyStatus(this.#parts, 'kubernetes-service-cidr-controller', ref, status);
   }
 
   /** Webhooks are not asked: they may run in this cluster, and nothing runs before this work is done. */
@@ -295,7 +296,8 @@ export class Bootstrap {
     if (found === 'undecodable') return;
     if (found === undefined) {
       try {
-        await registry.create(this.#scope(), kind, namespace, structuredClone(wanted));
+        const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowManager } : {};
+        await registry.create({ ...this.#scope(), ...manager }, kind, namespace, structuredClone(wanted));
       } catch (error) {
         // Another instance has created it.
         if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;

@@ -1,16 +1,44 @@
 import { deepClone, type FieldError, fieldErrors, isObject, type KubeObject, timestamp } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
+import type { Strategy } from './strategy.js';
 
-/**
- * Returns the object with its deletionTimestamp, and with the finalizer that the propagation policy requires.
- */
-export function markDeleted(
+const policyFinalizers = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined };
+
+/** Returns the object after a request to delete it, and whether it stays in the store. */
+export function planDeletion(
   scope: RequestScope,
+  strategy: Strategy,
   old: KubeObject,
-  propagation: DeleteOptions['propagationPolicy'],
-  graceSeconds: number,
-): KubeObject {
+  options: DeleteOptions,
+): { readonly next: KubeObject; readonly stays: boolean } {
+  const { graceSeconds = 0, held = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
+  const next = withDeletionTime(scope, old, graceSeconds);
+  const { metadata } = next;
+  // Namespaces and definitions are only marked, and have no grace period.
+  if (held)
+    Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
+  const finalizers = finalizersFor(metadata.finalizers ?? [], options, strategy);
+  if (finalizers.length > 0) metadata.finalizers = finalizers;
+  else delete metadata.finalizers;
+  if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
+  return { next, stays: held || graceSeconds > 0 || finalizers.length > 0 };
+}
+
+/** The request's propagation policy overrides the object's finalizers, and those override the default. */
+function finalizersFor(
+  finalizers: readonly string[],
+  { propagationPolicy }: DeleteOptions,
+  { defaultPropagation }: Strategy,
+): string[] {
+  const isPolicy = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
+  const own = propagationPolicy === undefined ? finalizers.find(isPolicy) : undefined;
+  const wanted = own ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
+  const kept = finalizers.filter((finalizer) => finalizer === wanted || !isPolicy(finalizer));
+  return wanted === undefined || kept.includes(wanted) ? kept : [...kept, wanted];
+}
+
+function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: number): KubeObject {
   const next = deepClone(old);
   const { metadata } = next;
   const atMs = scope.world.clock.nowMs() + graceSeconds * 1000;
@@ -24,13 +52,6 @@ export function markDeleted(
   }
   if (propagation === undefined) return next;
   // A deletion with another policy replaces the finalizer of the earlier one.
-  const policy = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined }[propagation];
-  const finalizers = (metadata.finalizers ?? []).filter(
-    (name) => name === policy || !isPolicyFinalizer(name),
-  );
-  if (policy !== undefined && !finalizers.includes(policy)) finalizers.push(policy);
-  if (finalizers.length > 0) metadata.finalizers = finalizers;
-  else delete metadata.finalizers;
   return next;
 }
 

@@ -19,7 +19,13 @@ export type Patch =
       /** Returns the error for a patched object with fields of wrong types. */
       undecodable(error: ApiError, outcome: unknown): ApiError;
     }
-  | { readonly type: 'apply'; readonly intent: KubeObject; readonly force: boolean };
+  | {
+      readonly type: 'apply';
+      readonly intent: KubeObject;
+      /** The intent with its nulls. */
+      readonly sent?: KubeObject | undefined;
+      readonly force: boolean;
+    };
 
 /** Every patch but a server-side apply. */
 type PlainPatch = Exclude<Patch, { type: 'apply' }>;

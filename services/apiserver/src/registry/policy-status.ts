@@ -2,8 +2,8 @@ import type { ValidatingAdmissionPolicy } from '@kubelab/api';
 import type { AdmissionOptions } from '../admission/contract.js';
 import { typeWarnings } from '../admission/dynamic/type-warnings.js';
 import { admissionPolicyKind } from '../admission/kinds.js';
-import { serverScope } from '../request/scope.js';
-import { CheckOnChange, type CheckParts, ifExists } from './check-on-change.js';
+import { applyStatus } from './apply-status.js';
+import { CheckOnChange, type CheckParts } from './check-on-change.js';
 import type { Registry } from './registry.js';
 
 /**
@@ -15,17 +15,17 @@ export function checkedPolicies(
   registry: Registry,
   served: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
 ): CheckOnChange {
-  const check = async ({ metadata }: ValidatingAdmissionPolicy) => {
-    const ref = { kind: admissionPolicyKind, namespace: '', name: metadata.name };
-    await ifExists(
-      registry.mutate(serverScope(parts.world), ref, 'status', (policy: ValidatingAdmissionPolicy) => {
-        const expressionWarnings = typeWarnings(policy, served);
-        policy.status = {
-          ...policy.status,
-          observedGeneration: policy.metadata.generation ?? 1,
-          typeChecking: expressionWarnings.length === 0 ? {} : { expressionWarnings },
-        };
-      }),
+  const check = (policy: ValidatingAdmissionPolicy) => {
+    const { name, generation: observedGeneration = 1 } = policy.metadata;
+    const expressionWarnings = typeWarnings(policy, served);
+    // An empty list also removes the warnings that another manager owns.
+    const hadWarnings = policy.status?.typeChecking?.expressionWarnings !== undefined;
+    const typeChecking = expressionWarnings.length === 0 && !hadWarnings ? {} : { expressionWarnings };
+    return applyStatus(
+      { world: parts.world, registry },
+      'validatingadmissionpolicy-status',
+      { kind: admissionPolicyKind, name },
+      { observedGeneration, typeChecking },
     );
   };
   const run = async () => {

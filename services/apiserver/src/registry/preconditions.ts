@@ -1,6 +1,5 @@
 import { apiError, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import type { DeleteOptions } from '../request/delete-options.js';
-import { objectKeyText } from '../storage/keys.js';
 import { revisionOf } from '../storage/storage.js';
 
 export interface ObjectRef {
@@ -10,32 +9,44 @@ export interface ObjectRef {
   readonly name: string;
 }
 
-/** Rejects a patch whose result names another object. */
-export function checkNamed(ref: ObjectRef, { metadata }: KubeObject): void {
-  const { name, namespace = '' } = metadata;
-  if (name !== '' && name !== ref.name)
+/** Rejects an update or a patch whose object has another name than the URL. */
+export function checkNamed(ref: ObjectRef, object: KubeObject): void {
+  const { name } = object.metadata;
+  checkNamespace(ref, object);
+  if (name === '')
+    throw statusErrors.badRequest(
+      `the name of the object (${ref.name} based on URL) was undeterminable: name must be provided`,
+    );
+  if (name !== ref.name)
     throw statusErrors.badRequest(
       `the name of the object (${name}) does not match the name on the URL (${ref.name})`,
     );
-  if (ref.kind.namespaced && namespace !== '' && namespace !== ref.namespace)
+}
+
+export function checkNamespace({ kind, namespace }: Omit<ObjectRef, 'name'>, { metadata }: KubeObject): void {
+  if (kind.namespaced && (metadata.namespace || namespace) !== namespace)
     throw statusErrors.badRequest(
       'the namespace of the provided object does not match the namespace sent on the request',
     );
 }
 
-/** Checks the identity of a patched object. A uid in a merge patch is a precondition. */
-export function checkPatched(
-  ref: ObjectRef,
-  { old, next }: Record<'old' | 'next', KubeObject>,
-  type: string,
-): void {
-  const { name, uid, resourceVersion } = next.metadata;
-  if (name === '')
-    throw statusErrors.badRequest(
-      `the name of the object (${ref.name} based on URL) was undeterminable: name must be provided`,
-    );
-  checkNamed(ref, next);
-  checkPreconditions(ref, old, { resourceVersion, uid: type === 'json' ? undefined : uid });
+/** `own` is empty if the object does not exist. The message has the usual form of Kubernetes' keys. */
+export function checkUid({ kind, namespace, name }: ObjectRef, own: string, wanted = ''): void {
+  if (wanted === '' || wanted === own) return;
+  const key = ['/registry', kind.custom && kind.group, kind.resource, namespace, name]
+    .filter(Boolean)
+    .join('/');
+  const why =
+    `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ` +
+    `Precondition failed: UID in precondition: ${wanted}, UID in object meta: ${own}`;
+  throw statusErrors.conflict(kind, name, why);
+}
+
+/** An apply with a uid is meant for an object that existed, so it must not create one. */
+export function checkNoUid({ kind, name }: ObjectRef, { metadata: { uid = '' } }: KubeObject): void {
+  if (uid === '') return;
+  const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
+  throw statusErrors.conflict(kind, name, why);
 }
 
 /** Checks uid and resourceVersion if the client sent them. Empty values match everything. */
@@ -44,13 +55,7 @@ export function checkPreconditions(
   old: KubeObject,
   wanted: { uid?: string | undefined; resourceVersion?: string | undefined },
 ): void {
-  if ((wanted.uid ?? '') !== '' && wanted.uid !== old.metadata.uid) {
-    const key = objectKeyText(ref.kind, ref.namespace, ref.name);
-    const why =
-      `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ` +
-      `Precondition failed: UID in precondition: ${wanted.uid}, UID in object meta: ${old.metadata.uid}`;
-    throw statusErrors.conflict(ref.kind, ref.name, why);
-  }
+  checkUid(ref, old.metadata.uid ?? '', wanted.uid);
   if (/\D/.test(wanted.resourceVersion ?? ''))
     throw apiError('', `strconv.ParseUint: parsing "${wanted.resourceVersion}": invalid syntax`);
   if (isVersion(wanted.resourceVersion) && Number(wanted.resourceVersion) !== revisionOf(old))
@@ -81,8 +86,8 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
   const { custom, group, kind } = ref.kind;
   const isConditional = custom !== undefined || conditional.has(group) || conditional.has(kind);
   if (!isConditional || isVersion(sent.metadata.resourceVersion)) return;
-  const message = 'Invalid value: 0x0: must be specified for an update';
-  throw statusErrors.invalid(ref.kind, ref.name, [
+  const message = 'Invalid value: 0: must be specified for an update';
+  throw statusErrors.invalid({ group, kind: ref.kind.resource }, ref.name, [
     { reason: 'FieldValueInvalid', field: 'metadata.resourceVersion', message },
   ]);
 }
@@ -92,7 +97,7 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
   const { uid: ownUid = '', resourceVersion: own = '' } = old.metadata;
   const because = (what: string, wanted: string, record: string, may: string) =>
     statusErrors.conflict(
-      ref.kind,
+      { group: ref.kind.group, resource: ref.kind.kind },
       ref.name,
       `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${may}`,
     );

@@ -25,7 +25,7 @@ import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import type { Aspect } from './aspects.js';
 import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
-import { finalizerErrors, isGone, isPolicyFinalizer, markDeleted } from './deletion.js';
+import { finalizerErrors, isGone, planDeletion } from './deletion.js';
 import {
   assignIdentity,
   clearIdentity,
@@ -39,8 +39,9 @@ import {
   checkConditional,
   checkDeletePreconditions,
   checkNamed,
-  checkPatched,
+  checkNoUid,
   checkPreconditions,
+  checkUid,
   checkUnversioned,
   type ObjectRef,
 } from './preconditions.js';
@@ -129,8 +130,7 @@ export class Registry {
           continue;
         }
         if (taken === undefined) throw statusErrors.tooManyRequests(busyText, 1);
-        if (!generated) throw statusErrors.alreadyExists(kind, object.metadata.name);
-        if (attempt >= generateNameTries) throw statusErrors.alreadyExists(kind, object.metadata.name);
+        if (!generated || attempt >= generateNameTries) throw nameTaken(kind, taken);
       }
     }
   }
@@ -199,7 +199,10 @@ export class Registry {
       return { object, created: false };
     } catch (error) {
       const absent = error instanceof ApiError && error.reason === 'NotFound';
-      if (!absent || !ref.kind.createOnUpdate || (wanted ?? '') !== '') throw error;
+      if (!absent || !ref.kind.createOnUpdate || aspect.subresource !== '') throw error;
+      checkUid(ref, '', sent.metadata.uid);
+      scope.authorizeCreate?.();
+      delete sent.metadata.resourceVersion;
       return { object: await this.create(scope, ref.kind, ref.namespace, sent), created: true };
     }
   }
@@ -215,7 +218,8 @@ export class Registry {
       const changed = patched(ref.kind, old, patch);
       const { object: next, unknownFields } = decodePatched(ref.kind, changed, patch);
       patch.unknownFields(unknownFields, changed);
-      checkPatched(ref, { old, next }, patch.type);
+      checkNamed(ref, next);
+      checkPreconditions(ref, old, { resourceVersion: next.metadata.resourceVersion });
       return next;
     });
     return { object, created: false };
@@ -231,17 +235,21 @@ export class Registry {
     const intent = aspect.applied?.(kind, patch.intent) ?? patch.intent;
     if ((intent.metadata.managedFields ?? []).length > 0)
       throw statusErrors.badRequest('metadata.managedFields must be nil');
-    checkNamed(ref, intent);
-    intent.metadata.name = ref.name;
     const context = {
       kind,
       manager: scope.fieldManager,
       subresource: aspect.subresource,
       nowMs: scope.world.clock.nowMs(),
       force: patch.force,
+      sent: patch.sent && (aspect.applied?.(kind, patch.sent) ?? patch.sent),
     };
     const live = await this.storage.get(kind, ref.namespace, ref.name);
-    if (live === undefined && aspect.subresource === '') {
+    const creates = live === undefined && aspect.subresource === '';
+    if (!creates) intent.metadata.name ||= ref.name;
+    checkNamed(ref, intent);
+    if (creates) {
+      checkNoUid(ref, intent);
+      scope.authorizeCreate?.();
       // A new Node keeps its status, although the applier does not own it.
       const applied = { ...patch.intent, ...applyIntent(context, undefined, intent) };
       delete applied.metadata.resourceVersion;
@@ -326,15 +334,15 @@ export class Registry {
     },
   ): Promise<Attributes> {
     const next = aspect.merge(kind, old, await options.change(old));
-    throwInvalid(kind, old, identityErrors(next, old));
+    const metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
     dropRepeatedOwners(scope, next);
     if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
     else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
     const { subresource } = aspect;
     normalizeObject(kind, next);
-    // The client does not own the changes of admission and strategies, nor those of a binding.
-    if (options.tracked !== true && subresource !== 'binding') {
+    // The client does not own the changes of admission and strategies.
+    if (options.tracked !== true) {
       const nowMs = scope.world.clock.nowMs();
       const context = { kind, manager: scope.fieldManager, subresource, nowMs };
       await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
@@ -349,7 +357,9 @@ export class Registry {
     // A status that the server itself writes is valid, and the rest of the object was validated before.
     const findings =
       isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
-    throwInvalid(kind, next, [...finalizerErrors(next, old), ...findings]);
+    metadataErrors.unshift(...finalizerErrors(next, old));
+    // Kubernetes checks the metadata of an update twice.
+    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
     if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
     await this.#admission.validate(attributes);
     shareEqual(next, old);
@@ -385,22 +395,15 @@ export class Registry {
       checkDeletePreconditions(ref, old, options);
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
-      const { graceSeconds, held } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {
-        graceSeconds: 0,
-        held: false,
-      };
-      const hasPolicy = old.metadata.finalizers?.some(isPolicyFinalizer) === true;
-      const propagation = options.propagationPolicy ?? (hasPolicy ? undefined : strategy.defaultPropagation);
-      const next = markDeleted(scope, old, propagation, graceSeconds);
-      const stays = held || graceSeconds > 0 || (next.metadata.finalizers ?? []).length > 0;
-      strategy.markDeleted?.(next);
+      const { next, stays } = planDeletion(scope, strategy, old, options);
       if (scope.dryRun || (stays && deepEqual(next, old))) return { object: next, gone: !stays };
       try {
         if (stays) return { object: await this.storage.replace(kind, old, next, { scope }), gone: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
+        const last = strategy.decideDelete === undefined ? old : next;
         return {
-          object: { ...old, metadata: { ...old.metadata, resourceVersion: String(revision) } },
+          object: { ...last, metadata: { ...last.metadata, resourceVersion: String(revision) } },
           gone: true,
         };
       } catch (error) {
@@ -450,17 +453,23 @@ export class Registry {
     scope: RequestScope,
     ref: ObjectRef,
     subresource: string,
-    change: (object: KubeObject) => void,
+    change: (object: KubeObject) => void | Promise<void>,
     tracking: Tracking = {},
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
-    const changed = (old: KubeObject) => {
+    const changed = async (old: KubeObject) => {
       const next = deepClone(old);
-      change(next);
+      await change(next);
       return next;
     };
     return this.#change(scope, ref, aspect, changed, tracking);
   }
+}
+
+function nameTaken(kind: KindInfo, { metadata }: KubeObject): ApiError {
+  const { status } = statusErrors.alreadyExists(kind, metadata.name);
+  const prefix = metadata.deletionTimestamp === undefined ? '' : 'object is being deleted: ';
+  return new ApiError({ ...status, message: `${prefix}${status.message}` });
 }
 
 function isSameRevision(object: KubeObject, other: KubeObject): boolean {

@@ -80,7 +80,7 @@ export function requestInfo(method: Method, path: string, query: Query): Request
     rest = rest.slice(2);
   }
   const [resourceName = '', name = '', subresource = '', ...more] = rest;
-  const wantsWatch = watchPrefix || readBoolean(query, 'watch');
+  const wantsWatch = watchPrefix || (name === '' && readBoolean(query, 'watch'));
   const verb = (name === '' ? collectionVerbs : objectVerbs)[method];
   return {
     resource: true,

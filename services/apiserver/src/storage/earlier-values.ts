@@ -25,7 +25,7 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
 }
 
 /** Lists whose items are owned as a whole. Earlier releases listed the fields of their items. */
-const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets'];
+const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets', 'f:variables'];
 
 function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
   for (const [element, inner] of Object.entries(set)) {

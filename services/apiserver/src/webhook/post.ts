@@ -51,18 +51,19 @@ async function targetOf(
   const timed = (text: string) => `${text}${text.includes('?') ? '&' : '?'}timeout=${timeoutSeconds}s`;
   if (service === undefined) return { ...rest, url: timed(url ?? ''), connectTo: undefined };
   const { namespace, name, path = '', port = 443 } = service;
+  const address = timed(`https://${name}.${namespace}.svc:${port}/${path.replace(/^\//, '')}`);
+  const failure = (why: string) => new Error(`Post "${address}": ${why}`);
   const found = await findService(namespace, name);
-  if (found === undefined) throw new Error(`service "${name}" not found`);
+  if (found === undefined) throw failure(`service "${name}" not found`);
   const { clusterIP = '', externalName, type } = found.spec ?? {};
   const host = type === 'ExternalName' ? externalName : clusterIP;
   if (host === undefined || host === '' || host === 'None')
-    throw new Error(`service "${name}" has no cluster address`);
+    throw failure(`service "${name}" has no cluster address`);
   if (!(found.spec?.ports ?? []).some((servicePort) => servicePort.port === port))
-    throw new Error(`no service port ${port} found for service "${name}"`);
-  const slashed = path === '' || path.startsWith('/') ? path : `/${path}`;
+    throw failure(`no service port ${port} found for service "${name}"`);
   return {
     ...rest,
-    url: timed(`https://${name}.${namespace}.svc:${port}${slashed}`),
+    url: address,
     connectTo: { host, port },
   };
 }

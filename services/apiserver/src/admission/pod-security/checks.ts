@@ -161,6 +161,18 @@ const hostPorts: Check = ({ spec }) => {
   return { reason: 'hostPort', detail: `${named(names)} ${use} ${ports.join(', ')}` };
 };
 
+const hostProbes: Check = ({ spec, minor }) => {
+  const hostsOf = ({ livenessProbe, readinessProbe, startupProbe, lifecycle }: AnyContainer) =>
+    [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop].flatMap(
+      (handler) => handler?.httpGet?.host || handler?.tcpSocket?.host || [],
+    );
+  const names = violating(spec, (_context, container) => hostsOf(container).length > 0);
+  if (minor < 34 || names.length === 0) return undefined;
+  const hosts = unique(containersOf(spec).flatMap(hostsOf));
+  const use = `${plural('uses', 'use', names.length)} probe or lifecycle ${plural('host', 'hosts', hosts.length)}`;
+  return { reason: 'probe or lifecycle host', detail: `${named(names)} ${use} ${quoted(hosts)}` };
+};
+
 const privileged: Check = ({ spec }) => {
   const names = violating(spec, (context) => context.privileged === true);
   if (names.length === 0) return undefined;
@@ -332,6 +344,7 @@ export const baselineChecks: readonly Check[] = [
   hostNamespaces,
   hostPathVolumes,
   hostPorts,
+  hostProbes,
   privileged,
   procMount,
   seLinuxOptions,
@@ -342,7 +355,9 @@ export const baselineChecks: readonly Check[] = [
 
 /** The checks of the level restricted. They replace those of baseline that have a stricter version. */
 export const restrictedChecks: readonly Check[] = [
-  ...baselineChecks.filter((check) => check !== capabilitiesBaseline && check !== seccompBaseline),
+  ...baselineChecks.filter(
+    (check) => ![capabilitiesBaseline, hostPathVolumes, seccompBaseline].includes(check),
+  ),
   allowPrivilegeEscalation,
   capabilitiesRestricted,
   restrictedVolumes,

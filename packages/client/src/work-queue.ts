@@ -189,7 +189,8 @@ async function reconcileOne(
       return;
     }
     const expected =
-      error instanceof ApiError && (error.code === 409 || error.code === 404 || error.code >= 500);
+      error instanceof ApiError &&
+      (error.code === 409 || error.code === 404 || error.code >= 500 || isReplaced(error));
     if (expected) log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
     else log.error({ controller: name, key, trace, error }, 'reconcile failed; it is retried');
     queue.retry(key, trace);
@@ -216,4 +217,9 @@ function reconcileSpan(
   span.set('k8s.object', key);
   for (const earlier of cause?.earlier ?? noTraces) span.link(earlier);
   return span;
+}
+
+/** A patch with a uid has met a new object of the same name. */
+function isReplaced({ status }: ApiError): boolean {
+  return status.details?.causes?.[0]?.field === 'metadata.uid';
 }

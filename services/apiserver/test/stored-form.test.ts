@@ -302,3 +302,34 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.equal(await warningIn('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);
   });
 });
+
+t.test('an apply or update that creates an object needs the right to create', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+  const metadata = { name: 'a' };
+  const rules = [{ apiGroups: [''], resources: ['*'], verbs: ['update', 'patch'] }];
+  const binding = {
+    metadata,
+    roleRef: { kind: 'Role', name: 'a' },
+    subjects: [{ kind: 'User', name: 'ada' }],
+  };
+  await server.call('POST', `${rbac}/roles`, { body: { metadata, rules } });
+  await server.call('POST', `${rbac}/rolebindings`, { body: binding });
+  // A list waits for the caches.
+  await server.call('GET', `${rbac}/rolebindings`);
+  const path = `${v1}/limitranges/a`;
+  const request = {
+    user: { name: 'ada', groups: [] },
+    body: { apiVersion: 'v1', kind: 'LimitRange', metadata },
+  };
+  const apply = {
+    ...request,
+    headers: { 'content-type': 'application/apply-patch+yaml' },
+    query: { fieldManager: 'm' },
+  };
+  t.match((await server.call('PUT', path, request)).at('message'), 'cannot create');
+  t.match((await server.call('PATCH', path, apply)).at('message'), 'cannot create');
+  await server.call('PUT', path, { body: request.body });
+  t.equal((await server.call('PATCH', path, apply)).code, 200);
+});

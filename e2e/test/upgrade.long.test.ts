@@ -1,0 +1,81 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { root, testCluster } from '../src/cluster.js';
+import { mustRun, sleep, until } from '../src/run.js';
+
+// Starts the cluster that commit ce9303e0 left. objects.yaml says how it was made.
+const released = join(root, 'e2e/fixtures/ce9303e0');
+const cluster = testCluster({ port: 15_643, nodes: 0 });
+const kubectl = cluster.kubectl();
+const patience = { timeoutMs: 60_000 };
+const workloads = ['deployment/web', 'statefulset/db', 'daemonset/agent'];
+const apply = ['apply', '--server-side', '--validate=false', '-f'];
+
+t.teardown(() => cluster.remove());
+await mustRun('tar', ['xzf', join(released, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
+await cluster.up('--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`);
+
+const read = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
+const auditLines = () =>
+  [0, 1].flatMap((at) =>
+    readFileSync(join(cluster.dataDirectory, `apiserver-${at}/audit.log`), 'utf8').split('\n'),
+  );
+
+t.test('fields keep their owners, and our components have the names of Kubernetes', async (t) => {
+  const pod = await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/db-0');
+  t.same(
+    new Set(pod.match(/(?<="manager":")[^"]+/g)),
+    new Set(['kube-controller-manager', 'kube-scheduler', 'kubelet']),
+  );
+  t.match(pod, '"divisor":"0"');
+  const map = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'settings' },
+    data: { colour: 'red' },
+  };
+  t.match((await kubectl.result([...apply, '-'], JSON.stringify(map))).stderr, 'conflict with "installer"');
+});
+
+t.test('nothing rolls out, also after the same manifests are applied again', async (t) => {
+  await kubectl(...apply, join(released, 'objects.yaml'), '--field-manager=installer');
+  for (const workload of workloads) {
+    t.equal(await read(workload, '.metadata.generation'), '2', workload);
+    // The new generation shows that the controller has seen the workload.
+    await kubectl('patch', workload, '-p', '{"spec":{"revisionHistoryLimit":9}}');
+    await until(
+      `${workload} is observed`,
+      async () => (await read(workload, '.status.observedGeneration')) === '3',
+      patience,
+    );
+  }
+  await sleep(1_000);
+  t.same((await read('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
+    ...['agent-sthqw', 'agent-w7qhs', 'db-0', 'report-lncz2', 'web-kffpthhwcr-jstg6', 'web-kffpthhwcr-r5p4z'],
+    ...['web-kffpthhwcr', 'web-khkmhzmcwk'],
+    ...['agent-hcprmrprkf', 'agent-hhhzwrmhtm', 'db-fkrttpfkfk', 'db-hrpmthhrth'],
+  ]);
+  t.equal(await read('pods', '..restartCount'), '0 0 0 0 0 0');
+  t.same(
+    auditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
+    [],
+  );
+});
+
+t.test('a Service gets its IPAddress', async (t) => {
+  t.equal(
+    await read(`ipaddress/${await read('service/web', '.spec.clusterIP')}`, '.spec.parentRef.name'),
+    'web',
+  );
+});
+
+t.test('a rollback finds the earlier ReplicaSet, with the options of this start', async (t) => {
+  await kubectl('rollout', 'undo', 'deployment/web');
+  const isBack = async () => (await read('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
+  await until('the first revision runs', isBack, patience);
+  t.ok(
+    auditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),
+  );
+  t.equal(await kubectl('run', 'new', '--image=a', '-o=jsonpath={..tolerationSeconds}'), '300 300');
+});

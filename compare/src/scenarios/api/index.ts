@@ -5,6 +5,7 @@ import { applyScenarios } from './apply.js';
 import { auditScenarios } from './audit.js';
 import { columnScenarios } from './columns.js';
 import { customScenarios } from './custom.js';
+import { everyKind } from './kinds.js';
 import { readScenarios } from './reads.js';
 import { writeScenarios } from './writes.js';
 
@@ -17,4 +18,5 @@ export const apiScenarios: readonly Scenario[] = [
   ...customScenarios,
   ...readScenarios,
   ...writeScenarios,
+  everyKind,
 ];

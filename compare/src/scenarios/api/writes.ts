@@ -43,6 +43,7 @@ export const writeScenarios: readonly Scenario[] = [
         PUT v1/configmaps/a {metadata: {name: b}}
         PUT v1/configmaps/a {metadata: {}}
         PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '1'}}
+        PUT v1/configmaps/a {metadata: {name: a, resourceVersion: x}}
         PUT v1/configmaps/a {metadata: {name: a, resourceVersion: '0'}, data: {c: e}}
         PUT v1/configmaps/a {metadata: {name: a, uid: other}}
         PUT v1/configmaps/a {metadata: {name: a, deletionTimestamp: '2001-01-01T00:00:00Z'}}
@@ -67,7 +68,6 @@ export const writeScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        PUT v1/serviceaccounts/default {metadata: {name: default, resourceVersion: x}}
         GET v1/serviceaccounts/default?resourceVersion=x
         GET /api impersonate-group:a
         PUT v1/services/a/status {metadata: {name: a}, spec: {ports: [{port: 80}]}}`,

@@ -50,8 +50,6 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
     if (metadata.generation !== undefined && old.metadata.deletionTimestamp === undefined)
       metadata.generation += 1;
   }
-  if (propagation === undefined) return next;
-  // A deletion with another policy replaces the finalizer of the earlier one.
   return next;
 }
 
@@ -81,8 +79,4 @@ export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[]
   const rule = 'no new finalizers can be added if the object is being deleted';
   const text = `${rule}, found new finalizers []string{${list}}`;
   return [fieldErrors.forbidden('metadata.finalizers', text)];
-}
-
-export function isPolicyFinalizer(name: string): boolean {
-  return name === 'orphan' || name === 'foregroundDeletion';
 }

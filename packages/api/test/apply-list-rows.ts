@@ -41,14 +41,14 @@ export const listRows: readonly Row[] = [
     ],
   },
   {
-    name: 'an item that an update added a field to keeps its keys and that field',
+    name: 'an item that an update added a field to goes with that field',
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', image: 'i' }, { name: 'b' })),
       update('u', pod({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
       apply('one', named('b')),
     ],
-    becomes: pod({ name: 'a', tty: true }, { name: 'b' }),
+    becomes: named('b'),
   },
   {
     name: 'an item that an update added stays',

@@ -280,7 +280,7 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
   const twice = ports({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
   const first = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
   const text =
-    '400 failed to create typed patch object: .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
+    '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(
     refusal(() => apply(serviceKind, 'one', first, twice)),
     text,

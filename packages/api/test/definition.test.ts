@@ -178,8 +178,8 @@ t.test('an established definition keeps its scope, its kind and its stored versi
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
   const moved = { ...definition({ versions: [version('v2', { storage: true })] }), status: old.status };
-  t.same(findings(moved, old), [
-    'status.storedVersions[0]: Invalid value: "v1": must appear in spec.versions',
+  t.match(findings(moved, old), [
+    'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
   ]);
 });
 

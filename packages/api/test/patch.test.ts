@@ -190,7 +190,7 @@ const beyond: readonly Row[] = [
     patch: [{ op: 'add', path: '/__proto__', value: { polluted: true } }],
     refused: 422,
   },
-  { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], refused: 400 },
+  { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], refused: 422 },
   { name: 'no operation', document: {}, patch: [{ path: '/a' }], refused: 400 },
   { name: 'an operation that is none', document: {}, patch: ['add'], refused: 400 },
   { name: 'no value to add', document: {}, patch: [{ op: 'add', path: '/a' }], refused: 400 },

@@ -77,11 +77,11 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [{ ...whole, multipleOf: 5 }, 12, [should(12, 'be a multiple of 5')]],
   [{ ...number, multipleOf: 0.1 }, 0.3, []],
   [list(text, { minItems: 1 }), [], [should(0, 'have at least 1 items')]],
-  [list(text, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 items']],
+  [list(text, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
   [list(whole), [1, 'b'], ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"']],
   [list(whole), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
   [map(text, { minProperties: 1 }), {}, [should(0, 'have at least 1 properties')]],
-  [map(text, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 items']],
+  [map(text, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
   [map(whole), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
   [object({ a: text }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
   [object({ a: { ...text, default: 'd' } }, { required: ['a'] }), {}, []],
@@ -379,10 +379,6 @@ t.test('embedded objects must have a kind and an apiVersion', async (t) => {
     embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{ apiVersion: 1 }] }, '').map(
       ({ field, message }) => `${field}: ${message}`,
     ),
-    [
-      'one.apiVersion: Required value: must not be empty',
-      'many[0].apiVersion: Required value: must not be empty',
-      'many[0].kind: Required value: must not be empty',
-    ],
+    ['one.apiVersion: Required value', 'many[0].apiVersion: Required value', 'many[0].kind: Required value'],
   );
 });

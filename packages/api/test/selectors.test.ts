@@ -150,7 +150,7 @@ t.test('field selectors support the fields of the kind', async (t) => {
   );
   t.equal(
     refusal(() => assertSelectable({ group: 'batch', kind: 'Job' }, parseFieldSelector('spec.x=n'))),
-    '400 field label "spec.x" not supported for batchv1.Job',
+    '400 field label "spec.x" not supported for Job',
   );
   t.equal(
     refusal(() => parseFieldSelector('metadata.name=x,y')),

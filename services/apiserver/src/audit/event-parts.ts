@@ -13,7 +13,7 @@ import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 import { servedForm } from '../storage/stored-object.js';
 
-/** The client's own Audit-ID, or else a UUID of the first half of the trace's id and of the request's span. */
+/** The client's own Audit-ID, or else a UUID from half of the trace's id and the request's span. */
 export function auditIdOf({ headers, trace }: CallHead): string {
   const sent = headers['audit-id'];
   if (sent !== undefined && sent !== '') return sent;

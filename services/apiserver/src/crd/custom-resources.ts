@@ -300,15 +300,11 @@ export class CustomResources {
     const left = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
     const ref = { kind: definitionKind, namespace: '', name };
     if (left > 0) {
-      await this.#registry.mutate(
-        serverScope(this.#world),
-        ref,
-        'status',
-        ({ status }: CustomResourceDefinition) => {
-          if (status !== undefined)
-            status.conditions = withCondition(status.conditions, deleting, this.#world.clock.nowMs());
-        },
-      );
+      await this.#registry.mutate(serverScope(this.#world), ref, 'status', (object) => {
+        const { status } = object as CustomResourceDefinition;
+        if (status !== undefined)
+          status.conditions = withCondition(status.conditions, deleting, this.#world.clock.nowMs());
+      });
       return false;
     }
     await this.#registry.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {

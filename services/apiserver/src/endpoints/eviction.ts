@@ -156,7 +156,7 @@ function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
     );
   }
   if (status === undefined) return;
-  status.disruptionsAllowed -= 1;
+  status.disruptionsAllowed = disruptionsAllowed - 1;
   status.disruptedPods = { ...disruptedPods, [pod]: timestamp(nowMs) };
   if (status.disruptionsAllowed > 0) return;
   const usedUp = {

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { script } from './script.js';
 
 const map = 'apiVersion: v1, kind: ConfigMap, metadata: {name: a}';
 const pods = 'apiVersion: v1, kind: PodTemplate, metadata: {name: a}';
@@ -15,7 +15,7 @@ export const applyScenarios: readonly Scenario[] = [
         APPLY v1/configmaps/a?fieldManager=a {metadata: {name: a}}
         APPLY v1/configmaps/a?fieldManager=a {${map}, data: {a: a, b: b, c: c}}
         APPLY v1/configmaps/a?fieldManager=b {${map}, data: {a: a}}
-        APPLY v1/configmaps/a?fieldManager=c {${map}, data: {b: x, a: x}}
+        APPLY v1/configmaps/a?fieldManager=c {${map}, data: {c: x, b: x}}
         APPLY v1/configmaps/a?fieldManager=c&force=true {${map}, data: {b: x}}
         MERGE v1/configmaps/a {data: {c: x}}
         APPLY v1/configmaps/a?fieldManager=a {${map}, data: {c: c}}

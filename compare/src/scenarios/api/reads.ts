@@ -42,7 +42,7 @@ export const readScenarios: readonly Scenario[] = [
         GET v1/secrets?resourceVersionMatch=Near&resourceVersion=1
         GET v1/secrets?sendInitialEvents=true
         GET v1/secrets?watch=true&sendInitialEvents=true
-        GET v1/secrets?watch=true&timeoutSeconds=1&fieldSelector=metadata.name%3Da
+        GET v1/secrets?watch=true&timeoutSeconds=1&resourceVersion=0&fieldSelector=metadata.name%3Da
         GET v1/secrets/a?watch=true&timeoutSeconds=1
         kubectl get secrets --chunk-size=1 --show-labels`,
       ),

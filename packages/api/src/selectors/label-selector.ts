@@ -1,5 +1,5 @@
 import { statusErrors } from '../status-errors.js';
-import { labelValue } from '../validate/formats.js';
+import { labelValue, qualifiedName } from '../validate/formats.js';
 import type { Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
@@ -25,7 +25,6 @@ interface Token {
 
 const endToken: Token = { type: 'end', text: '' };
 const symbols: readonly TokenType[] = ['==', '!=', '=', '!', '<', '>', '(', ')', ','];
-const keyForm = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 const operators: Readonly<Partial<Record<TokenType, Requirement['operator']>>> = {
   in: 'In',
   notin: 'NotIn',
@@ -135,9 +134,8 @@ class Parser {
 }
 
 function assertKey(key: string): void {
-  if (keyForm.test(key)) return;
-  const why =
-    "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character";
+  const why = qualifiedName(key).join('; ');
+  if (why === '') return;
   throw unreadable(`<nil>: Invalid value: ${JSON.stringify(key)}: ${why}`);
 }
 

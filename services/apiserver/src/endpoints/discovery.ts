@@ -171,7 +171,7 @@ function aggregatedResource(kind: KindInfo) {
             subresource: sub.name,
             responseKind: {
               group: sub.group ?? group,
-              version: sub.version ?? version,
+              version: sub.group === undefined ? version : sub.version,
               kind: sub.kind ?? kind.kind,
             },
             verbs: sub.verbs,

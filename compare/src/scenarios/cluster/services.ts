@@ -11,6 +11,13 @@ const serving = (name: string, ports: Readonly<Record<string, number>>, image = 
     }),
   );
 const unready = container({ image: 'unready' });
+/** Kubernetes may write a slice without ports twice, and only the first write has a trigger time. */
+const triggerTimes = {
+  random: [
+    'EndpointSlice.metadata.annotations',
+    'EndpointSlice.metadata.managedFields.fieldsV1.f:metadata.f:annotations',
+  ],
+};
 
 export const serviceScenarios: readonly Scenario[] = [
   {
@@ -53,7 +60,7 @@ export const serviceScenarios: readonly Scenario[] = [
         }),
         service('mistyped', { ports: [{ port: 80, targetPort: 'htpp' }] }),
       );
-      await session.snapshot('resolved');
+      await session.snapshot('resolved', triggerTimes);
       await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
       await session.snapshot('corrected');
     },
@@ -72,10 +79,7 @@ export const serviceScenarios: readonly Scenario[] = [
         service('portless', { clusterIP: 'None', ports: [] }),
         service('external', { type: 'ExternalName', externalName: 'example.com' }),
       );
-      // Kubernetes rewrites a slice without ports in each pass, and only the first one sets a trigger time.
-      await session.settle();
-      await session.patch('services/portless', { metadata: { labels: { team: 'red' } } });
-      await session.snapshot('published');
+      await session.snapshot('published', triggerTimes);
       await session.kubelet.holdTermination(true);
       await session.delete('pods/a');
       await session.snapshot('terminating');

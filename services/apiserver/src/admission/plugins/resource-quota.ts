@@ -14,6 +14,7 @@ import {
   type Resources,
   statusErrors,
   subtractResources,
+  trackUpdate,
 } from '@kubelab/api';
 import type { Compare, Operation } from '@kubelab/store';
 import { objectKey } from '../../storage/keys.js';
@@ -69,7 +70,13 @@ export function resourceQuota({ storage }: PluginParts): AdmissionPlugin {
         if (used === undefined) continue;
         const key = objectKey(resourceQuotaKind, namespace, name);
         compare.push({ key, target: 'modRevision', result: 'equal', number: revisionOf(quota) });
-        const next = { ...quota, status: { ...quota.status, used } };
+        const next = { ...quota, metadata: { ...quota.metadata }, status: { ...quota.status, used } };
+        const nowMs = attributes.scope.world.clock.nowMs();
+        trackUpdate(
+          { kind: resourceQuotaKind, manager: 'kube-apiserver', subresource: 'status', nowMs },
+          quota,
+          next,
+        );
         operations.push({ type: 'put', key, value: encodeStored(resourceQuotaKind, next) });
       }
       return operations.length === 0 ? undefined : { compare, operations };

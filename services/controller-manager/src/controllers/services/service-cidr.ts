@@ -11,7 +11,7 @@ const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 /** Within this time, all apiservers have stopped to allocate from a deleted range. */
 const deletionGraceMs = 10_000;
 
-const ready = { status: 'True', message: 'Kubernetes Service CIDR is ready' };
+const ready = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
 const terminating = {
   status: 'False',
   reason: 'Terminating',

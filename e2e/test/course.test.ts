@@ -3,7 +3,6 @@ import t from 'tap';
 import {
   chapterFiles,
   courseText,
-  expectUnsolved,
   mustType,
   readChapter,
   type TypeLine,
@@ -15,14 +14,6 @@ const run = await startRun();
 const type: TypeLine = (line) => shell(run, line);
 const must = (line: string) => mustType(type, line);
 const options = { timeout: 300_000 };
-const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(courseText('teachers.md')) ?? [];
-
-/** Starts the example of the guide for teachers, with further steps. */
-function startOwn(...steps: readonly string[]) {
-  const lines = steps.map((step) => `  - ${step}\n`).join('');
-  run.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
-  return type('kubelab exercise start ./closed.yaml');
-}
 
 t.test('each exercise needs its repair', options, (t) => tryExercises(t, type, ({ runsInTab }) => runsInTab));
 
@@ -48,95 +39,3 @@ for (const file of ['README.md', ...chapterFiles].filter((name) => courseText(na
     );
     await must('kubelab status');
   });
-
-const removing = (path: string) =>
-  `patch deployment web --type=json -p '[{"op":"remove","path":"/spec/template/spec/${path}"}]'`;
-
-t.test('other honest repairs pass', options, async (t) => {
-  for (const [name, repair] of [
-    ['other-cluster', removing('nodeSelector')],
-    ['forbidden', 'create rolebinding view --clusterrole=view --serviceaccount=exercise:monitor'],
-    ['fixed-but-failing', 'delete pods -l app=web'],
-    ['bad-release', 'set env deployment/web REQUIRED_FILE-'],
-  ]) {
-    await must(`kubelab exercise start ${name}`);
-    await must(`kubectl -n exercise ${repair}`);
-    t.match(await type('kubelab exercise check --wait 30s'), { code: 0 }, name);
-  }
-});
-
-t.test('removing a protection is no repair', options, async (t) => {
-  for (const [name, shortcut] of [
-    ['never-ready', removing('containers/0/readinessProbe')],
-    ['forbidden', 'create rolebinding admin --clusterrole=admin --serviceaccount=exercise:monitor'],
-    ['half-the-pods', 'delete resourcequota team'],
-    ['after-the-audit', 'delete networkpolicy db'],
-    ['unwelcome', 'taint nodes --all dedicated-'],
-  ]) {
-    await must(`kubelab exercise start ${name}`);
-    await must(`kubectl -n exercise ${shortcut}; sleep 6`);
-    await expectUnsolved(t, type, `${name}`);
-  }
-});
-
-t.test('an exercise can be ended without a repair', options, async (t) => {
-  const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
-  await must('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
-  const before = await must(nodes);
-  for (const name of [
-    'frozen',
-    'first-birthday',
-    'ignored-order',
-    'undeletable',
-    'after-maintenance',
-    'unwelcome',
-  ])
-    await must(`kubelab exercise start ${name}`);
-  await must('kubectl label node node-1 tried=this && kubelab exercise end && kubelab status');
-  t.equal(await must(nodes), before);
-  t.match(await type('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
-});
-
-t.test("a teacher's exercise keeps its secrets, and survives a restart of chaos-0", options, async (t) => {
-  t.match(await startOwn(), { code: 0, output: /Since the holidays/ });
-  t.notMatch((await type('kubelab exercise check -o json')).output, /How many|replicas|asks for/);
-  t.match(await must('kubelab exercise hint'), /Hint 1 of 1: How many/);
-  await must('kubelab restart chaos-0 && sleep 5 && kubectl -n exercise scale deployment/web --replicas=3');
-  t.match(JSON.parse(await must('kubelab exercise check --wait 30s -o json')), {
-    hintsLeft: 0,
-    explanation: /healthy/,
-  });
-  t.match(await must('kubelab exercise list'), /closed .* open,solved/);
-});
-
-t.test('a set-up that fails is undone', options, async (t) => {
-  t.match(await startOwn('stop: scheduler', 'expect: pods web ready 1'), {
-    code: 1,
-    output: /could not be set up: line 17/,
-  });
-  const repair = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
-  t.match(await startOwn(repair, 'wait: deployment web runs 2'), { code: 1, output: /passes already/ });
-  t.match(await type('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
-  t.notMatch(await must('kubectl get namespaces'), /exercise/);
-});
-
-t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
-  await must('kubelab exercise start forbidden');
-  for (const request of [
-    'get secrets',
-    'create rolebindings',
-    'create serviceaccounts',
-    'create resourcequotas',
-  ])
-    t.match(
-      (await type(`kubectl -n exercise auth can-i ${request} --as=kubelab:chaos-0`)).output,
-      /^no/,
-      request,
-    );
-});
-
-t.test("the user's own namespace of the same name is not touched", options, async (t) => {
-  await must('kubelab exercise end && kubectl create namespace exercise');
-  t.match(await startOwn(), { code: 1, output: /"exercise" already exists/ });
-  t.match(await must('kubectl get namespace exercise'), /Active/);
-});

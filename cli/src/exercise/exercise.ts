@@ -87,7 +87,12 @@ export async function showSolution(
   const open = await call<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
   if (output === 'json') return terminal.print(JSON.stringify(open, null, 2));
   const { solution = [], explanation = '' } = open;
-  const commands = solution.map((line) => line.split(' | ').map((command) => withWrapper(command, env.KUBELAB_COMMAND)).join(' | '));
+  const commands = solution.map((line) =>
+    line
+      .split(' | ')
+      .map((command) => withWrapper(command, env.KUBELAB_COMMAND))
+      .join(' | '),
+  );
   for (const line of [...proseLines(terminal, explanation), '', ...commands, '']) terminal.print(line);
   terminal.progress("Run these commands, and then 'kubelab exercise check'.");
 }

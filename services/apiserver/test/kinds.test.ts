@@ -64,7 +64,7 @@ const headers: Readonly<Record<string, string>> = {
   PriorityClass: 'Name Value Global-Default Age PreemptionPolicy',
   CSIDriver: 'Name AttachRequired PodInfoOnMount StorageCapacity TokenRequests RequiresRepublish Modes Age',
   CSINode: 'Name Drivers Age',
-  CSIStorageCapacity: 'Name StorageClassName Capacity',
+  CSIStorageCapacity: created,
   StorageClass: 'Name Provisioner ReclaimPolicy VolumeBindingMode AllowVolumeExpansion Age',
   VolumeAttachment: 'Name Attacher PV Node Attached Age',
   VolumeAttributesClass: 'Name DriverName Age',

@@ -71,7 +71,10 @@ export function withoutProse(answer: Answer): Answer {
   );
   return {
     ...answer,
-    body: { columns, rows: body.rows.map(({ cells, conditions }) => ({ cells, conditions })) },
+    body: {
+      columns,
+      rows: body.rows.map(({ cells, conditions }) => ({ cells: cells.slice(0, columns.length), conditions })),
+    },
   };
 }
 

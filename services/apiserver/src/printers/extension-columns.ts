@@ -61,14 +61,17 @@ const ingressClass = [
 function ipParent({ spec }: IPAddress): string {
   if (spec?.parentRef === undefined) return none;
   const { group = '', resource, namespace = '', name } = spec.parentRef;
-  return [group, resource, namespace, name].filter((part) => part !== '').join('/');
+  return [group === '' ? resource : `${resource}.${group}`, namespace, name]
+    .filter((part) => part !== '')
+    .join('/');
 }
 
 function certificateCondition({ status }: CertificateSigningRequest): string {
   const types = (status?.conditions ?? []).map(({ type }) => type);
-  const decided = ['Approved', 'Denied', 'Failed'].filter((type) => types.includes(type));
+  const decision = ['Denied', 'Approved'].find((type) => types.includes(type)) ?? 'Pending';
+  const failed = types.includes('Failed') ? ['Failed'] : [];
   const issued = (status?.certificate ?? '') === '' ? [] : ['Issued'];
-  return decided.length === 0 ? ['Pending', ...issued].join(',') : [...decided, ...issued].join(',');
+  return [decision, ...failed, ...issued].join(',');
 }
 
 const certificate = [

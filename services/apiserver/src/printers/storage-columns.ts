@@ -1,7 +1,6 @@
 import type {
   CSIDriver,
   CSINode,
-  CSIStorageCapacity,
   PersistentVolume,
   PersistentVolumeClaim,
   StorageClass,
@@ -117,14 +116,9 @@ export const storageColumns: Readonly<Record<string, readonly Column[]>> = {
     column<CSINode>('Drivers', ({ spec }) => (spec?.drivers ?? []).length, { type: 'integer' }),
     ageColumn,
   ],
-  'storage.k8s.io/CSIStorageCapacity': [
-    nameColumn,
-    column<CSIStorageCapacity>('StorageClassName', ({ storageClassName }) => storageClassName),
-    column<CSIStorageCapacity>('Capacity', ({ capacity }) => capacity ?? unset),
-  ],
   'storage.k8s.io/VolumeAttachment': [
     nameColumn,
-    column<VolumeAttachment>('Attacher', ({ spec }) => spec?.attacher ?? ''),
+    column<VolumeAttachment>('Attacher', ({ spec }) => spec?.attacher ?? '', { format: 'name' }),
     column<VolumeAttachment>('PV', ({ spec }) => spec?.source?.persistentVolumeName ?? ''),
     column<VolumeAttachment>('Node', ({ spec }) => spec?.nodeName ?? ''),
     column<VolumeAttachment>('Attached', ({ status }) => status?.attached ?? false, boolean),

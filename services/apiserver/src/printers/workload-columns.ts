@@ -110,7 +110,7 @@ const cronJob = [
   nameColumn,
   column<CronJob>('Schedule', ({ spec }) => spec?.schedule ?? ''),
   column<CronJob>('Timezone', ({ spec }) => spec?.timeZone ?? none),
-  column<CronJob>('Suspend', ({ spec }) => (spec?.suspend === true ? 'True' : 'False')),
+  column<CronJob>('Suspend', ({ spec }) => (spec?.suspend === true ? 'True' : 'False'), { type: 'boolean' }),
   column<CronJob>('Active', ({ status }) => (status?.active ?? []).length, integer),
   column<CronJob>('Last Schedule', ({ status }, nowMs) =>
     status?.lastScheduleTime === undefined ? none : age(status.lastScheduleTime, nowMs),

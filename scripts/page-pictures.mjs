@@ -1,13 +1,15 @@
 // Takes the docs' pictures of the web page: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
 // docs/images/page-VIEW-light.webp and -dark.webp. The view `failover` is README's moving picture,
-// docs/images/failover.webp, which needs img2webp (Debian: webp).
+// docs/images/failover.webp, which needs img2webp (Debian: webp). `election` and `exercise` show a cluster in
+// a tab, and need no other.
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
+import { serveSite } from '../e2e/dist/src/site-server.js';
 import { entry, root } from './prepare.mjs';
 
 const [data = '.kubelab', ...wanted] = process.argv.slice(2);
@@ -141,13 +143,38 @@ const views = {
     await page.locator('.lab-question').waitFor();
   },
 };
+
+const press = (page, name) => page.getByRole('button', { name }).click();
+const tabViews = {
+  exercise: async (page) => {
+    await page.goto(`${site.url}#/exercises/never-starts`);
+    await press(page, 'Start the exercise');
+    await press(page, 'Hint');
+    await page.locator('.pod-failed').first().waitFor();
+    await page.locator('.command-inline').click();
+    await page.locator('.transcript-run[data-code]').waitFor();
+  },
+  election: async (page) => {
+    await page.goto('about:blank');
+    await page.goto(`${site.url}#/start/1?seed=1`);
+    await press(page, 'kubectl create');
+    await page.locator('.pod-ready').nth(2).waitFor();
+    await page.goto(`${site.url}#/start/3`);
+    await press(page, 'Kill the leader, and stop time');
+    const next = page.locator('.stepper[aria-busy=false] .stepper-words');
+    while (!(await next.textContent()).includes('RequestVote')) await press(page, 'Deliver it');
+  },
+};
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */
 const passing = ['topology'];
 
-const link = kubelab(['dashboard']);
+const isWanted = (name) => wanted.length === 0 || wanted.includes(name);
+const needsCluster = [...Object.keys(views), 'failover'].some(isWanted);
+const site = await serveSite();
+const link = needsCluster ? kubelab(['dashboard']) : site.url;
 const { origin } = new URL(link);
 mkdirSync(folder, { recursive: true });
-kubelab(['kubectl', 'apply', '-f', '-'], objects.map((object) => JSON.stringify(object)).join('\n---\n'));
+if (needsCluster) kubelab(['kubectl', 'apply', '-f', '-'], objects.map((object) => JSON.stringify(object)).join('\n---\n'));
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 page.setDefaultTimeout(90_000);
@@ -199,8 +226,8 @@ async function filmFailover() {
   rmSync(scratch, { recursive: true });
 }
 
-for (const [name, show] of Object.entries(views)) {
-  if (wanted.length > 0 && !wanted.includes(name)) continue;
+for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
+  if (!isWanted(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
     await page.emulateMedia({ colorScheme });
     if (colorScheme === 'light' || passing.includes(name)) await show(page);
@@ -211,6 +238,7 @@ for (const [name, show] of Object.entries(views)) {
     console.log(`${name} ${colorScheme}`);
   }
 }
-if (wanted.length === 0 || wanted.includes('failover')) await filmFailover();
+if (isWanted('failover')) await filmFailover();
 await browser.close();
-kubelab(['chaos', 'heal']);
+site.close();
+if (needsCluster) kubelab(['chaos', 'heal']);

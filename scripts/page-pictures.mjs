@@ -174,7 +174,8 @@ const site = await serveSite();
 const link = needsCluster ? kubelab(['dashboard']) : site.url;
 const { origin } = new URL(link);
 mkdirSync(folder, { recursive: true });
-if (needsCluster) kubelab(['kubectl', 'apply', '-f', '-'], objects.map((object) => JSON.stringify(object)).join('\n---\n'));
+if (needsCluster)
+  kubelab(['kubectl', 'apply', '-f', '-'], objects.map((object) => JSON.stringify(object)).join('\n---\n'));
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 page.setDefaultTimeout(90_000);

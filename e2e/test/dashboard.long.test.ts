@@ -177,8 +177,7 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
   await page.getByLabel('Close the details').click();
   const drawn = () => page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const before = await drawn();
-  await page.waitForTimeout(1_000);
-  t.ok((await drawn()) > before, 'frames go on');
+  await t.resolves(until('a further frame', async () => (await drawn()) > before, { timeoutMs: 5_000 }));
 });
 
 t.test('a component is killed on the page, which shows its recovery', async (t) => {

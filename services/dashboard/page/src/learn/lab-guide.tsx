@@ -2,6 +2,7 @@ import type { LabSummary } from '@kubelab/chaos';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
 import { go, link } from '../router.js';
+import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { labPage, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
@@ -17,9 +18,18 @@ export default function LabGuide() {
     <Material method="lab.list">
       {({ labs }: { labs: readonly LabSummary[] }) => {
         const lab = labs.find((candidate) => candidate.name === name);
-        return lab === undefined ? <Notice title={`There is no lab '${name}'`} /> : <Goal lab={lab} />;
+        return lab === undefined ? <Missing name={name} /> : <Goal lab={lab} />;
       }}
     </Material>
+  );
+}
+
+function Missing({ name }: { readonly name: string }) {
+  if (tab.value === undefined) return <Notice title={`There is no lab '${name}'`} />;
+  return (
+    <Notice title={`This tab has no lab '${name}'`}>
+      Labs that need a cloud provider run only with kubelab on your machine.
+    </Notice>
   );
 }
 

@@ -20,8 +20,6 @@ const lineWidth = 1.6;
 /** If frames are further apart than this, the machine is busy, and only every second one is drawn. */
 const slowFrameMs = 24;
 const slowDrawMs = 30;
-/** If the user prefers reduced motion, there are no sparks, and links are drawn at this interval. */
-const stillDrawMs = 200;
 
 /** In the order of drawing. Links share lanes, so a fault only shows where no working link runs. */
 const linkLooks = ['faulty', 'quiet', 'busy'] as const;
@@ -29,6 +27,12 @@ const linkLooks = ['faulty', 'quiet', 'busy'] as const;
 export interface DrawnLink {
   readonly key: string;
   readonly look: (typeof linkLooks)[number];
+}
+
+/** The time by which sparks move. */
+export interface SparkClock {
+  nowMs(): number;
+  isPaused(): boolean;
 }
 
 interface Line {
@@ -59,8 +63,8 @@ interface Colours {
 export class FlowCanvas {
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
-  /** The time by which sparks move. It stands still while the cluster is paused. */
-  readonly #clock: () => number;
+  readonly #clock: SparkClock;
+  /** If the user prefers reduced motion, there are no sparks. */
   readonly #still: boolean;
   #layout: Layout | undefined;
   /** Created when the link is first drawn. By the link's key. */
@@ -74,15 +78,13 @@ export class FlowCanvas {
   #sparks: Spark[] = [];
   #hidden: ReadonlySet<MessageGroup> = new Set();
   #colours: Colours;
-  #frame = 0;
+  #frame: number | undefined;
   #frames = 0;
   #frameMs = 16;
-  #lastMs = 0;
+  #lastMs: number | undefined;
   #drawnMs = 0;
-  #clockMs = 0;
-  #isPaused = false;
 
-  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: () => number) {
+  constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: SparkClock) {
     this.#clock = clock;
     this.#canvas = canvas;
     this.#context = context;
@@ -110,6 +112,7 @@ export class FlowCanvas {
     this.#sparks = [];
     // Its new size has cleared the canvas, so the next frame must not be skipped.
     this.#drawnMs = 0;
+    this.#run();
   }
 
   show(links: readonly DrawnLink[], options: { selected: string; hidden: ReadonlySet<MessageGroup> }): void {
@@ -117,21 +120,25 @@ export class FlowCanvas {
     this.#open = new Set(links.map(({ key }) => key));
     this.#selected = options.selected;
     this.#hidden = options.hidden;
+    this.#run();
   }
 
   recolour(): void {
     this.#colours = coloursOf(this.#canvas);
+    this.#run();
   }
 
   hover(key: string): void {
     this.#hovered = key;
+    this.#run();
   }
 
   flow(flows: readonly Flow[]): void {
     // Messages during a pause mean a step, after which the standing sparks have arrived.
-    if (this.#isPaused) this.#sparks = [];
-    if (this.#still || this.#isPaused) return;
-    const nowMs = this.#clock();
+    if (this.#clock.isPaused()) this.#sparks = [];
+    if (this.#still || this.#clock.isPaused()) return;
+    this.#run();
+    const nowMs = this.#clock.nowMs();
     for (const { from, to, kind, messages } of flows) {
       const group = groupOf(kind);
       const key = linkKey(from, to);
@@ -163,7 +170,7 @@ export class FlowCanvas {
   }
 
   stop(): void {
-    cancelAnimationFrame(this.#frame);
+    if (this.#frame !== undefined) cancelAnimationFrame(this.#frame);
   }
 
   #line(key: string): Line | undefined {
@@ -180,21 +187,21 @@ export class FlowCanvas {
     return line;
   }
 
+  /** Draws the next frame, and further ones while sparks move. */
   #run(): void {
-    this.#frame = requestAnimationFrame((nowMs) => {
-      this.#frameMs = 0.9 * this.#frameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
-      this.#lastMs = nowMs;
-      const clockMs = this.#clock();
-      this.#isPaused = clockMs === this.#clockMs;
-      this.#clockMs = clockMs;
-      const restMs =
-        this.#still || this.#isPaused ? stillDrawMs : this.#frameMs > slowFrameMs ? slowDrawMs : 0;
+    this.#frame ??= requestAnimationFrame((nowMs) => {
+      this.#frame = undefined;
+      const isMoving = this.#sparks.length > 0 && !this.#clock.isPaused();
+      if (this.#lastMs !== undefined)
+        this.#frameMs = 0.9 * this.#frameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
+      this.#lastMs = isMoving ? nowMs : undefined;
+      const restMs = isMoving && this.#frameMs > slowFrameMs ? slowDrawMs : 0;
       if (nowMs - this.#drawnMs >= restMs) {
         this.#drawnMs = nowMs;
-        this.#draw(clockMs);
+        this.#draw(this.#clock.nowMs());
         this.#frames += 1;
       }
-      this.#run();
+      if (isMoving) this.#run();
     });
   }
 

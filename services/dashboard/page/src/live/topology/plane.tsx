@@ -1,7 +1,7 @@
 import './plane.css';
 import { instanceNamed } from '@kubelab/topology';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { animationNowMs } from '../../cluster-clock.js';
+import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import { cardOf, type MemberMoment, type Reported } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
 import type { MessageGroup } from '../../model/kinds.js';
@@ -12,7 +12,7 @@ import { plannedLinks } from '../../model/routes.js';
 import { shownTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { brokenLinks } from './broken-links.js';
-import { FlowCanvas } from './flow-canvas.js';
+import { FlowCanvas, type SparkClock } from './flow-canvas.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
 import { NodeCard } from './node-card.js';
@@ -34,6 +34,9 @@ interface PlaneProps {
   readonly select: (what: string) => void;
 }
 
+const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
+const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
+
 const isObserver = (name: string) => instanceNamed(name)?.description.observer === true;
 
 /** Maintains the canvas with its links and flows. */
@@ -45,8 +48,7 @@ function useDrawing(props: PlaneProps, layout: Layout | undefined, scale: number
     const element = canvas.current;
     const context = element?.getContext('2d');
     if (element === null || context === null || context === undefined) return;
-    // A recording has its own time.
-    const clock = props.placement === undefined ? () => performance.now() : animationNowMs;
+    const clock = props.placement === undefined ? recordingClock : liveClock;
     const flow = new FlowCanvas(element, context, clock);
     drawing.current = flow;
     const stopFlow = onFlow((flows) => flow.flow(flows));

@@ -1,0 +1,135 @@
+import type { Page } from 'playwright-core';
+import t from 'tap';
+import { launchChromium } from '../src/browser.js';
+import { serveSite } from '../src/site-server.js';
+
+/** A newcomer has nothing but the link to a site. Each test continues where the one before has ended. */
+const patience = { timeout: 240_000 };
+const messagesMax = 60;
+
+t.setTimeout(900_000);
+const site = await serveSite();
+const browser = await launchChromium();
+const errors: string[] = [];
+t.teardown(async () => {
+  await browser.close();
+  site.close();
+});
+
+/** Each page has its own storage, like another browser. */
+async function visit(url: string, width = 1280): Promise<Page> {
+  const opened = await browser.newPage({ viewport: { width, height: 720 }, reducedMotion: 'reduce' });
+  opened.setDefaultTimeout(90_000);
+  opened.on('pageerror', ({ message }) => errors.push(message));
+  await opened.goto(url);
+  return opened;
+}
+
+const page = await visit(site.url);
+const prompt = page.getByLabel('Command', { exact: true });
+const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+const outputOf = (command: string) =>
+  page.locator('.transcript-run[data-code]', { hasText: command }).last().locator('pre').textContent();
+const wordsOf = (shown: Page) =>
+  shown.locator('.stepper[aria-busy=false] .stepper-words strong').textContent();
+
+async function clickCommand(command: string): Promise<string> {
+  await page.locator('.command', { hasText: command }).click();
+  return outputOf(command);
+}
+
+async function type(command: string): Promise<void> {
+  await prompt.fill(command);
+  await prompt.press('Enter');
+}
+
+t.test('the welcome leads to a running Deployment', patience, async (t) => {
+  t.match(await page.locator('.slide').textContent(), 'Simulated: the clock');
+  await press('Take the first steps');
+  t.match(await clickCommand('create deployment'), 'deployment.apps/web created');
+  t.match(await clickCommand('expose'), 'service/web exposed');
+  await page.locator('.pod-ready[aria-label^=web-]').nth(2).waitFor();
+  await type('kubectl get pods -w');
+  await page.locator('.transcript', { hasText: 'Running' }).waitFor();
+  await prompt.press('Control+c');
+  t.match(await outputOf('pods -w'), /web-\S+ +1\/1 +Running/);
+  await prompt.press('ArrowUp');
+  t.equal(await prompt.inputValue(), 'kubectl get pods -w');
+  t.match(await clickCommand('curl web'), 'nginx');
+});
+
+t.test('the leader is killed, and nothing is lost', patience, async (t) => {
+  await page.keyboard.press('ArrowRight');
+  await press('Kill the leader');
+  await page.locator('.happenings', { hasText: 'leads the store' }).waitFor();
+  await page.locator('.happenings', { hasText: 'is back' }).waitFor();
+  await page.locator('.health-good').waitFor();
+  t.match(await clickCommand('get deployments'), /web +3\/3/);
+});
+
+t.test('a link shows the same message of an election on a phone', patience, async (t) => {
+  await press('Next');
+  await press('Kill the leader, and stop time');
+  await page.locator('.message-arrow span', { hasText: 'PreVote' }).waitFor();
+  await press('Drop it');
+  await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
+  const words = await wordsOf(page);
+  await press('Copy a link');
+  const other = await visit(await page.getByLabel('The link').inputValue(), 390);
+  await press('Close');
+  await other.getByRole('button', { name: 'Deliver it' }).waitFor();
+  t.equal(await wordsOf(other), words);
+  t.equal(await other.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
+  t.equal(await other.locator('.tab-banner').count(), 0, 'no warning that the run differs');
+  t.equal(await other.locator('html').evaluate((html) => html.scrollWidth), 390);
+  await other.close();
+});
+
+t.test('the election goes on message by message', patience, async (t) => {
+  const story = [await wordsOf(page)];
+  while (story.length < messagesMax && !story.at(-1)?.includes('is over')) {
+    await page.keyboard.press('n');
+    story.push(await wordsOf(page));
+  }
+  t.match(story.join('\n'), /for its vote.* votes for .*The leader .*The election is over/s);
+});
+
+t.test('an exercise is repaired with a hint and kubectl edit', patience, async (t) => {
+  await page.getByLabel('Speed').selectOption('3');
+  await press('Next');
+  await press('Next');
+  await page.getByRole('link', { name: 'The shop does not start' }).click();
+  await press('Start the exercise');
+  await press('Hint (3)');
+  await page.getByLabel('Speed').selectOption('1');
+  t.match(await page.locator('.exercise-hint').textContent(), 'get pods');
+  await press('Terminal');
+  await type('kubectl -n exercise edit deployment web');
+  const manifest = page.getByLabel('Manifest');
+  await manifest.fill((await manifest.inputValue()).replaceAll('kubelab/ap:1', 'kubelab/app:1'));
+  await press('Save and close');
+  await type('kubectl -n exercise rollout status deployment/web');
+  t.match(await outputOf('rollout status'), 'successfully rolled out');
+  await press('Check');
+  t.match(await page.locator('.exercise-check').textContent(), /^Repaired/);
+});
+
+t.test('a rewind undoes commands, and keeps the progress', patience, async (t) => {
+  await page.getByRole('link', { name: 'Exercises', exact: true }).click();
+  await press('Rewind');
+  await page.locator('.rewind-inputs button', { hasText: 'expose' }).click();
+  await page.getByRole('button', { name: 'Rewind to' }).click();
+  await page.locator('.time-bar-paused').waitFor();
+  await outputOf('create deployment');
+  t.equal(await page.locator('.transcript-run').count(), 1);
+  t.match(await page.locator('.entry-done').textContent(), 'The shop does not start');
+});
+
+t.test('a chapter explains its terms, and a damaged link says so', patience, async (t) => {
+  await page.goto(`${site.url}#/course/03-store/2`);
+  await page.locator('.term').first().click();
+  t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
+  const other = await visit(`${site.url}#/?moment=damaged`);
+  t.match(await other.getByRole('alert').textContent(), /link/);
+  t.same(errors, []);
+});

@@ -3,6 +3,7 @@ import {
   fieldErrors,
   hasSameFamilies,
   type IpFamily,
+  ipFamilyOf,
   type KubeObject,
   parseCidr,
   type Service,
@@ -103,6 +104,7 @@ export class ServiceAllocator {
     const old = claims(before as Service | undefined);
     // Like in Kubernetes, a dry run does not check the range of NodePorts.
     const unchecked = scope?.dryRun ? [...claims(after)].filter((key) => this.#isOutOfRange(key)) : [];
+    if (scope?.dryRun && after !== undefined) await this.#checkDryRun(after, old);
     if (after !== undefined) await this.#allocate(after as Service, new Set([...old, ...unchecked]));
     const now = claims(after as Service | undefined);
     const owner = bytesOf(`${after?.metadata.namespace ?? ''}/${after?.metadata.name ?? ''}`);
@@ -115,6 +117,18 @@ export class ServiceAllocator {
       { compare, operations: [...puts, ...deletes] },
       addressCompanions(this.#world, before, after),
     );
+  }
+
+  /** A dry run of Kubernetes has its own message for an address outside the ranges. */
+  async #checkDryRun({ metadata, spec }: Service, held: ReadonlySet<string>): Promise<void> {
+    for (const address of spec?.clusterIPs ?? []) {
+      if (address === 'None' || held.has(addressKey(address)) || (await this.#serves(address))) continue;
+      const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
+      const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.text}`;
+      throw statusErrors.invalid(serviceKind, metadata.name, [
+        fieldErrors.invalid('spec.clusterIPs', spec?.clusterIPs, `failed to allocate IP ${address}: ${why}`),
+      ]);
+    }
   }
 
   async #allocate(service: Service, held: ReadonlySet<string>): Promise<void> {
@@ -206,12 +220,16 @@ export class ServiceAllocator {
     const failed = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
-    const serves = (range: ServiceRange) => range.serves(address);
-    if (!this.#ranges.some(serves) && !(await this.#addedRanges()).some(serves))
+    if (!(await this.#serves(address)))
       return failed('the provided network does not match the current range');
     const isTaken =
       (await this.#taken(key)) || (await this.#taken(`${objectPrefix}${canonicalAddress(address)}`));
     return isTaken ? failed('provided IP is already allocated') : [];
+  }
+
+  async #serves(address: string): Promise<boolean> {
+    const serves = (range: ServiceRange) => range.serves(address);
+    return this.#ranges.some(serves) || (await this.#addedRanges()).some(serves);
   }
 
   /** The ranges of ServiceCIDRs beside the default one, for which the server's flag counts. */

@@ -4,8 +4,6 @@ import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { attempt, cluster, isPaused, pane, showPane } from './state.js';
 
-/** Longer than a step waits for a message, so that the old leader's return is no part of the election. */
-const leaderDownMs = 20_000;
 const passedMax = 30;
 
 export const filter = signal<MessageFilter>('election');
@@ -73,7 +71,7 @@ export function stepIntoElection(): void {
     filter.value = 'election';
     await cluster().pause();
     // The answer comes only when time passes.
-    attempt(inject({ kind: 'kill', target: 'leader', durationMs: leaderDownMs }, 'Kill the leader'));
+    attempt(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
     await look('election');
     await advance();
   });

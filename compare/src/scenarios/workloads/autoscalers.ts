@@ -48,6 +48,8 @@ async function decide(
   for (const [name] of cases) {
     await condition(session, `horizontalpodautoscalers/${name}`, 'ScalingActive');
     session.record(name, await session.get(`horizontalpodautoscalers/${name}`));
+    // Its next decision would come 15 s later.
+    await session.delete(`horizontalpodautoscalers/${name}`);
   }
   await session.settle();
   const events = (await session.list<Event>('events')).filter(
@@ -57,7 +59,6 @@ async function decide(
     'Events',
     events.map(({ involvedObject, message }) => `${involvedObject.name}: ${message}`).sort(),
   );
-  await session.kubectl('get hpa');
 }
 
 export const autoscalerScenarios: readonly Scenario[] = [

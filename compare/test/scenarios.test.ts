@@ -1,0 +1,30 @@
+import { readFileSync } from 'node:fs';
+import { controllers } from '@kubelab/controller-manager';
+import { plugins } from '@kubelab/scheduler';
+import t from 'tap';
+import { areas } from '../src/scenarios/index.js';
+
+const scenarios = Object.values(areas).flat();
+
+t.test('each controller and each plugin of the scheduler has a scenario', async (t) => {
+  const covered = new Set(scenarios.flatMap(({ covers = [] }) => covers));
+  const names = [...controllers, ...plugins].map(({ name }) => name);
+  // By default, neither control plane gives address ranges to nodes.
+  t.strictSame(
+    names.filter((name) => !covered.has(name)),
+    ['node-ipam'],
+  );
+});
+
+t.test('names are unique', async (t) => {
+  t.equal(new Set(scenarios.map(({ name }) => name)).size, scenarios.length);
+});
+
+t.test('a scenario that may differ names a row of docs/divergence.md', async (t) => {
+  const page = readFileSync(new URL('../../../docs/divergence.md', import.meta.url), 'utf8');
+  const rows = scenarios.flatMap(({ divergence }) => divergence ?? []);
+  t.strictSame(
+    rows.filter((row) => !page.includes(`\n| ${row} |`)),
+    [],
+  );
+});

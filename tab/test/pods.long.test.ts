@@ -1,5 +1,7 @@
+import { wireAddressOf } from '@kubelab/sim/control-plane';
+import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { shell, startRun } from './support.js';
+import { settle, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -119,6 +121,11 @@ t.test('the images of tutorials answer, and report their usage', async (t) => {
   );
   await sh('k run text --image=hashicorp/http-echo -- -text=blue; sleep 21');
   t.match(await sh('k top pod busy'), /busy +300m +100Mi/);
+  const { wire, tls } = run.cluster.user;
+  const history = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
+  const query = { head: { scope: 'pods', name: 'busy' }, payload: noBytes };
+  const { payload } = await settle(run, history.request('history.usage', query));
+  t.match(Buffer.from(payload).toString(), /"memory":\[[^\]]*10[45]\d{6}/);
   t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);
   t.equal(await sh("k exec redis -- sh -c 'redis-cli set n 4; redis-cli incr n'"), 'OK\n5\n');
   t.match(await sh('k exec db -- pg_isready'), /accepting connections/);

@@ -20,7 +20,9 @@ export interface StatsParts {
   readonly world: World;
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
-  readonly machine: Machine;
+  readonly machine: Pick<Machine, 'cpus' | 'memoryBytes'>;
+  /** Then the kubelet itself uses nothing, and no other program takes the machine's memory. */
+  readonly isSimulated?: boolean;
   readonly nodeName: string;
   readonly dataDirectory: string;
 }
@@ -74,11 +76,11 @@ export class StatsCollector {
   }
 
   async #take(): Promise<StatsSnapshot> {
-    const { world, runtime, machine, nodeName, dataDirectory } = this.#parts;
+    const { world, runtime, machine, nodeName, dataDirectory, isSimulated } = this.#parts;
     const sandboxes = await runtime.ListPodSandbox();
     const stats = await runtime.ListContainerStats();
     const statuses = new Map((await runtime.ListContainers()).map((status) => [status.id, status]));
-    const self = readSelf();
+    const self = isSimulated ? { cpuNanoSeconds: 0, memoryBytes: 0 } : readSelf();
     const present = new Set(['', ...stats.map(({ id }) => id)]);
     for (const id of this.#looks.keys()) if (!present.has(id)) this.#looks.delete(id);
     const pods = sandboxes.map(({ id: uid, namespace, name, createdAtMs }): PodUse => {
@@ -103,7 +105,7 @@ export class StatsCollector {
       machine: {
         cpus: machine.cpus,
         memoryBytes: machine.memoryBytes,
-        availableMemoryBytes: readUse().availableMemoryBytes,
+        availableMemoryBytes: isSimulated ? machine.memoryBytes : readUse().availableMemoryBytes,
         freeDiskBytes: await this.#freeDisk(dataDirectory),
       },
       pods,

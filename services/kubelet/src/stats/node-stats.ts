@@ -1,5 +1,6 @@
 import type { Telemetry } from '@kubelab/telemetry';
 import { interfaceWith } from '../machine/interfaces.adapter.js';
+import type { Machine } from '../machine/machine.adapter.js';
 import type { NetworkMode } from '../runtime/process/network.js';
 import { Cadvisor } from './cadvisor.js';
 import { StatsCollector, type StatsParts } from './collector.js';
@@ -18,7 +19,10 @@ export interface NodeStats {
 }
 
 export function nodeStats(
-  parts: Pick<StatsParts, 'world' | 'runtime' | 'machine'> & Pick<SamplerParts, 'pods' | 'allocatable'>,
+  parts: Pick<StatsParts, 'world' | 'runtime'> & { readonly machine: Machine } & Pick<
+      SamplerParts,
+      'pods' | 'allocatable'
+    >,
   config: Pick<StatsParts, 'nodeName' | 'dataDirectory'> & {
     readonly telemetry: Telemetry;
     readonly network: NetworkMode;

@@ -40,6 +40,7 @@ export class Container implements ContainerControl {
   readonly #task: Task;
   readonly #cpu: CpuMeter;
   #memoryBytes = 0;
+  #measured: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
   #openRequests = 0;
   #onTerminate: (() => void) | undefined;
   readonly ended = aborted(this.#life.signal);
@@ -155,6 +156,18 @@ export class Container implements ContainerControl {
       cpuNanoCores: Math.round(cores * 1e9),
       memoryBytes: Math.round(this.#memoryBytes),
     };
+  }
+
+  /** Adds the current usage, for the time since the last call, to the counter of processor time. */
+  measure() {
+    const { id, podSandboxId, startedAtMs } = this.status;
+    const { world, tasks } = this.#task.system;
+    const { name, cpuNanoCores, memoryBytes } = this.usage();
+    const before = this.#measured ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
+    const atMs = world.clock.nowMs();
+    const cpuNanoSeconds = before.cpuNanoSeconds + (cpuNanoCores * (atMs - before.atMs)) / 1000;
+    this.#measured = { atMs, cpuNanoSeconds };
+    return { id, podSandboxId, name, cpuNanoSeconds, memoryBytes, processes: tasks.size };
   }
 
   listen(port: number, server: Server): (() => void) | undefined {

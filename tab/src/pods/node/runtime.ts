@@ -87,9 +87,11 @@ export class MachineRuntime implements SimulatedRuntime {
     return this.#machine.containersOf(sandboxId).map(({ status }) => status);
   }
 
-  /** Nothing is measured; usage() has the figures. */
   async ListContainerStats() {
-    return [];
+    return this.#machine
+      .containersOf()
+      .filter(({ isRunning }) => isRunning)
+      .map((container) => container.measure());
   }
 
   async ContainerStatus(id: string) {

@@ -14,6 +14,7 @@ import { hollowUsage } from '../hollow-usage.js';
 import { onlyApiservers } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
 import { memoryLogShipment } from './log-shipment.js';
+import { sampleUsage } from './usage.js';
 import { machineVolumes } from './volumes.js';
 
 interface MachineKubeletConfig extends ComponentConfig {
@@ -63,12 +64,13 @@ export async function startKubeletOn(
   });
   pods.start();
   heartbeat.start();
+  const sampling = sampleUsage(machine, { world, telemetry, pods: () => pods.pods() });
   return {
     address: server.address,
     role: () => 'serving',
     ready: () => pods.synced && heartbeat.registered,
     stop: async () => {
-      for (const part of [heartbeat, wheel, events]) part.stop();
+      for (const part of [heartbeat, wheel, events, sampling]) part.stop();
       await pods.stop();
       await server.close();
       await transport.close();

@@ -1,0 +1,28 @@
+import { quantityValue } from '@kubelab/api';
+import type { Telemetry } from '@kubelab/telemetry';
+import { StatsCollector } from '../../stats/collector.js';
+import { type SamplerParts, UsageSampler } from '../../stats/usage-sampler.js';
+import type { SimulatedMachine } from './contract.js';
+
+/** Adds the usage of the node and its pods to the journal, for the page's charts. */
+export function sampleUsage(
+  { nodeName, runtime, capacity }: SimulatedMachine,
+  { world, telemetry, pods }: Pick<SamplerParts, 'world' | 'pods'> & { readonly telemetry: Telemetry },
+): { stop(): void } {
+  const { log, journal, tracer } = telemetry;
+  const shared = { world, log, runtime };
+  const machine = { cpus: quantityValue(capacity.cpu), memoryBytes: quantityValue(capacity.memory) };
+  const collector = new StatsCollector({
+    ...shared,
+    machine,
+    nodeName,
+    dataDirectory: '/',
+    isSimulated: true,
+  });
+  const sampler = new UsageSampler({ ...shared, journal, pods, allocatable: capacity });
+  collector.start(
+    () => tracer.nowMs(),
+    (timeMs, snapshot) => sampler.add(timeMs, snapshot),
+  );
+  return collector;
+}

@@ -47,7 +47,7 @@ export async function tryExercises(
 }
 
 /** The symptom must not go away by itself within `idleSeconds`. Probes and restarts need a while. */
-export async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds: number): Promise<void> {
+async function tryExercise(t: Test, type: TypeLine, name: string, idleSeconds: number): Promise<void> {
   await mustType(type, `kubelab exercise start ${name}`);
   await mustType(type, `sleep ${idleSeconds}`);
   await expectUnsolved(t, type, 'the check fails at first');

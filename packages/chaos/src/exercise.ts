@@ -7,7 +7,7 @@
 export const exerciseNamespace = 'exercise';
 
 /** The file that the step `backup` writes, in the learner's directory. */
-export const exerciseBackupFile = 'exercise-backup.tar';
+const exerciseBackupFile = 'exercise-backup.tar';
 
 /** Wire methods of chaos-0. One exercise is open at a time, and it survives a restart of chaos-0. */
 export const exerciseMethods = {

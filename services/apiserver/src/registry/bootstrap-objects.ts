@@ -67,7 +67,7 @@ export function readyStatus(
   if (conditions.some(({ type }) => type === 'Ready') || !deepEqual(range.spec?.cidrs, cidrs))
     return undefined;
   const message = 'Kubernetes default Service CIDR is ready';
-  const ready = { type: 'Ready', status: 'True', reason: '', message, lastTransitionTime: now };
+  const ready = { type: 'Ready', status: 'True', message, lastTransitionTime: now };
   return { conditions: [ready] };
 }
 

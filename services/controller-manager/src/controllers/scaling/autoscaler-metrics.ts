@@ -112,7 +112,8 @@ export function proposeReplicas(question: Question): Proposal | string {
           containerResource: { name: source.name, container: container ?? '', current },
         };
   };
-  const text = milliText(Math.floor(used / groups.measured.length) / 1000);
+  const average = Math.floor(used / groups.measured.length) / 1000;
+  const text = source.name === 'memory' ? bytesText(Math.floor(average)) : milliText(average);
   if (averageUtilization === undefined) {
     const target = milli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
@@ -260,4 +261,10 @@ const milli = (value: number): number => Math.ceil(Number((value * 1000).toPreci
 export function milliText(value: number): string {
   const text = `${milli(value)}m`;
   return parseQuantity(text)?.text ?? text;
+}
+
+/** Uses the largest binary suffix that leaves a whole number: `100Mi`. */
+function bytesText(bytes: number): string {
+  const text = bytes % 1024 === 0 ? `${bytes / 1024}Ki` : undefined;
+  return text === undefined ? String(bytes) : (parseQuantity(text)?.text ?? text);
 }

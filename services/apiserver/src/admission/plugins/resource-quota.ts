@@ -112,7 +112,8 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     old === undefined || !matchesQuotaScopes(quota, kind, old)
       ? charged
       : subtractResources(charged, only(quotaUsage(kind, old), names));
-  const asked = nonZero(delta);
+  // The quota controller subtracts the amounts that an update releases.
+  const asked = positive(delta);
   if (Object.keys(asked).length === 0) return undefined;
   const unknown = Object.keys(asked)
     .filter((resource) => hard[resource] === undefined || used[resource] === undefined)
@@ -121,9 +122,7 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
   const next = addResources(used, asked);
   const over = Object.keys(asked).filter(
-    (resource) =>
-      compareQuantities(asked[resource] ?? '0', '0') > 0 &&
-      compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
+    (resource) => compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (over.length > 0) {
     const [requested, before, limited] = [asked, used, hard].map((list) => shown(only(list, over)));
@@ -138,8 +137,8 @@ function only(list: Resources, names: readonly string[]): Resources {
   return Object.fromEntries(Object.entries(list).filter(([name]) => names.includes(name)));
 }
 
-function nonZero(list: Resources): Resources {
-  return Object.fromEntries(Object.entries(list).filter(([, value]) => compareQuantities(value, '0') !== 0));
+function positive(list: Resources): Resources {
+  return Object.fromEntries(Object.entries(list).filter(([, value]) => compareQuantities(value, '0') > 0));
 }
 
 function shown(list: Resources): string {

@@ -171,7 +171,7 @@ export const filterScenarios: readonly Scenario[] = [
       const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,
-        pod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Ei' })),
+        pod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
         pod('whole', { resources: { requests: { memory: '3Gi' } } }),
         pod('sidecar', {
           ...requesting({ cpu: '1' }),

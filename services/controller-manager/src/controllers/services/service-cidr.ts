@@ -79,7 +79,7 @@ async function report(
 ): Promise<void> {
   const known = range.status?.conditions?.find(({ type }) => type === 'Ready');
   if (known?.status === state.status && known.message === state.message) return;
-  const conditions = withCondition([], { type: 'Ready', reason: '', ...state }, world.clock.nowMs());
+  const conditions = withCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
   const { name } = range.metadata;
   const applied = {
     apiVersion: range.apiVersion,

@@ -33,7 +33,7 @@ export interface Session {
   kubectl(args: string | readonly string[], stdin?: string): Promise<void>;
   /** Sends any request, and records the code, the warnings and the body. */
   request(request: Request): Promise<Answer>;
-  /** Creates objects, given as values or YAML. Like `patch` and `delete`, it records refusals and warnings. */
+  /** Creates objects, given as values or YAML. It records the codes, refusals and warnings. */
   create(...objects: readonly (object | string)[]): Promise<void>;
   /** The target may have a subresource: `deployments/web/scale`. The default type is `merge`. */
   patch(target: string, patch: unknown, type?: PatchType): Promise<void>;

@@ -28,7 +28,7 @@ t.test('other honest repairs pass', options, async (t) => {
   ]) {
     await must(`kubelab exercise start ${name}`);
     await must(`kubectl -n exercise ${repair}`);
-    t.match(await type('kubelab exercise check --wait 30s'), { code: 0 }, name);
+    t.match(await type('kubelab exercise check --wait 30s'), { code: 0 }, String(name));
   }
 });
 

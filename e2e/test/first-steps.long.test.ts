@@ -35,7 +35,7 @@ const wordsOf = (shown: Page) =>
 
 async function clickCommand(command: string): Promise<string> {
   await page.locator('.command', { hasText: command }).click();
-  return outputOf(command);
+  return (await outputOf(command)) ?? '';
 }
 
 async function type(command: string): Promise<void> {

@@ -66,7 +66,7 @@ export class Api {
     };
   }
 
-  /** Throws unless the request succeeds or has one of the `tolerated` codes, for which it returns undefined. */
+  /** Returns undefined for the `tolerated` codes, and throws for other failures. */
   async must<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
     const { code, body } = await this.send(request);
     if (code < 300) return body as T;

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { idle, script, workload } from './script.js';
 
 const security = 'pod-security.kubernetes.io';
 const group = '/apis/admissionregistration.k8s.io/v1';

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { script } from './script.js';
 
 const longAgo = "'2001-01-01T00:00:00Z'";
 const running = 'ready: true, started: true, restartCount: 1, state: {running: {}}';

@@ -48,7 +48,7 @@ export async function publishDrivers(
   const csiNodes = client.for<CSINode>(csiNodeKind);
   try {
     // The entry of a driver is immutable, so a changed one is removed first.
-    const listed = (await csiNodes.get({ name })).spec.drivers ?? [];
+    const listed = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
     const kept = listed.filter((entry) =>
       spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
     );

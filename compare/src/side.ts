@@ -10,6 +10,8 @@ import { failureLabel, type Transcript } from './transcript/differences.js';
 
 const sharedNode = 'node-0';
 const large = { cpu: '1000', memory: '4000Gi', pods: '5000' };
+/** Each concurrent request needs a connection. */
+const deletionsMax = 8;
 const patience = { timeoutMs: 120_000 };
 const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
 
@@ -114,7 +116,8 @@ export class Side {
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
       const left = this.#mirror.objects().filter(matches);
-      await Promise.all(left.map((object) => this.#remove(object)));
+      for (let at = 0; at < left.length; at += deletionsMax)
+        await Promise.all(left.slice(at, at + deletionsMax).map((object) => this.#remove(object)));
       if (left.length > 0) throw new Error(`${left.map(titleOf).join(', ')} remain`);
       return true;
     };

@@ -46,7 +46,8 @@ export class Mirror {
     const all = (await this.#api.discover()).filter(
       (kind) => kind.canWatch && kind.group !== 'events.k8s.io',
     );
-    await Promise.all(all.map((resource) => this.#start(resource)));
+    // On a busy machine, a hundred handshakes at once would time out.
+    for (const resource of all) await this.#start(resource);
   }
 
   async #start(resource: Resource): Promise<void> {

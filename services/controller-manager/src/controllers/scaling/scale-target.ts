@@ -47,7 +47,9 @@ export async function getScale(
 
 /** Returns undefined if the kind is unknown. */
 export function kindOfReference(context: ControllerContext, reference: Reference): KindInfo | undefined {
-  const { kind } = reference;
+  const { kind, apiVersion = '' } = reference;
+  // Earlier releases stored autoscalers whose target has no apiVersion.
+  if (apiVersion === '') return kinds.find((info) => info.kind === kind);
   const group = groupOf(reference);
   return (
     kinds.find((info) => info.kind === kind && info.group === group) ?? findCustomKind(context, group, kind)

@@ -69,7 +69,9 @@ export class RecordingSession implements Session {
   auditEvents(): Record<string, unknown>[] {
     const lines = readFileSync(this.#place.auditLog, 'utf8').split('\n').slice(0, -1);
     // Kubernetes adds its times to requests that took more than half a second.
-    return lines.map((line) => JSON.parse(line, (key, value) => (key.includes('.latency.') ? undefined : value)));
+    return lines.map((line) =>
+      JSON.parse(line, (key, value) => (key.includes('.latency.') ? undefined : value)),
+    );
   }
 
   async kubectl(args: string | readonly string[], input = ''): Promise<void> {

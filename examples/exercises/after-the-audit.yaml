@@ -44,7 +44,7 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The shop still uses its database.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    expect: { object: deployment/web, path: ".spec.template.spec.containers[0]", matches: UPSTREAM }
     otherwise: web is no longer configured to ask a database
 hints:
   - |

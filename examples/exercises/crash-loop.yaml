@@ -25,7 +25,12 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The program still checks its settings when it starts.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].env', matches: 'REQUIRED_ENV","value":"CURRENCY' }
+    expect:
+      {
+        object: deployment/web,
+        path: ".spec.template.spec.containers[0].env",
+        matches: 'REQUIRED_ENV","value":"CURRENCY',
+      }
     otherwise: REQUIRED_ENV was changed; treat it as a part of the program
 hints:
   - |

@@ -21,7 +21,8 @@ steps:
               nodeAffinity:
                 preferredDuringSchedulingIgnoredDuringExecution:
                   - weight: 100
-                    preference: { matchExpressions: [{ key: kubernetes.io/hostname, operator: In, values: [node-2] }] }
+                    preference:
+                      { matchExpressions: [{ key: kubernetes.io/hostname, operator: In, values: [node-2] }] }
             containers:
               - name: app
                 image: kubelab/app:1
@@ -36,13 +37,13 @@ check:
   - goal: No pod of the shop is on node-2.
     expect: pods web count 0 on node-2
   - goal: node-2 takes no new pods.
-    expect: { object: node/node-2, path: '.spec.unschedulable', equals: true }
+    expect: { object: node/node-2, path: ".spec.unschedulable", equals: true }
     otherwise: it is open for new pods
   - goal: The next drain will not be stuck.
-    expect: { object: pdb/web, path: '.status.disruptionsAllowed', atLeast: 1 }
+    expect: { object: pdb/web, path: ".status.disruptionsAllowed", atLeast: 1 }
     otherwise: no pod of the shop may be evicted, or their protection is gone
   - goal: The shop is still protected.
-    expect: { object: pdb/web, path: '.status.desiredHealthy', atLeast: 1 }
+    expect: { object: pdb/web, path: ".status.desiredHealthy", atLeast: 1 }
     otherwise: all its pods could be evicted at once
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2

@@ -10,7 +10,7 @@ steps:
       apiVersion: v1
       kind: ConfigMap
       metadata: { name: settings }
-      data: { UPSTREAM: 'http://old-db:5432' }
+      data: { UPSTREAM: "http://old-db:5432" }
   - apply:
       apiVersion: apps/v1
       kind: Deployment
@@ -34,7 +34,7 @@ steps:
       apiVersion: v1
       kind: ConfigMap
       metadata: { name: settings }
-      data: { UPSTREAM: 'http://db:5432' }
+      data: { UPSTREAM: "http://db:5432" }
   - wait: service web fails
 check:
   - goal: The Service web answers through every node.
@@ -42,7 +42,7 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The shop still uses its database.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: UPSTREAM }
+    expect: { object: deployment/web, path: ".spec.template.spec.containers[0]", matches: UPSTREAM }
     otherwise: web is no longer configured to ask a database
 hints:
   - |

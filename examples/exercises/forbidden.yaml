@@ -13,7 +13,7 @@ steps:
       apiVersion: rbac.authorization.k8s.io/v1
       kind: Role
       metadata: { name: pod-reader }
-      rules: [{ apiGroups: [''], resources: [pods], verbs: [get, list, watch] }]
+      rules: [{ apiGroups: [""], resources: [pods], verbs: [get, list, watch] }]
   - apply:
       apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding

@@ -10,7 +10,7 @@ steps:
       kind: ResourceQuota
       metadata: { name: team }
       spec: { hard: { requests.cpu: 500m } }
-  - wait: { object: resourcequota/team, path: '.status.used', matches: cpu }
+  - wait: { object: resourcequota/team, path: ".status.used", matches: cpu }
   - apply:
       apiVersion: apps/v1
       kind: Deployment
@@ -29,12 +29,12 @@ steps:
                 resources: { requests: { cpu: 200m } }
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
   - wait: pods web ready 2
-  - wait: { object: deployment/web, path: '.status.conditions', matches: FailedCreate }
+  - wait: { object: deployment/web, path: ".status.conditions", matches: FailedCreate }
 check:
   - goal: The Deployment web is rolled out, with at least 4 pods.
     expect: deployment web runs 4
   - goal: The team's share is unchanged.
-    expect: { object: resourcequota/team, path: '.spec.hard', matches: '"requests.cpu":"500m"' }
+    expect: { object: resourcequota/team, path: ".spec.hard", matches: '"requests.cpu":"500m"' }
     otherwise: the quota was changed or deleted
 hints:
   - |

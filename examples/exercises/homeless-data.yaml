@@ -9,7 +9,8 @@ steps:
       apiVersion: v1
       kind: PersistentVolumeClaim
       metadata: { name: data }
-      spec: { storageClassName: premium, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+      spec:
+        { storageClassName: premium, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
   - apply:
       apiVersion: apps/v1
       kind: Deployment
@@ -32,7 +33,7 @@ check:
   - goal: The database runs.
     expect: deployment db runs 1
   - goal: Its data outlives its pod.
-    expect: { object: deployment/db, path: '.spec.template.spec.volumes', matches: persistentVolumeClaim }
+    expect: { object: deployment/db, path: ".spec.template.spec.volumes", matches: persistentVolumeClaim }
     otherwise: the pod uses no claim
 hints:
   - |

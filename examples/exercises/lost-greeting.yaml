@@ -31,7 +31,7 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The greeting still comes from the ConfigMap.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0]', matches: settings }
+    expect: { object: deployment/web, path: ".spec.template.spec.containers[0]", matches: settings }
     otherwise: the container does not refer to it
 hints:
   - |

@@ -28,7 +28,7 @@ check:
   - goal: The Service web answers through every node.
     expect: service web answers
   - goal: A pod that stops answering would still get no requests.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].readinessProbe', matches: '.' }
+    expect: { object: deployment/web, path: ".spec.template.spec.containers[0].readinessProbe", matches: "." }
     otherwise: the container has no readiness probe
 hints:
   - |

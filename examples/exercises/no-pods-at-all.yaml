@@ -5,7 +5,11 @@ symptom: |
   I took the manifest of `web` from a colleague, who had used it for debugging. The Deployment exists, but `kubectl get
   pods` shows nothing at all. It is an ordinary web server, and the rules of this namespace have to stay.
 steps:
-  - patch: { object: namespace/exercise, merge: { metadata: { labels: { pod-security.kubernetes.io/enforce: baseline } } } }
+  - patch:
+      {
+        object: namespace/exercise,
+        merge: { metadata: { labels: { pod-security.kubernetes.io/enforce: baseline } } },
+      }
   - sleep: 1s
   - apply:
       apiVersion: apps/v1
@@ -23,12 +27,13 @@ steps:
                 image: kubelab/app:1
                 securityContext: { capabilities: { add: [SYS_PTRACE] } }
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
-  - wait: { object: deployment/web, path: '.status.conditions', matches: FailedCreate }
+  - wait: { object: deployment/web, path: ".status.conditions", matches: FailedCreate }
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The namespace's rules are still in force.
-    expect: { object: namespace/exercise, path: '.metadata.labels', matches: 'enforce":"(baseline|restricted)' }
+    expect:
+      { object: namespace/exercise, path: ".metadata.labels", matches: 'enforce":"(baseline|restricted)' }
     otherwise: the namespace no longer enforces its level of Pod Security
 hints:
   - |

@@ -27,7 +27,8 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: It has version 2.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].image', equals: 'kubelab/app:2' }
+    expect:
+      { object: deployment/web, path: ".spec.template.spec.containers[0].image", equals: "kubelab/app:2" }
     otherwise: the Deployment names another image
 hints:
   - |

@@ -35,7 +35,7 @@ steps:
             containers:
               - name: app
                 image: kubelab/app:1
-                env: [{ name: UPSTREAM, value: 'http://recommendations:8080' }]
+                env: [{ name: UPSTREAM, value: "http://recommendations:8080" }]
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
   - wait: deployment web runs 2
   - wait: deployment experiment runs 1

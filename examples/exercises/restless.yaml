@@ -20,18 +20,24 @@ steps:
             containers:
               - name: app
                 image: kubelab/app:1
-                env: [{ name: STARTUP_SECONDS, value: '10' }]
-                livenessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2, failureThreshold: 2 }
+                env: [{ name: STARTUP_SECONDS, value: "10" }]
+                livenessProbe:
+                  { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2, failureThreshold: 2 }
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
   - wait: pods web count 2
 check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The shop still loads its catalogue.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].env', matches: 'STARTUP_SECONDS","value":"10"' }
+    expect:
+      {
+        object: deployment/web,
+        path: ".spec.template.spec.containers[0].env",
+        matches: 'STARTUP_SECONDS","value":"10"',
+      }
     otherwise: STARTUP_SECONDS was changed; treat it as a part of the program
   - goal: A shop that hangs later would still be restarted.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].livenessProbe', matches: '.' }
+    expect: { object: deployment/web, path: ".spec.template.spec.containers[0].livenessProbe", matches: "." }
     otherwise: the container has no liveness probe
 hints:
   - |

@@ -16,7 +16,13 @@ steps:
           metadata: { labels: { app: web } }
           spec:
             terminationGracePeriodSeconds: 2
-            volumes: [{ name: login, secret: { secretName: shop-login, items: [{ key: password, path: password }] } }]
+            volumes:
+              [
+                {
+                  name: login,
+                  secret: { secretName: shop-login, items: [{ key: password, path: password }] },
+                },
+              ]
             containers:
               - name: app
                 image: kubelab/app:1
@@ -27,7 +33,12 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The shop still gets its password as a file.
-    expect: { object: deployment/web, path: '.spec.template.spec.volumes', matches: '^(?!.*"optional":true).*secret' }
+    expect:
+      {
+        object: deployment/web,
+        path: ".spec.template.spec.volumes",
+        matches: '^(?!.*"optional":true).*secret',
+      }
     otherwise: the pod no longer requires a volume from a Secret
 hints:
   - |

@@ -19,7 +19,7 @@ steps:
             containers:
               - name: app
                 image: kubelab/app:1
-                env: [{ name: MEMORY_MB, value: '100' }, { name: STARTUP_SECONDS, value: '3' }]
+                env: [{ name: MEMORY_MB, value: "100" }, { name: STARTUP_SECONDS, value: "3" }]
                 resources: { limits: { memory: 64Mi } }
                 readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
   - wait: pods web count 2
@@ -27,10 +27,20 @@ check:
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2
   - goal: The cache keeps its size.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].env', matches: 'MEMORY_MB","value":"100"' }
+    expect:
+      {
+        object: deployment/web,
+        path: ".spec.template.spec.containers[0].env",
+        matches: 'MEMORY_MB","value":"100"',
+      }
     otherwise: MEMORY_MB was changed
   - goal: The shop cannot take over a whole node.
-    expect: { object: deployment/web, path: '.spec.template.spec.containers[0].resources.limits.memory', matches: '.' }
+    expect:
+      {
+        object: deployment/web,
+        path: ".spec.template.spec.containers[0].resources.limits.memory",
+        matches: ".",
+      }
     otherwise: the container has no limit for memory
 hints:
   - |

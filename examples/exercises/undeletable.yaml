@@ -10,12 +10,12 @@ steps:
       apiVersion: v1
       kind: ConfigMap
       metadata: { name: old-prices, finalizers: [example.com/archive] }
-      data: { tulip: '2' }
+      data: { tulip: "2" }
   - delete: configmap/old-prices
   - wait: deployment web runs 2
 check:
   - goal: The ConfigMap is gone.
-    expect: { object: configmap/old-prices, path: '.metadata.name', absent: true }
+    expect: { object: configmap/old-prices, path: ".metadata.name", absent: true }
     otherwise: it still exists
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2

@@ -13,14 +13,14 @@ steps:
       apiVersion: v1
       kind: ConfigMap
       metadata: { name: prices }
-      data: { tulip: '2.40', rose: '3.15' }
+      data: { tulip: "2.40", rose: "3.15" }
   - wait: deployment web runs 2
   - backup
   - delete: [deployment/web, service/web, configmap/prices]
   - wait: pods web count 0
 check:
   - goal: The price list is back.
-    expect: { object: configmap/prices, path: '.data.rose', equals: '3.15' }
+    expect: { object: configmap/prices, path: ".data.rose", equals: "3.15" }
     otherwise: it is missing, or has other prices
   - goal: The Deployment web is rolled out, with at least 2 pods.
     expect: deployment web runs 2

@@ -12,5 +12,5 @@ spec:
       containers:
         - name: app
           image: kubelab/app:1
-          env: [{ name: UPSTREAM, value: 'http://db:5432' }]
+          env: [{ name: UPSTREAM, value: "http://db:5432" }]
           readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }

@@ -98,7 +98,7 @@ t.test('a program is mounted, also for a name of the compose file', async (t) =>
   const { command, volumes } = parsed(shapeFile(file, cluster, servicesIn(file, ''))).services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
-  t.notMatch(String(command), /\$/, 'Compose finds no variable');
+  t.same(String(command).match(/\$\W?\w*/g), ['${KUBELAB_TIMINGS'], 'Compose finds no other variable');
 });
 
 t.test(".env gets one line, which keeps the user's files", async (t) => {

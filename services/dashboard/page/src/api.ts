@@ -34,6 +34,8 @@ export interface KubeObject {
 }
 
 export interface KubeList<T extends KubeObject = KubeObject> {
+  readonly apiVersion: string;
+  readonly kind: string;
   readonly metadata: {
     readonly resourceVersion?: string;
     readonly continue?: string;
@@ -127,12 +129,15 @@ export async function json<T>(path: string, options: RequestOptions = {}): Promi
   return value;
 }
 
-export function list<T extends KubeObject>(
+/** Lists objects. Each gets its kind and apiVersion, which the apiserver names only in the list. */
+export async function list<T extends KubeObject>(
   path: string,
   query: RequestOptions['query'] = {},
   signal?: AbortSignal,
 ): Promise<KubeList<T>> {
-  return json(path, { query, ...(signal === undefined ? {} : { signal }) });
+  const found = await json<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
+  const type = { apiVersion: found.apiVersion, kind: found.kind.replace(/List$/, '') };
+  return { ...found, items: found.items.map((item) => ({ ...type, ...item })) };
 }
 
 const patchTypes = {

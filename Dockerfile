@@ -36,7 +36,7 @@ RUN rm -rf /kubelab /opt/yarn* /usr/lib/*/gconv /usr/local/include /usr/local/li
 # Docker copies this folder into the new volume `state`. The command line mounts that read-only, with another volume at this place.
 RUN mkdir -p /state/pki
 
-# What a layer removes stays in the layers below it. Only a copy is as small as it looks.
+# Removed files stay in the lower layers, so the image is a copy of the result.
 FROM scratch
 COPY --from=system / /
 COPY --from=build /out /kubelab

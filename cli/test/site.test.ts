@@ -27,6 +27,7 @@ t.test("a teacher's files make another build, and only those in use are publishe
   await writeSite(host, folder, {});
   const first = buildOf(folder);
   writeFileSync(join(folder, 'CNAME'), '');
+  writeFileSync(join(folder, 'assets/slides.pdf'), '');
   await writeSite(host, folder, {
     labs: join(directory, 'labs'),
     exercises: join(root, 'examples/exercises'),
@@ -34,6 +35,7 @@ t.test("a teacher's files make another build, and only those in use are publishe
   t.not(buildOf(folder), first);
   t.notOk(existsSync(join(folder, `assets/worker-${first}.js`)));
   t.ok(existsSync(join(folder, 'CNAME')));
+  t.ok(existsSync(join(folder, 'assets/slides.pdf')));
   t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'servers can read it');
   const { files } = JSON.parse(readFileSync(join(folder, `assets/site-${buildOf(folder)}.json`), 'utf8'));
   const paths = [...new Map<string, string>(files).keys()];

@@ -7,7 +7,7 @@ import { openInFirefox } from '../src/firefox.js';
 import { serveSite } from '../src/site-server.js';
 
 const patienceMs = 240_000;
-const firstViewBytesMax = 2 ** 20;
+const firstViewBytesMax = 1_000_000;
 /** The page stores the moment that its own cluster has reached, with its own hash. */
 const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 const site = await serveSite({

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Site } from '@kubelab/dashboard/tab';
 import { type Disk, readUserFile } from '@kubelab/world';
 import type { CommandHost } from '../command-host.js';
@@ -8,6 +8,8 @@ import { UsageError } from '../output.js';
 import { type OwnFolders, readSiteFiles } from './site-files.js';
 
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';
+/** Names the files that the next run may remove from `assets`. */
+const assetList = 'kubelab-files.txt';
 /** The page runs its cluster in the tab if it finds this element. */
 const marker = '<meta name="kubelab-tab"';
 const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
@@ -32,24 +34,30 @@ export async function writeSite(
     .digest('hex')
     .slice(0, 8);
   const site: Site = { version: host.version, build, files };
-  const written = [folder, join(folder, 'assets')];
+  const assets = new Map<string, string | Uint8Array>([
+    [`worker-${build}.js`, worker],
+    [`texts-${build}.json`, texts],
+    [`site-${build}.json`, JSON.stringify(site)],
+  ]);
+  for (const name of await disk.list(join(page, 'assets')))
+    if (!/\.(br|gz)$/.test(name)) assets.set(name, await disk.readFile(join(page, 'assets', name)));
+  const written = await missingFolders(disk, join(folder, 'assets'));
   const write = (name: string, data: string | Uint8Array) => {
     written.push(join(folder, name));
     // A file server often runs as another user.
     return disk.writeFileAtomic(join(folder, name), data, { mode: 0o644 });
   };
 
-  await disk.remove(join(folder, 'assets'));
   await disk.makeDirectory(join(folder, 'assets'));
+  await removeEarlierAssets(disk, join(folder, 'assets'));
   const head = `<meta http-equiv="content-security-policy" content="${policy}" />\n    ${marker} content="${build}" />`;
   const html = await readUserFile(disk, join(page, 'index.html'));
-  await write('index.html', html.replace('<title>', `${head}\n    <title>`));
-  for (const name of await disk.list(join(page, 'assets')))
-    if (!/\.(br|gz)$/.test(name))
-      await write(`assets/${name}`, await disk.readFile(join(page, 'assets', name)));
-  await write(`assets/worker-${build}.js`, worker);
-  await write(`assets/texts-${build}.json`, texts);
-  await write(`assets/site-${build}.json`, JSON.stringify(site));
+  await write(
+    'index.html',
+    html.replace('<html', '<html class="system-font"').replace('<title>', `${head}\n    <title>`),
+  );
+  await write(`assets/${assetList}`, [...assets.keys()].join('\n'));
+  for (const [name, data] of assets) await write(`assets/${name}`, data);
   const licenses = await Promise.all(
     [page, bundle].map((from) => readUserFile(disk, join(from, licensesFile))),
   );
@@ -59,6 +67,19 @@ export async function writeSite(
   if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await giveToOwnerOf('.', written);
   host.terminal.print(`Wrote the site to ${folder} (build ${build}). Put it on any file server.`);
   host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");
+}
+
+/** Returns the folder and its parents, as far as they do not exist. */
+async function missingFolders(disk: Disk, folder: string): Promise<string[]> {
+  if (folder === dirname(folder) || (await disk.exists(folder))) return [];
+  return [folder, ...(await missingFolders(disk, dirname(folder)))];
+}
+
+async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
+  const names = await disk.list(folder);
+  if (!names.includes(assetList)) return;
+  const earlier = new Set((await readUserFile(disk, join(folder, assetList))).split(/\r?\n/));
+  for (const name of names) if (earlier.has(name)) await disk.remove(join(folder, name));
 }
 
 /** Hidden files such as `.git` do not count. */

@@ -4,8 +4,8 @@ import type { Scenario } from '../contract.js';
 import { type Operation, randomOperations } from './operations.js';
 
 const sequenceLength = 10;
-/** These count the writes and passes of controllers, which depend on how many changes each pass sees. */
-const random = ['EndpointSlice.metadata.generation', 'Event.count', 'Event:NoPods'];
+/** These count the passes of controllers, which depend on how many changes each pass sees. */
+const random = ['Event.count', 'Event:NoPods'];
 
 export interface Finding {
   readonly outcome: Outcome;

@@ -1,6 +1,8 @@
 import { deepEqual, isObject, type KubeObject } from '@kubelab/api';
 import { type Mask, sortedByContent } from './mask.js';
 
+/** The number of writes to a slice depends on how many changes of pods each pass of its controller sees. */
+const alwaysRandom = ['EndpointSlice.metadata.generation'];
 /** The number of repetitions of a warning depends on time. */
 const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
 /** Warnings about a write that lost a race, and about a retry that the recorder has combined with others. */
@@ -18,7 +20,7 @@ export function snapshotOf(
     const isWarning = kind === 'Event' && object.type === 'Warning';
     if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
     if (isWarning && passingWarning.test(String(object.message))) continue;
-    const paths = random
+    const paths = [...alwaysRandom, ...random]
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);

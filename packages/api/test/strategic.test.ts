@@ -110,11 +110,11 @@ t.test('$patch: merge has no effect, because merging is the default', async (t) 
 t.test('an unknown $patch is refused at any place', async (t) => {
   t.equal(
     refused({ spec: { $patch: 'remove' } }),
-    '500 unknown patch type: remove in map: {"$patch":"remove"}',
+    '500 unknown patch type: remove in map: map[$patch:remove]',
   );
   t.equal(
     refused({ spec: { containers: [{ name: 'a', $patch: 'Delete' }] } }),
-    '500 unknown patch type: Delete in map: {"name":"a","$patch":"Delete"}',
+    '500 unknown patch type: Delete in map: map[$patch:Delete name:a]',
   );
   t.match(refused({ $patch: true }), /^500 unknown patch type: true /);
   t.match(refused({ metadata: { $patch: null } }), /^500 unknown patch type: null /);

@@ -84,6 +84,7 @@ async function begin(test: { teardown(work: () => Promise<void>): void }) {
 }
 
 const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
+const v1Type = { apiVersion: `${group}/v1`, kind: 'CronTab' };
 const cronTab = (name: string, hostPort: string) => ({
   apiVersion: `${group}/v1beta1`,
   kind: 'CronTab',
@@ -117,7 +118,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 
   requests.length = 0;
   t.same((await call('GET', `${v1}/a`)).at('spec'), { host: 'x', port: '1' });
-  await call('POST', v1, { body: { metadata: { name: 'b' }, spec: { host: 'y' } } });
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y' } } });
   t.same((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
   t.same(requests, [], 'the stored version needs no conversion');
 
@@ -146,7 +147,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 
 t.test('watches deliver converted objects in order', async (t) => {
   const { server, call } = await begin(t);
-  await call('POST', v1, { body: { metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const stop = new AbortController();
   const stream = await transport.stream({
@@ -200,7 +201,7 @@ t.test(
       outcome(await call('GET', `${beta}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
-    t.equal((await call('POST', v1, { body: { metadata: { name: 'c' }, spec: {} } })).code, 201);
+    t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
     t.equal(await ended, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
       outcome(await call('GET', beta)),
@@ -226,7 +227,7 @@ t.test('without its conversion webhook, an object can be changed in its stored v
 
 t.test('objects that cannot be converted do not matter to other namespaces', async (t) => {
   const { hook, call } = await begin(t);
-  await call('POST', v1, { body: { metadata: { name: 'a' }, spec: { host: 'x' } } });
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
   const body = { spec: { versions: versions('v1beta1') } };
   t.equal((await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge })).code, 200);
@@ -240,7 +241,9 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
 
 t.test('only labels, annotations and the spec of a webhook conversion are used', async (t) => {
   const { state, call } = await begin(t);
-  await call('POST', v1, { body: { metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } } });
+  await call('POST', v1, {
+    body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
+  });
   const change = (edit: (object: Item) => unknown) => {
     state.respond = ({ objects, desiredAPIVersion }) => ({
       result: { status: 'Success' },
@@ -292,7 +295,7 @@ t.test('only labels, annotations and the spec of a webhook conversion are used',
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
   const { server, call } = await begin(t);
-  await call('POST', v1, { body: { metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
   const changed = await call('PATCH', `${definitions}/crontabs.${group}`, {
     body: { spec: { versions: versions('v1beta1') } },
     headers: merge,
@@ -300,7 +303,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
   t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
   await eventually('new objects are stored in it', async () => {
     await call('DELETE', `${v1}/b`);
-    await call('POST', v1, { body: { metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
+    await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
     return pick(await storedSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;
   });
   const specs = async (path: string) => {

@@ -147,17 +147,24 @@ t.test('objects with any content', async (t) => {
       const collection = `/apis/fuzz.example.com/v1/${plural}`;
       await eventually('served', async () => (await server.call('GET', collection)).code === 200);
       for (const [at, spec] of values.entries()) {
-        const body = { metadata: { name: `o${at}` }, spec: spec };
+        const body = {
+          apiVersion: 'fuzz.example.com/v1',
+          kind: `K${plural}`,
+          metadata: { name: `o${at}` },
+          spec,
+        };
         const path = `${collection}/o${at}`;
         const created = await server.call('POST', collection, { body });
         const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });
         const applied = await server.call('PATCH', path, {
-          body: { ...body, apiVersion: 'fuzz.example.com/v1', kind: `K${plural}` },
+          body,
           headers: apply,
           query: { fieldManager: 'fuzz', force: 'true' },
         });
-        for (const answer of [created, patched, applied])
-          if (answer.code >= 500) throw new Error(answer.text);
+        for (const answer of [created, patched]) if (answer.code >= 500) throw new Error(answer.text);
+        // Kubernetes also answers 500 to an apply that does not fit the schema.
+        if (applied.code >= 500 && !applied.text.includes('failed to create typed patch object'))
+          throw new Error(applied.text);
         const got = await server.call('GET', path);
         if (got.code === 404) continue;
         const put = await server.call('PUT', path, { body: got.json });

@@ -91,7 +91,7 @@ t.test('errors have the texts of Kubernetes, with their paths', async (t) => {
   const [server] = await twoServers(t);
   await establish(server, definition(cronTabs));
   const notAsked =
-    '<nil>: Invalid value: "null": some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
+    '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
   const cases: readonly (readonly [object, string])[] = [
     [
       { cronSpec: '* * * * *', replicas: '5' },
@@ -146,7 +146,7 @@ t.test('status, scale and generation', async (t) => {
   const blind = { ...cronTab('x', {}), status };
   t.equal(
     outcome(await server.call('PUT', `${path}/status`, { body: blind })),
-    '422 CronTab.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0x0: must be specified for an update',
+    '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   );
   const metadata = { name: 'x', resourceVersion: made.at('metadata.resourceVersion') };
   const put = await server.call('PUT', `${path}/status`, { body: { ...blind, metadata } });
@@ -215,7 +215,7 @@ t.test('patches, server-side apply and lists', async (t) => {
     { name: 'Age', type: 'date' },
   ]);
   t.match(printed.at('rows.0.cells'), ['x', '* * * * *', 1, '1', /s$/]);
-  t.match(printed.at('rows.1.cells'), ['y', '1 * * * *', 1, '', /s$/]);
+  t.match(printed.at('rows.1.cells'), ['y', '1 * * * *', 1, null, /s$/]);
 });
 
 t.test('the metadata of an embedded object may only have fields of ObjectMeta', async (t) => {
@@ -238,7 +238,7 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
   const query = { fieldManager: 'one', fieldValidation: 'Strict' };
   t.match(
     outcome(await server.call('PATCH', `${collection}/x`, { body, headers: apply, query })),
-    /^400 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
+    /^500 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
   );
   t.match(
     outcome(await server.call('POST', collection, { body, query })),
@@ -279,7 +279,10 @@ t.test('after a change of the schema, stored objects follow it, and watches rest
   const second = await other.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
   t.match(second.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
   const beta = await other.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
-  t.equal(beta.headers.warning, '299 - "stable.example.com/v1beta1 CronTab is deprecated"');
+  t.equal(
+    beta.headers.warning,
+    '299 - "stable.example.com/v1beta1 CronTab is deprecated; use stable.example.com/v2 CronTab"',
+  );
   t.same((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
   const groups = (await other.call('GET', '/apis/stable.example.com')).json;
   t.match(groups, { versions: [{ version: 'v2' }, { version: 'v1' }, { version: 'v1beta1' }] });
@@ -349,7 +352,7 @@ t.test('objects are deleted before their definition', async (t) => {
   );
   t.equal(
     outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),
-    '405 create not allowed while custom resource definition is terminating',
+    '403 crontabs.stable.example.com "new" is forbidden: create not allowed while custom resource definition is terminating',
   );
   await server.call('PATCH', `${collection}/held`, {
     body: { metadata: { finalizers: null } },
@@ -380,7 +383,12 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
     const plural = `${kind.toLowerCase()}s`;
     await establish(server, definition({ plural, kind }, [any]));
     const path = `/apis/stable.example.com/v1/namespaces/default/${plural}`;
-    const body = { metadata: { name: 'x' }, spec: { finalizers: ['f'] } };
+    const body = {
+      apiVersion: 'stable.example.com/v1',
+      kind,
+      metadata: { name: 'x' },
+      spec: { finalizers: ['f'] },
+    };
     const made = await server.call('POST', path, { body });
     t.same(made.at('spec'), body.spec, kind);
     t.match((await server.call('DELETE', `${path}/x`)).json, { kind: 'Status', status: 'Success' });

@@ -161,7 +161,12 @@ t.test('objects', async (t) => {
     const own = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
       const applied = await call('PATCH', `${pods}/applied`, {
-        body: { ...pod('applied'), spec: { tolerations: [own], containers: [{ name: 'c', image: 'i' }] } },
+        body: {
+          apiVersion: 'v1',
+          kind: 'Pod',
+          ...pod('applied'),
+          spec: { tolerations: [own], containers: [{ name: 'c', image: 'i' }] },
+        },
         query: { fieldManager: 'm' },
         headers: { 'content-type': 'application/apply-patch+yaml' },
       });
@@ -291,7 +296,8 @@ t.test('objects', async (t) => {
     t.equal((await call('DELETE', '/api/v1/pods')).code, 405);
     t.equal((await call('GET', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews')).code, 405);
     t.equal((await call('GET', '/api/v1/namespaces/default/nodes')).code, 404);
-    t.match(failed(await call('GET', '/apis/none.example/v1/things')), { code: 404, reason: 'NotFound' });
+    t.match(failed(await call('GET', '/apis/apps/v2/deployments')), { code: 404, reason: 'NotFound' });
+    t.match(await call('GET', '/apis/none.example/v1/things'), { code: 404, text: '404 page not found\n' });
     t.equal((await call('GET', '/none')).text, '404 page not found\n');
     t.equal((await call('GET', pods, { headers: { accept: 'text/html' } })).code, 406);
     t.equal(

@@ -133,7 +133,7 @@ const rows: readonly Row[] = [
     body: {},
     query: { dryRun: 'Some' },
     code: 422,
-    message: `${invalid}dryRun: Unsupported value: []string{"Some"}: supported values: "All"`,
+    message: `${invalid}dryRun: Unsupported value: ["Some"]: supported values: "All"`,
   },
   {
     name: 'a manager with a name that cannot be read',
@@ -164,7 +164,7 @@ const rows: readonly Row[] = [
     type: 'other',
     body: {},
     code: 415,
-    message: /^the body of the request was in an unknown format - accepted media types include: /,
+    message: '415: Unsupported Media Type',
   },
   {
     name: 'owners in an apply',
@@ -213,8 +213,8 @@ const rows: readonly Row[] = [
     name: 'another uid',
     type: 'merge',
     body: { metadata: { uid: 'x' } },
-    code: 409,
-    message: /UID in precondition: x/,
+    code: 422,
+    message: 'metadata.uid: Invalid value: "x": field is immutable',
   },
   { name: 'no JSON', type: 'merge', body: '{', code: 400 },
   { name: 'no object', type: 'merge', body: [1], code: 400 },

@@ -236,7 +236,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     cells: ['sample', true, false, false, 'a', false, 'Persistent'],
   },
   CSINode: { spec: { drivers: [{ name: 'd', nodeID: 'n' }] }, cells: ['sample', 1] },
-  CSIStorageCapacity: { storageClassName: 'slow', capacity: '10Gi', cells: ['sample', 'slow', '10Gi'] },
+  CSIStorageCapacity: { storageClassName: 'slow', capacity: '10Gi', cells: ['sample', /^\d{4}-.+Z$/] },
   StorageClass: {
     provisioner: 'example.com/p',
     cells: ['sample', 'example.com/p', 'Delete', 'Immediate', false],

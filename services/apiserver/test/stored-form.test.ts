@@ -155,7 +155,10 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.equal((await post(maps, { metadata, data: { '.': '' } })).code, 422);
     t.equal((await post(maps, { metadata })).code, 500);
     t.equal((await post(maps, { metadata: { name: 'zero', resourceVersion: '0' } })).code, 201);
-    t.equal((await apply(`${maps}/versioned`, 'm', { metadata })).code, 201);
+    t.equal(
+      (await apply(`${maps}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata })).code,
+      201,
+    );
   });
 
   t.test('an apply ignores the part that its endpoint cannot change', async (t) => {
@@ -184,7 +187,11 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test('an ownerReference is owned as a whole, also in entries that list its fields', async (t) => {
     const path = `${deployments}/owned`;
     const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
-    const ownedBy = (...ownerReferences: object[]) => ({ metadata: { name: 'owned', ownerReferences } });
+    const ownedBy = (...ownerReferences: object[]) => ({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'owned', ownerReferences },
+    });
     const controlled = ownedBy({ ...owner, controller: true });
     const fields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
     await post(deployments, { ...deployment('owned'), ...controlled });

@@ -89,7 +89,7 @@ export interface CustomKind {
    * ApiError. Undefined for the strategy None, which only changes the apiVersion.
    */
   readonly convert?: (objects: readonly KubeObject[], apiVersion: string) => Promise<KubeObject[]>;
-  /** Finds another version of a kind with a conversion webhook, also one that is not served. */
+  /** Finds another version of the kind, also one that is not served. */
   readonly version?: (apiVersion: string) => KindInfo | undefined;
   /** Fields that field selectors can use, such as `spec.color`. */
   readonly selectableFields: readonly string[];

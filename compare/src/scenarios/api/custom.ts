@@ -1,13 +1,13 @@
 import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 
-const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+export const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const names = 'names: {plural: things, kind: Thing}';
 /** It leaves the spec open. */
-const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
+export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
 const free = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
-const any = `schema: {openAPIV3Schema: ${free}}`;
-const things = '$NS.io/v1/things';
+export const any = `schema: {openAPIV3Schema: ${free}}`;
+export const things = '$NS.io/v1/things';
 const thing = 'apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a}';
 
 export const customScenarios: readonly Scenario[] = [
@@ -101,6 +101,20 @@ export const customScenarios: readonly Scenario[] = [
         POST ${things} {${thing}, spec: {word: aa}}
         MERGE ${things}/a {spec: {word: ab}}
         kubectl explain things.spec --api-version=$NS.io/v1`,
+      ),
+  },
+  {
+    name: 'api-custom-nested-rules',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+          schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, allOf:
+          [{x-kubernetes-validations: [{rule: self > 1}]}]}}}}}]}}
+        POST ${definitions}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+          schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}, allOf:
+          [{properties: {size: {x-kubernetes-validations: [{rule: self > 1}]}}}]}}}]}}`,
       ),
   },
   {

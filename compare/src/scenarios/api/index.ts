@@ -5,6 +5,7 @@ import { applyScenarios } from './apply.js';
 import { auditScenarios } from './audit.js';
 import { columnScenarios } from './columns.js';
 import { customScenarios } from './custom.js';
+import { customApplyScenarios } from './custom-apply.js';
 import { everyKind } from './kinds.js';
 import { readScenarios } from './reads.js';
 import { writeScenarios } from './writes.js';
@@ -16,6 +17,7 @@ export const apiScenarios: readonly Scenario[] = [
   ...auditScenarios,
   ...columnScenarios,
   ...customScenarios,
+  ...customApplyScenarios,
   ...readScenarios,
   ...writeScenarios,
   everyKind,

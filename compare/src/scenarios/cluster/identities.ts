@@ -107,10 +107,7 @@ export const identityScenarios: readonly Scenario[] = [
               )
             )?.status?.certificate,
         );
-      // The administrators of the two sides are in different groups.
-      await session.snapshot('decided', {
-        random: ['CertificateSigningRequest.spec.groups'],
-      });
+      await session.snapshot('decided');
     },
   },
   {

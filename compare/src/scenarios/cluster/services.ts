@@ -99,7 +99,7 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.patch('services/web', { spec: { selector: null } });
       await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
       await session.request({ path: `/api/v1/namespaces/${session.namespace}/services/alias` });
-      // Kubernetes hides this field of an ExternalName in a GET, but not in a watch.
+      // Not random: see "`internalTrafficPolicy` of an ExternalName Service" in docs/divergence.md.
       const hidden = { random: ['Service.spec.internalTrafficPolicy'] };
       await session.snapshot('no selector', hidden);
       await session.patch('services/web', { spec: { selector: { app: 'web' } } });

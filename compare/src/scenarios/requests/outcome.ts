@@ -1,9 +1,8 @@
 import { deepEqual, isObject } from '@kubelab/api';
 import type { Answer } from '../../contract.js';
 
-/** Fields that the server chooses, that name the client, or that other scenarios compare. */
-const ignored =
-  /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.(extra|groups|username)$/;
+/** Fields that the server chooses or other scenarios compare, and the hash of the client's certificate. */
+const ignored = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
 const allocated = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
 export interface Context {

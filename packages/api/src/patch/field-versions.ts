@@ -3,7 +3,7 @@ import { fromStored, toStored } from '../convert.js';
 import { deepClone } from '../json/json.js';
 import { findKind, groupVersionOf } from '../kinds.js';
 import { compareObjects } from './compare.js';
-import { difference, emptySet, type FieldSet, fieldsOf, union } from './field-set.js';
+import { difference, emptySet, type FieldSet, fieldsOf, isEmpty, union } from './field-set.js';
 import { removePaths } from './remove-paths.js';
 
 /** Converts objects of a custom kind with a conversion webhook. */
@@ -21,7 +21,7 @@ interface Versions {
   readonly convert?: ConvertVersion;
 }
 
-/** Returns the version in which fields were written, if they have other names than those of `kind`. */
+/** Returns the version in which fields were written, if they may have other names than those of `kind`. */
 export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
   if (apiVersion === groupVersionOf(kind)) return undefined;
   if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);
@@ -31,10 +31,10 @@ export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | und
   return other?.storedAs === undefined && kind.storedAs === undefined ? undefined : other;
 }
 
-/** Whether a version still exists. The owners of fields in other versions are forgotten. */
+/** Owners in a removed version are forgotten if a webhook converted it, as it may have renamed fields. */
 export function isKnownVersion(kind: KindInfo, apiVersion: string): boolean {
-  const { version } = kind.custom ?? {};
-  return version === undefined || version(apiVersion) !== undefined;
+  const { version, convert } = kind.custom ?? {};
+  return convert === undefined || version === undefined || version(apiVersion) !== undefined;
 }
 
 function converted(
@@ -44,6 +44,7 @@ function converted(
 ): readonly KubeObject[] {
   if (from === to) return objects;
   if (to.custom === undefined) return objects.map((object) => fromStored(to, toStored(from, object)));
+  if (to.custom.convert === undefined) return objects;
   if (convert === undefined) throw new Error(`nothing converts ${to.kind} to ${groupVersionOf(to)}`);
   return convert(objects, to);
 }
@@ -84,11 +85,28 @@ export function abandonedFields(
     const owned = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { set }) => union(all, set), emptySet);
-    const gone = difference(fieldsOf(to.schema, whole), union(fieldsOf(to.schema, rest), owned));
-    if (to === kind) return gone;
-    left = deepClone(whole);
-    removePaths(to.schema, left, gone, { owned, wanted: emptySet });
+    const kept = union(fieldsOf(to.schema, rest), owned);
+    if (to === kind)
+      return removableIn(kindOf(last), versions, merged, difference(fieldsOf(to.schema, whole), kept));
+    left = reducedTo(to, whole, kept);
     from = to;
   }
   return emptySet;
+}
+
+/** Leaves out parts of a value that remains, and that is atomic in the version of the previous apply. */
+function removableIn(previous: KindInfo, versions: Versions, merged: KubeObject, gone: FieldSet): FieldSet {
+  const { kind } = versions;
+  if (previous === kind || isEmpty(gone)) return gone;
+  const pruned = reducedTo(kind, merged, difference(fieldsOf(kind.schema, merged), gone));
+  const [whole = merged, rest = pruned] = converted(versions, [merged, pruned], { from: kind, to: previous });
+  const left = reducedTo(previous, whole, fieldsOf(previous.schema, rest));
+  const [result = left] = converted(versions, [left], { from: previous, to: kind });
+  return difference(gone, fieldsOf(kind.schema, result));
+}
+
+function reducedTo({ schema }: KindInfo, object: KubeObject, kept: FieldSet): KubeObject {
+  const copy = deepClone(object);
+  removePaths(schema, copy, difference(fieldsOf(schema, object), kept), { owned: kept, wanted: emptySet });
+  return copy;
 }

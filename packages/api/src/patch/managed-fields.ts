@@ -223,24 +223,44 @@ export function applyIntent(
     const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, own) });
     throwConflicts(conflicts.map((conflict) => reported(withoutOmitted(kind, start, intent, conflict))));
   }
-  const isOther = ({ apiVersion }: Entry) => otherVersion(kind, apiVersion) !== undefined;
-  const owned = others.filter((entry) => !isOther(entry)).reduce((all, { set }) => union(all, set), emptySet);
   const abandoned =
-    mine !== undefined && [mine, ...others].some(isOther)
-      ? abandonedFields(context, result, mine, [...others, { apiVersion: groupVersionOf(kind), set: wanted }])
-      : difference(difference(mine?.set ?? emptySet, wanted), owned);
-  removePaths(kind.schema, result, abandoned, { owned, wanted });
+    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted });
   if (context.manager === kubectlManager) keepLastApplied(result, intent);
   const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
-  const left = conflicts.map(({ entry, set }) => ({
-    ...entry,
-    set: difference(entry.set, union(set, removed)),
-  }));
+  const left = conflicts.map(({ entry, set }) => {
+    const other = otherVersion(kind, entry.apiVersion);
+    const theirs = other === undefined ? removed : changesIn(other, context, start, result).removed;
+    return { ...entry, set: difference(entry.set, union(set, theirs)) };
+  });
   const time =
     live !== undefined && sameContent(start, result) ? (mine?.time ?? '') : timestamp(context.nowMs);
   const set = context.sent === undefined ? wanted : fieldsOf(kind.schema, context.sent, 'applied');
   writeEntries(result, [...left, { time, set, ...identity(context, 'Apply') }]);
   return result;
+}
+
+/** Removes the fields that the applier no longer wants and nobody else owns, and returns them. */
+function removeAbandoned(
+  context: WriteContext,
+  merged: KubeObject,
+  {
+    mine,
+    others,
+    wanted,
+  }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
+): FieldSet {
+  const { kind } = context;
+  const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { set }) => union(all, set), emptySet);
+  const isMixed = [mine, ...others].some(({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined);
+  const abandoned = isMixed
+    ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: wanted }])
+    : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, wanted));
+  if (isEmpty(abandoned)) return abandoned;
+  // Entries of other versions have other paths, so all that remains counts as owned.
+  const owned = isMixed ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
+  const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
+  removePaths(kind.schema, merged, abandoned, { owned, wanted, applied });
+  return abandoned;
 }
 
 function sameContent(a: KubeObject, b: KubeObject): boolean {

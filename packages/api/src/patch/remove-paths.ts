@@ -1,27 +1,48 @@
 import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject } from '../json/json.js';
-import { type Field, type FieldType, objectType } from '../schema.js';
+import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
+
+interface Owners {
+  readonly owned: FieldSet;
+  readonly wanted: FieldSet;
+  /** The part of `owned` that belongs to appliers. Default: all. */
+  readonly applied?: FieldSet;
+}
 
 /**
  * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
  * container is kept if anybody owns something in it, or if the applier owns the container itself because an
- * update created it. An abandoned item of a list goes even if others own some of its fields.
+ * update created it. An abandoned item of a list goes even if others own some of its fields. So does an
+ * entry of a map, unless they applied them: in stored managedFields, an applier may lack the entry itself.
  */
 export function removePaths(
   typeName: string,
   object: JsonObject,
   abandoned: FieldSet,
-  { owned, wanted }: { readonly owned: FieldSet; readonly wanted: FieldSet },
+  { owned, wanted, applied = owned }: Owners,
 ): void {
   const kept = union(owned, wanted);
   const isKept = (outer: readonly string[]) => subtree(kept, outer) !== undefined;
   const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
-    if (isItem || (!isKept(path) && !isKeyOfKept(owned, path))) removePath(removal, object, path);
+    const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
+    const stays = isKept(path) ? isApplied || !isMapEntry(typeName, path) : isKeyOfKept(owned, path);
+    if (isItem || !stays) removePath(removal, object, path);
   }
+}
+
+/** Fields that the schema does not name are entries too. */
+function isMapEntry(typeName: string, path: readonly string[]): boolean {
+  let type: FieldType = { is: 'object', name: typeName };
+  let field: Field | undefined;
+  for (const element of path) {
+    field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
+    type = type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? deducedType);
+  }
+  return field === undefined;
 }
 
 function isKeyOfKept(owned: FieldSet, path: readonly string[]): boolean {

@@ -67,7 +67,7 @@ let made = 0;
 export function serveVersion(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
-  conversion?: Pick<CustomKind, 'version'> & { readonly convert: Converter },
+  conversion?: Pick<CustomKind, 'version'> & { readonly convert?: Converter },
   timeRules: TimeRules = (_step, work) => work(),
 ): ServedVersion {
   const { spec, status } = definition;

@@ -186,7 +186,7 @@ export class CustomResources {
   #serve(definition: CustomResourceDefinition): Entry {
     const convert = webhookConverter(this.#world, this.#webhook, definition);
     const version = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
-    const conversion = convert === undefined ? undefined : { convert, version };
+    const conversion = convert === undefined ? { version } : { convert, version };
     const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((version) =>
       serveVersion(definition, version, conversion, this.#timeRules),
     );

@@ -9,6 +9,8 @@ export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObj
   const nowMs = scope.world.clock.nowMs();
   // This copy shares the object's metadata.
   const { status: _status, ...sent } = object;
+  // Updates cannot change this spec, and Kubernetes gives it no owner.
+  if (kind.custom === undefined && kind.kind === 'CertificateSigningRequest') delete sent.spec;
   trackUpdate(
     { kind, manager: scope.fieldManager, subresource: '', nowMs },
     undefined,

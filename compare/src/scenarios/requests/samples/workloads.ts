@@ -63,7 +63,7 @@ export const batchSamples: readonly Sample[] = [
         uncountedTerminatedPods: {succeeded: [a], failed: [a2]}}}`,
       { 'status.conditions.0.type': ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'] },
     ),
-    // kube-apiserver drops the connection for a successPolicy without completions.
+    // kube-apiserver drops the connection for a successPolicy without completions (docs/divergence.md).
     fixed: ['spec.completions'],
   },
   workload(

@@ -1,0 +1,138 @@
+import type { Scenario } from '../../contract.js';
+import { any, definitions, named, things } from './custom.js';
+import { script } from './script.js';
+
+const version = (name: string, properties: string) =>
+  `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object,
+          properties: {spec: {type: object, properties: {size: {type: integer}, ${properties}}}}}}}`;
+const ports = (key: string) =>
+  `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${key}], items: {type:
+          object, required: [${key}], properties: {name: {type: string}, port: {type: integer}}}}`;
+const tags = (type: string) =>
+  `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
+/** It leaves the object open. */
+const apply = (manager: string, name = 'v1') =>
+  `APPLY $NS.io/${name}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${name}, kind: Thing,
+          metadata: {name: a}`;
+
+const unfitVersion =
+  "owners of a custom resource in a version that was removed, or that lacks one of the object's fields";
+
+export const customApplyScenarios: readonly Scenario[] = [
+  {
+    name: 'api-custom-apply-unknown',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+          {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type:
+          integer}}, x-kubernetes-preserve-unknown-fields: true}}}}}]}}
+        settle
+        ${apply('a')}, spec: {size: 1, free: {a: 1, deep: {a: 1}, list: [1]}}}
+        ${apply('b')}, spec: {free: {b: 1, deep: {b: 1}}}}
+        ${apply('b')}, spec: {free: {a: 2, list: [2]}}}
+        MERGE ${things}/a {spec: {free: {deep: {c: 1}}, more: {a: 1}}}
+        ${apply('a')}, spec: {size: 1, free: {a: 1}}}
+        ${apply('a')}, spec: {size: 1}}
+        ${apply('b')}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-list-keys',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [${version('v1', ports('name'))},
+          ${version('v2', ports('port'))}]}}
+        settle
+        ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
+        ${apply('b', 'v2')}, spec: {ports: [{name: c, port: 1}]}}
+        ${apply('a', 'v2')}, spec: {ports: [{name: a, port: 1}]}}
+        MERGE ${things}/a {spec: {ports: [{name: d, port: 1}]}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-map-types',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [${version('v1', tags('atomic'))},
+          ${version('v2', tags('granular'))}]}}
+        settle
+        ${apply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
+        ${apply('b', 'v2')}, spec: {tags: {c: c}}}
+        ${apply('a', 'v2')}, spec: {tags: {a: a}}}
+        ${apply('b')}, spec: {tags: {c: c}}}
+        ${apply('a')}, spec: {size: 1}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-same-schemas',
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [${version('v1', ports('name'))},
+          ${version('v2', ports('name'))}]}}
+        settle
+        ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
+        ${apply('b', 'v2')}, spec: {size: 1}}
+        ${apply('a')}, spec: {ports: [{name: a}]}}
+        ${apply('a', 'v2')}, spec: {ports: [{name: c}]}}
+        ${apply('b')}, spec: {ports: [{name: d}]}}
+        ${apply('a', 'v2')}, spec: {size: 2}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-updated-entry',
+    divergence:
+      "an apply that gives up a map's entry, in which an update through another version owns a field",
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${any}},
+          {name: v2, served: true, storage: false, ${any}}]}}
+        settle
+        ${apply('a')}, spec: {size: 1, free: {a: 1}}}
+        MERGE $NS.io/v2/things/a {spec: {free: {b: 1}}}
+        ${apply('a')}, spec: {size: 1}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-removed-version',
+    divergence: unfitVersion,
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${any}},
+          {name: v2, served: true, storage: false, ${any}}]}}
+        settle
+        ${apply('a', 'v2')}, spec: {size: 1}}
+        MERGE ${definitions}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
+          ${any}}]}}
+        settle
+        MERGE ${things}/a?dryRun=All {spec: {more: 1}}
+        ${apply('b')}, spec: {size: 2}}`,
+      ),
+  },
+  {
+    name: 'api-custom-apply-missing-field',
+    divergence: unfitVersion,
+    run: (session) =>
+      script(
+        session,
+        `
+        POST ${definitions} quiet {${named}, versions: [${version('v1', 'more: {type: integer}')},
+          ${version('v2', 'other: {type: integer}')}]}}
+        settle
+        ${apply('a', 'v2')}, spec: {size: 1}}
+        ${apply('b')}, spec: {more: 1}}
+        MERGE ${things}/a {spec: {more: 2}}`,
+      ),
+  },
+];

@@ -180,6 +180,7 @@ export const namespaceScenarios: readonly Scenario[] = [
   {
     name: 'quota-custom',
     covers: ['resourcequota'],
+    alone: true,
     slow: true,
     async run(session) {
       const group = `${session.namespace}.example.com`;

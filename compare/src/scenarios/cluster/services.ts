@@ -11,9 +11,10 @@ const serving = (name: string, ports: Readonly<Record<string, number>>, image = 
     }),
   );
 const unready = container({ image: 'unready' });
-/** Kubernetes may write a slice without ports twice, and only the first write has a trigger time. */
+/** Kubernetes may write a slice without ports repeatedly, and only the first write has a trigger time. */
 const triggerTimes = {
   random: [
+    'EndpointSlice.metadata.generation',
     'EndpointSlice.metadata.annotations',
     'EndpointSlice.metadata.managedFields.fieldsV1.f:metadata.f:annotations',
   ],
@@ -62,7 +63,7 @@ export const serviceScenarios: readonly Scenario[] = [
       );
       await session.snapshot('resolved', triggerTimes);
       await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
-      await session.snapshot('corrected');
+      await session.snapshot('corrected', { random: ['EndpointSlice.metadata.generation'] });
     },
   },
   {

@@ -49,7 +49,10 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await start(session, 3);
       await setImage(session, web, 'unready:2');
-      await session.snapshot('begun');
+      // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the next progress.
+      await session.snapshot('begun', {
+        random: ['Deployment.status.conditions.reason', 'Deployment.status.conditions.message'],
+      });
       await makeReady(session);
       await session.snapshot('one replaced');
       await session.kubectl('rollout status deployment/web --watch=false');

@@ -1,4 +1,4 @@
-import { deepEqual, deploymentKind, podKind, serviceKind } from '@kubelab/api';
+import { deepEqual, deploymentKind, groupVersionOf, isObject, podKind, serviceKind } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { holds, send } from './fuzz-support.js';
@@ -147,7 +147,10 @@ for (const { kind, path, body } of targets) {
         patch,
         query,
         fc.constantFrom('', '', '', '/status', '/scale'),
-        async (given, parameters, sub) => {
+        async (drawn, parameters, sub) => {
+          // An apply without its type is refused before its fields are read.
+          const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
+          const given = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
           await fresh();
           if (sub === '') await patched(own, type, given, parameters);
           else

@@ -253,7 +253,11 @@ t.test('a server starts, and a definition is deleted, without webhooks that do n
   await call('POST', definitions, { body });
   const tabs = `/apis/${group}/v1/tabs`;
   await eventually('served', async () => (await call('GET', tabs)).code === 200);
-  t.equal((await call('POST', tabs, { body: { metadata: { name: 'a' } } })).code, 201);
+  t.equal(
+    (await call('POST', tabs, { body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } } }))
+      .code,
+    201,
+  );
   const runtime = '/apis/node.k8s.io/v1/runtimeclasses/process';
   t.equal((await call('DELETE', runtime)).code, 200, 'as if an earlier release had not created it');
   await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);

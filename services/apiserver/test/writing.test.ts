@@ -79,7 +79,7 @@ t.test('writing', async (t) => {
     );
     t.match(
       failed(await call('POST', maps, { body, query: { dryRun: 'Some' } })),
-      /^422 CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: \[\]string\{"Some"\}: supported values: "All"$/,
+      /^422 CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: \["Some"\]: supported values: "All"$/,
     );
   });
 
@@ -89,7 +89,7 @@ t.test('writing', async (t) => {
     const wrong = (preconditions: object) => call('DELETE', `${maps}/p`, { body: { preconditions } });
     t.equal(
       failed(await wrong({ uid: 'other' })),
-      '409 Operation cannot be fulfilled on configmaps "p": the UID in the precondition (other) does not match ' +
+      '409 Operation cannot be fulfilled on ConfigMap "p": the UID in the precondition (other) does not match ' +
         `the UID in record (${uid}). The object might have been deleted and then recreated`,
     );
     t.match(

@@ -164,10 +164,10 @@ export const controllerBugs = {
     effect: 'a slice keeps the endpoints of pods that went',
     edits: [
       {
-        file: 'controllers/endpointslice.js',
-        find: 'client.update({ ...slice, metadata, endpoints }, call);',
-        replace: `client.update({ ...slice, metadata, endpoints: [...endpoints, ...(slice.endpoints ?? []).filter(
-          ({ targetRef }) => endpoints.every((one) => one.targetRef?.uid !== targetRef?.uid))] }, call);`,
+        file: 'controllers/services/slice-writer.js',
+        find: 'endpoints: [...endpoints]',
+        replace: `endpoints: [...endpoints, ...(slice?.endpoints ?? []).filter(
+          ({ targetRef }) => endpoints.every((kept) => kept.targetRef?.uid !== targetRef?.uid))]`,
       },
     ],
   },

@@ -20,5 +20,8 @@ for (const lab of process.env.KUBELAB_ALL_LABS === '1' ? labs.map(({ name }) => 
   });
 
 t.test('the labs have left incidents', async (t) => {
-  t.match(await shell(run, 'kubelab incidents'), { code: 0, output: /etcd-raft-\d/ });
+  const { output } = await shell(run, 'kubelab incidents');
+  t.match(output, /resolved .* disk of leader: full$/m);
+  const id = /^(\d+) .* resolved .* kill leader$/m.exec(output)?.[1];
+  t.match(await shell(run, `kubelab incidents ${id}`), { code: 0, output: /etcd-raft-\d/ });
 });

@@ -149,6 +149,8 @@ function isBackground({ kind, metadata, reason }: KubeObject): boolean {
 const warmUp: Scenario = {
   name: 'warm-up',
   run: async (session) => {
+    // kubelab builds these documents in many small turns, which are slow beside running scenarios.
+    await session.request({ path: '/openapi/v3' });
     const template = {
       metadata: { labels: { app: 'a' } },
       spec: { containers: [{ name: 'a', image: 'a' }] },

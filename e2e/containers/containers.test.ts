@@ -8,6 +8,7 @@ import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, dockerTour, tour, withDocker } from '../src/tours.js';
 import { chaosFaultRows } from './chaos-faults.js';
 import { composeCluster, docker, freeNetwork, patienceMs, type Row } from './compose-cluster.js';
+import { courseRows } from './course.js';
 import { dockerFaultRows } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
@@ -17,6 +18,9 @@ import { serviceRows } from './services.js';
 import { windowsCheckout } from './windows-checkout.js';
 
 const buildMsMax = 900_000;
+const auditPolicy = `apiVersion: audit.k8s.io/v1
+kind: Policy
+rules: [{ level: Metadata, verbs: [create] }]`;
 const checkout = await windowsCheckout();
 const image = { KUBELAB_IMAGE: 'kubelab/e2e', BASE_IMAGE: process.env.BASE_IMAGE ?? 'kubelab/base' };
 const cluster = await composeCluster({
@@ -99,7 +103,7 @@ t.test('status has a remedy for a node that is connected again without its addre
   await t.resolves(cluster.untilReady());
 });
 
-runRows([...serviceRows, ...nodeRows]);
+runRows([...serviceRows, ...nodeRows, ...courseRows]);
 
 t.test("README's other tour works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
@@ -149,7 +153,7 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
     checkout: checkout.path,
     version: '1.29',
     prefix: '2',
-    env: { ...image, COMPOSE_FILE: 'large.yml' },
+    env: { ...image, COMPOSE_FILE: 'large.yml', KUBELAB_AUDIT_POLICY: auditPolicy },
   });
   t.teardown(second.remove);
   await second.compose('up', '--detach');
@@ -157,6 +161,13 @@ t.test('a second cluster of another size runs beside it, with docker-compose 1.2
   t.same([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
   t.match(await cluster.untilReady(), '6443 is ready', 'the first one goes on');
   await cluster.compose('stop');
+  const auditLog = (service: string) =>
+    second.compose('exec', '-T', service, 'head', '-1', '/data/audit.log');
+  t.match(
+    `${await auditLog('apiserver-0')}${await auditLog('apiserver-1')}`,
+    '"verb":"create"',
+    'it has an audit log',
+  );
 
   await t.test('the tour works from the checkout, with stock kubectl and moved ports', async (t) => {
     const fromCheckout = tour.map((step) => ({

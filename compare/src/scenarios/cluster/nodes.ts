@@ -78,7 +78,10 @@ export const nodeScenarios: readonly Scenario[] = [
         async () => (await session.get('pods/orphan'))?.metadata.deletionTimestamp,
         90_000,
       );
-      await session.snapshot('unreachable');
+      // Two loops of Kubernetes add the taints, in either order.
+      await session.snapshot('unreachable', { random: ['Node.spec.taints'] });
+      const taints = (await session.get<Node>('nodes/a'))?.spec?.taints ?? [];
+      session.record('taints', Object.fromEntries(taints.map((taint) => [taint.effect, taint])));
       await session.kubectl('get nodes,pods');
       await session.kubectl('taint node a node.kubernetes.io/out-of-service:NoSchedule');
       await untilGone(session, 'pods/leaves');

@@ -23,26 +23,23 @@ export function removePaths(
   abandoned: FieldSet,
   { owned, wanted, applied = owned }: Owners,
 ): void {
+  const root: FieldType = { is: 'object', name: typeName };
   const kept = union(owned, wanted);
   const isKept = (outer: readonly string[]) => subtree(kept, outer) !== undefined;
   const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
-    const stays = isKept(path) ? isApplied || !isMapEntry(typeName, path) : isKeyOfKept(owned, path);
+    const stays = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfKept(owned, path);
     if (isItem || !stays) removePath(removal, object, path);
   }
 }
 
 /** Fields that the schema does not name are entries too. */
-function isMapEntry(typeName: string, path: readonly string[]): boolean {
-  let type: FieldType = { is: 'object', name: typeName };
-  let field: Field | undefined;
-  for (const element of path) {
-    field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
-    type = type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? deducedType);
-  }
-  return field === undefined;
+function isMapEntry(type: FieldType, [element = '', ...rest]: readonly string[]): boolean {
+  const field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
+  if (rest.length === 0) return field === undefined;
+  return isMapEntry(type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? deducedType), rest);
 }
 
 function isKeyOfKept(owned: FieldSet, path: readonly string[]): boolean {

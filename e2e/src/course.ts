@@ -29,7 +29,7 @@ export async function expectUnsolved(t: Test, type: TypeLine, message: string): 
   t.match(await type('kubelab exercise check'), { code: 1, output: /not yet/ }, message);
 }
 
-/** Tries each of the chosen exercises, in one cluster. */
+/** Tries each chosen exercise in one cluster. `t` must be a subtest: tap tears down an idle root test. */
 export async function tryExercises(
   t: Test,
   type: TypeLine,

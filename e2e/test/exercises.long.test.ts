@@ -4,4 +4,7 @@ import { learnerShell } from '../src/learner-shell.js';
 
 /** The exercises that a tab cannot run, and one whose objects chaos-0 may not create. */
 const type = await learnerShell(t, 28_843);
-await tryExercises(t, type, ({ name, runsInTab }) => !runsInTab || name === 'forbidden');
+
+t.test('each exercise needs its repair', (t) =>
+  tryExercises(t, type, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
+);

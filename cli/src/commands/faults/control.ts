@@ -1,7 +1,8 @@
+import { roleOf } from '@kubelab/chaos';
 import { clusterOf, type KnownCluster } from '../../cluster-pki.js';
 import type { CommandHost } from '../../command-host.js';
 import { withOwnCommands } from '../../data-directory.js';
-import type { ControlAction } from '../../supervisor/contract.js';
+import type { ComponentStatus, ControlAction } from '../../supervisor/contract.js';
 import {
   type Controlled,
   type ControlRequest,
@@ -12,6 +13,9 @@ import type { ProcessState } from '../../supervisor/managed-process.js';
 import { instancesOf } from '../../supervisor/targets.js';
 import { tellingWait } from '../telling-wait.js';
 import { prepareReport } from './after-kill.js';
+
+const roleWaitMs = 5_000;
+const pollMs = 100;
 
 const past: Readonly<Record<ControlAction, string>> = {
   kill: 'killed',
@@ -120,11 +124,25 @@ async function reportOfKill(
   request: ControlRequest,
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
-  const { components: all } = await client.status();
+  const all = await componentsWith(host, client, request.name);
   const [name, ...more] = instancesOf(request.name, all);
   const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
   const lines = await prepareReport(host, dataDirectory, { known, supervisor: client }, victim);
   return { request: { ...request, name: victim.name }, lines };
+}
+
+/** Waits a while if the target is a role that nobody has, as during an election. */
+async function componentsWith(
+  { world }: CommandHost,
+  client: SupervisorClient,
+  target: string,
+): Promise<readonly ComponentStatus[]> {
+  const untilMs = world.clock.monotonicMs() + roleWaitMs;
+  for (; ; await world.timers.sleep(pollMs)) {
+    const { components } = await client.status();
+    const isVacant = roleOf(target) !== undefined && instancesOf(target, components).length === 0;
+    if (!isVacant || world.clock.monotonicMs() > untilMs) return components;
+  }
 }

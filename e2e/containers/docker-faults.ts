@@ -1,6 +1,5 @@
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { shapeOf } from 'kubelab/topology';
-import { isBrief } from '../src/brief.js';
 import { ask, credentialsOf } from '../src/direct.js';
 import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -124,13 +123,7 @@ function untilTakenOver(cluster: ComposeCluster, role: string, former: string): 
   return until(`another one is the ${role}`, isOther, { timeoutMs: patienceMs });
 }
 
-/** The same faults, for containers that neither keep state nor decide anything. */
-const repetitions = /^(endpoint-|load-balancer-|kube-proxy-|supervisor)/;
-const chosenGroups = groups.filter(
-  (group) => !isBrief || !group.every(({ target }) => repetitions.test(target)),
-);
-
-const everyKind = chosenGroups.map(
+const everyKind = groups.map(
   (group, index): Row => ({
     title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {

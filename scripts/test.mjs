@@ -23,7 +23,8 @@ const { long } = values;
 prepare();
 const isLong = (file) => file.endsWith('.long.test.js');
 /** These repeat other tests with further versions of kubectl, other OCI runtimes, etcd, or real processes. */
-const repeats = /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
+const repeats =
+  /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|etcd|exercises-level-\d)\.long\.test\.js$/;
 const isLeftOut = (file) => process.env.KUBELAB_BRIEF === '1' && repeats.test(file);
 const files = testFiles().filter((file) =>
   words.length === 0 ? isLong(file) === long && !isLeftOut(file) : words.some((word) => file.includes(word)),

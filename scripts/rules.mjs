@@ -44,7 +44,7 @@ const layers = {
     'auth',
     'webhook',
     'admission',
-    'registry',
+    'objects',
     'printers',
     'openapi',
     'crd',

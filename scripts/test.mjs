@@ -67,13 +67,14 @@ function argumentsOrUsage() {
 }
 
 /**
- * The tests of a package or service share a process. This comment in its source gives a file its own:
+ * The tests of a package or service share a process, except those of the kubelet's runtime suite. This
+ * comment in its source gives a file its own:
  *     // Own process: it measures memory.
  */
 function partOf(file) {
   const [, part, path] =
-    /^((?:packages|services)\/[^/]+|cli|sim|tab)\/dist\/test\/([^/]+)\.js$/.exec(file) ?? [];
-  if (part === undefined || isLong(file)) return undefined;
+    /^((?:packages|services)\/[^/]+|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(file) ?? [];
+  if (part === undefined || isLong(file) || path.startsWith('runtime-suite/')) return undefined;
   const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;
 }

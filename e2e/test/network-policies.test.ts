@@ -5,7 +5,7 @@ import { until } from '../src/run.js';
 
 /**
  * Policies in the process runtime.
- * services/kubelet/test/conformance/namespace-policies.test.ts tests packets.
+ * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packets.
  */
 const cluster = testCluster({ port: 16_843, nodes: 1 });
 

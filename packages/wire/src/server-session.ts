@@ -151,7 +151,7 @@ export class ServerSession {
     const entry = this.#methods.unary.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
-      this.#admit(this.#requests.size, limits.requestsMax, 'requests');
+      this.#checkLimit(this.#requests.size, limits.requestsMax, 'requests');
       entry.service.authorize?.(call.peer, method);
     } catch (failure) {
       // The content of refused messages is not examined.
@@ -203,7 +203,7 @@ export class ServerSession {
     const entry = this.#methods.stream.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
-      this.#admit(this.#streams.size, limits.streamsMax, 'streams');
+      this.#checkLimit(this.#streams.size, limits.streamsMax, 'streams');
       entry.service.authorize?.(call.peer, method);
     } catch (failure) {
       const label = { kind: method, key: '', trace };
@@ -258,7 +258,7 @@ export class ServerSession {
     }
   }
 
-  #admit(running: number, max: number, what: string): void {
+  #checkLimit(running: number, max: number, what: string): void {
     if (this.#draining) throw stopping();
     if (running < max) return;
     throw new WireError('resourceExhausted', `more than ${max} ${what} run on this connection`, {

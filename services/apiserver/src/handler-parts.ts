@@ -6,18 +6,18 @@ import type { Auditor } from './audit/auditor.js';
 import type { Authorizer } from './auth/authorize.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
-import type { HealthChecks } from './endpoints/health.js';
-import type { ApiMetrics } from './endpoints/metrics.js';
-import type { MetricsApi } from './endpoints/metrics-api.js';
+import type { HealthChecks } from './endpoints/monitoring/health.js';
+import type { ApiMetrics } from './endpoints/monitoring/metrics.js';
+import type { MetricsApi } from './endpoints/monitoring/metrics-api.js';
 import type { ApiFaults } from './faults/api-faults.js';
 import type { FlowControl } from './flow/flow-control.js';
-import type { Registry } from './registry/registry.js';
+import type { ApiObjects } from './objects/api-objects.js';
 
 /** The parts of the apiserver that requests use. start.ts creates them. */
 export interface HandlerParts {
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  readonly registry: Registry;
+  readonly apiObjects: ApiObjects;
   readonly custom: CustomResources;
   readonly apiServices: ApiServices;
   readonly authorizer: Authorizer;

@@ -12,10 +12,8 @@ import { relay, unavailable } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
 import { asImpersonated } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
-import { componentStatuses } from './endpoints/component-status.js';
-import { connectOptions } from './endpoints/connect-options.js';
-import { evictPod } from './endpoints/eviction.js';
 import { list } from './endpoints/list.js';
+import { componentStatuses } from './endpoints/monitoring/component-status.js';
 import { acceptedForm, jsonForm } from './endpoints/negotiate.js';
 import { methodNotAllowed, notServed } from './endpoints/not-served.js';
 import {
@@ -27,12 +25,14 @@ import {
   patchObject,
   updateObject,
 } from './endpoints/objects.js';
-import { podCommand, podPortForward } from './endpoints/pod-streams.js';
-import { createBinding, podLog } from './endpoints/pods.js';
-import { proxy } from './endpoints/proxy.js';
 import { review } from './endpoints/reviews.js';
-import { scale } from './endpoints/scale.js';
-import { createToken } from './endpoints/token-request.js';
+import { connectOptions } from './endpoints/subresources/connect-options.js';
+import { evictPod } from './endpoints/subresources/eviction.js';
+import { podCommand, podPortForward } from './endpoints/subresources/pod-streams.js';
+import { createBinding, podLog } from './endpoints/subresources/pods.js';
+import { proxy } from './endpoints/subresources/proxy.js';
+import { scale } from './endpoints/subresources/scale.js';
+import { createToken } from './endpoints/subresources/token-request.js';
 import { type WatchParts, watch } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
 import type { HandlerParts } from './handler-parts.js';
@@ -125,7 +125,7 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   const { info, warnings, faulty, audit } = state;
   const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return nonResource(parts, call, info.path);
-  const metricsReply = await parts.usage.answer(parts.registry, call, info);
+  const metricsReply = await parts.usage.answer(parts.apiObjects, call, info);
   if (metricsReply !== undefined) return metricsReply;
   const kind = info.kind ?? (await parts.custom.find(info.group, info.version, info.resourceName));
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
@@ -141,15 +141,15 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   if (info.subresource === '') checkTarget(kind, info);
   if (reviewKinds.includes(kind)) return review(parts, kind, call, form, parts.context.world.clock.nowMs());
   if (kind === componentStatusKind) {
-    const { context, registry } = parts;
-    return componentStatuses({ world: context.world, storage: registry.storage }, call, info, form);
+    const { context, apiObjects } = parts;
+    return componentStatuses({ world: context.world, storage: apiObjects.storage }, call, info, form);
   }
   const { namespace, name, subresource } = info;
   const scope = requestScope(parts, call, info, { warn, annotate: audit?.annotate });
   const { world } = parts.context;
   const request: ObjectCall = {
     world,
-    registry: parts.registry,
+    apiObjects: parts.apiObjects,
     call,
     scope,
     kind,
@@ -161,13 +161,13 @@ async function route(parts: HandlerParts, call: ApiCall, state: RequestState): P
   if (subresource !== '') return subresourceCall(parts, request, info.verb);
   switch (info.verb) {
     case 'list':
-      return list({ storage: parts.registry.storage, kind, namespace, call, form, warn, stale: faulty });
+      return list({ storage: parts.apiObjects.storage, kind, namespace, call, form, warn, stale: faulty });
     case 'watch': {
       const sent = (of: KindInfo) => parts.apiMetrics.watchEvent(of);
       const { tracer } = parts.context.telemetry;
       const openGate: WatchParts['openGate'] = (outlet) =>
         parts.faults.watch(call, info, faulty?.request, outlet);
-      const watching = { world, storage: parts.registry.storage, sent, tracer, openGate, stale: faulty };
+      const watching = { world, storage: parts.apiObjects.storage, sent, tracer, openGate, stale: faulty };
       return watch(watching, kind, { namespace, name }, call, form);
     }
     case 'get':
@@ -210,7 +210,7 @@ async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: s
   // A proxied program decides about methods that are no verbs, such as OPTIONS.
   if (!known.verbs.includes(verb) && subresource !== 'proxy') throw methodNotAllowed();
   const options = connectOptions(request);
-  if (options !== undefined) await parts.registry.connect(request.scope, request, known, options);
+  if (options !== undefined) await parts.apiObjects.connect(request.scope, request, known, options);
   switch (subresource) {
     case 'status':
     case 'finalize':

@@ -3,7 +3,7 @@ export { readAuditFlags } from './audit/flags.js';
 export { type AuthorizationMode, authorizationModes } from './auth/authorize.js';
 export { ownTokenConfig } from './auth/tokens/index.js';
 export type * from './faults/contract.js';
-export { readCompactionInterval } from './registry/compactor.js';
+export { readCompactionInterval } from './objects/compactor.js';
 export type { ApiCall, ApiHandler, ApiReply } from './request/contract.js';
 export type { UserInfo } from './request/scope.js';
 export { type ApiserverConfig, type RunningApiserver, serveApiserver, startApiserver } from './start.js';

@@ -1,8 +1,8 @@
 import { runComponent } from '@kubelab/component';
 import { readFrontProxyFlags } from './aggregation/front-proxy.js';
 import { readAuditFlags } from './audit/flags.js';
-import { readCompactionInterval } from './registry/compactor.js';
-import { readNodePorts } from './registry/strategies/node-ports.js';
+import { readCompactionInterval } from './objects/compactor.js';
+import { readNodePorts } from './objects/strategies/node-ports.js';
 import { tracedChangesPerSecondDefault } from './request/change-traces.js';
 import { startApiserver } from './start.js';
 import { readStoreFlags } from './store-config.js';

@@ -1,8 +1,8 @@
 import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { discovery } from './endpoints/discovery.js';
-import { type HealthChecks, health, isHealth } from './endpoints/health.js';
-import { metricsGroupVersion } from './endpoints/metrics-api.js';
+import { type HealthChecks, health, isHealth } from './endpoints/monitoring/health.js';
+import { metricsGroupVersion } from './endpoints/monitoring/metrics-api.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notServed } from './endpoints/not-served.js';
 import { openApi } from './endpoints/openapi.js';
@@ -31,7 +31,7 @@ export function authorizePath(
 /** Serves health checks, discovery, OpenAPI, token keys, the version and metrics. */
 export async function nonResource(parts: HandlerParts, call: ApiCall, path: string): Promise<ApiReply> {
   const { custom, apiServices } = parts;
-  const turn = parts.registry.storage.beginWork();
+  const turn = parts.apiObjects.storage.beginWork();
   const answer =
     health(parts.health, call, path) ??
     discovery(call, path, apiServices.discovered([...custom.groupVersions(), metricsGroupVersion])) ??
@@ -41,7 +41,7 @@ export async function nonResource(parts: HandlerParts, call: ApiCall, path: stri
   if (keys !== undefined) return keys;
   if (path === '/version' || path === '/version/') return reply(call, 200, parts.version, jsonForm);
   if (path === '/metrics') {
-    await parts.apiMetrics.measureStore(parts.registry.storage.store);
+    await parts.apiMetrics.measureStore(parts.apiObjects.storage.store);
     return textReply(200, parts.metrics.text(), {
       'content-type': 'text/plain; version=0.0.4; charset=utf-8',
     });

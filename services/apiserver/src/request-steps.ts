@@ -101,7 +101,7 @@ export function takeSeats(
   if (long) parts.flow.assertStream();
   // Streams other than watches need no seats, like in Kubernetes.
   if (long && info.verb !== 'watch') return noSeats;
-  return parts.flow.admit(flow, { user, info, query, signal });
+  return parts.flow.takeSeats(flow, { user, info, query, signal });
 }
 
 /** Rejects with Timeout (504) after `timeoutMs`. The body of a response that arrives later is discarded. */

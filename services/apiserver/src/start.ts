@@ -13,23 +13,23 @@ import { authenticate, type Credentials } from './auth/authenticate.js';
 import { type AuthorizationMode, Authorizer } from './auth/authorize.js';
 import { ownTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { CustomResources } from './crd/custom-resources.js';
-import { GateMetrics } from './endpoints/gate-metrics.js';
-import { healthChecks } from './endpoints/health.js';
-import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/metrics.js';
-import { MetricsApi } from './endpoints/metrics-api.js';
+import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
+import { healthChecks } from './endpoints/monitoring/health.js';
+import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/monitoring/metrics.js';
+import { MetricsApi } from './endpoints/monitoring/metrics-api.js';
 import { ApiFaults } from './faults/api-faults.js';
 import type { ApiFaultControl } from './faults/contract.js';
 import { danglingSchemas } from './flow/dangling.js';
 import { FlowControl } from './flow/flow-control.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
-import { Bootstrap, type ExtraObjects } from './registry/bootstrap.js';
-import { compactionIntervalMsDefault } from './registry/compactor.js';
-import { checkedPolicies } from './registry/policy-status.js';
-import { Registry } from './registry/registry.js';
-import { repairedAddresses } from './registry/strategies/ip-addresses.js';
-import type { NodePortPolicy } from './registry/strategies/node-ports.js';
-import { ServiceAllocator } from './registry/strategies/service.js';
+import { ApiObjects } from './objects/api-objects.js';
+import { Bootstrap, type ExtraObjects } from './objects/bootstrap.js';
+import { compactionIntervalMsDefault } from './objects/compactor.js';
+import { checkedPolicies } from './objects/policy-status.js';
+import { repairedAddresses } from './objects/strategies/ip-addresses.js';
+import type { NodePortPolicy } from './objects/strategies/node-ports.js';
+import { ServiceAllocator } from './objects/strategies/service.js';
 import { ChangeTraces, tracedChangesPerSecondDefault } from './request/change-traces.js';
 import type { ApiHandler } from './request/contract.js';
 import { ChangeJournal } from './storage/change-journal.js';
@@ -143,7 +143,7 @@ function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
   return { metrics, storage, flow };
 }
 
-/** Creates the registry with its admission, the custom resources, and the checks of stored objects. */
+/** Creates ApiObjects with its admission, the custom resources, and the checks of stored objects. */
 function objectParts(
   world: World,
   config: ApiserverConfig,
@@ -161,25 +161,25 @@ function objectParts(
     groupVersions: () => custom.groupVersions(),
   };
   const admission = new Admission(storage, options, gates.admission);
-  const registry = new Registry(storage, admission, strategies({ services, storage }));
-  const custom = new CustomResources(world, registry, log, { callWebhook, timeRules: gates.timeRules });
+  const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
+  const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: gates.timeRules });
   const checks = [danglingSchemas, checkedPolicies, repairedAddresses].map((make) =>
-    make({ world, storage, log }, registry, options),
+    make({ world, storage, log }, apiObjects, options),
   );
-  return { registry, custom, checks };
+  return { apiObjects, custom, checks };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
 function createBootstrap(
   world: World,
   config: ApiserverConfig,
-  parts: { registry: Registry; services: ServiceAllocator; apiServices: ApiServices },
+  parts: { apiObjects: ApiObjects; services: ServiceAllocator; apiServices: ApiServices },
   boundAddress: () => Address,
 ): Bootstrap {
-  const { registry, services, apiServices } = parts;
+  const { apiObjects, services, apiServices } = parts;
   return new Bootstrap({
     world,
-    registry,
+    apiObjects,
     log: config.telemetry.log,
     name: config.name,
     get advertise() {
@@ -206,10 +206,11 @@ export async function serveApiserver(
   const gates = new GateMetrics(world, metrics);
   const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? ownTokenConfig());
-  const { registry, custom, checks } = objectParts(world, config, { storage, authorizer, services, gates });
+  const { apiObjects, custom, checks } = objectParts(world, config, { storage, authorizer, services, gates });
   const clientCaPem = secureTls.caPem;
-  const apiServices = new ApiServices({ context, tls, clientCaPem, frontProxy, registry, custom });
-  const bootstrap = createBootstrap(world, config, { registry, services, apiServices }, () => https.address);
+  const apiServices = new ApiServices({ context, tls, clientCaPem, frontProxy, apiObjects, custom });
+  const boundAddress = () => https.address;
+  const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;
   const storeAnswers = () => storage.ready && apiServices.synced && bootstrap.storeAnswers;
   const ready = () => storeAnswers() && bootstrap.done && !stopping;
@@ -219,7 +220,7 @@ export async function serveApiserver(
     auditor,
     context,
     tls,
-    registry,
+    apiObjects,
     custom,
     apiServices,
     authorizer,
@@ -239,12 +240,8 @@ export async function serveApiserver(
     }),
   });
   const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
-  const front = {
-    world,
-    auditor,
-    tracer: telemetry.tracer,
-    changes: new ChangeTraces(world.clock, changesMax),
-  };
+  const changes = new ChangeTraces(world.clock, changesMax);
+  const front = { world, auditor, tracer: telemetry.tracer, changes };
   const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({
     ...front,

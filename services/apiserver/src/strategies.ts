@@ -1,29 +1,29 @@
 import { type KindInfo, namespaceKind } from '@kubelab/api';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
-import { certificateStrategy } from './registry/strategies/certificate.js';
-import { claimStrategy } from './registry/strategies/claim.js';
-import { daemonSetStrategy } from './registry/strategies/daemon-set.js';
+import { certificateStrategy } from './objects/strategies/certificate.js';
+import { claimStrategy } from './objects/strategies/claim.js';
+import { daemonSetStrategy } from './objects/strategies/daemon-set.js';
 import {
   claimTemplateStrategy,
   deviceClassStrategy,
   resourceClaimStrategy,
-} from './registry/strategies/devices.js';
+} from './objects/strategies/devices.js';
 import {
   autoscalerStrategy,
   csiDriverStrategy,
   limitRangeStrategy,
   serviceAccountStrategy,
   storageClassStrategy,
-} from './registry/strategies/fields.js';
-import { jobStrategy } from './registry/strategies/job.js';
-import { namespaceStrategy } from './registry/strategies/namespace.js';
-import { nodeStrategy } from './registry/strategies/node.js';
-import { podStrategy } from './registry/strategies/pod.js';
-import type { ServiceAllocator } from './registry/strategies/service.js';
-import { defaultIpModes } from './registry/strategies/service-type.js';
-import { volumeStrategy } from './registry/strategies/volume.js';
-import type { Strategy } from './registry/strategy.js';
+} from './objects/strategies/fields.js';
+import { jobStrategy } from './objects/strategies/job.js';
+import { namespaceStrategy } from './objects/strategies/namespace.js';
+import { nodeStrategy } from './objects/strategies/node.js';
+import { podStrategy } from './objects/strategies/pod.js';
+import type { ServiceAllocator } from './objects/strategies/service.js';
+import { defaultIpModes } from './objects/strategies/service-type.js';
+import { volumeStrategy } from './objects/strategies/volume.js';
+import type { Strategy } from './objects/strategy.js';
 import type { Storage } from './storage/storage.js';
 
 const plain: Strategy = {};

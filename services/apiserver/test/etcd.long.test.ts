@@ -2,11 +2,18 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
 /**
- * Runs the other tests of this folder with a real etcd for each. kubectl-etcd.long.test.ts
+ * Runs other tests of the apiserver with a real etcd for each. kubectl-etcd.long.test.ts
  * does the same for kubectl's tests.
  */
 t.jobs = 2;
-for (const name of ['objects', 'watch', 'auth', 'https', 'spoiled', 'change-journal'])
+for (const name of [
+  'endpoints/objects',
+  'endpoints/watch',
+  'auth/auth',
+  'transport/https',
+  'storage/spoiled',
+  'storage/change-journal',
+])
   t.spawn(
     process.execPath,
     [fileURLToPath(new URL(`${name}.test.js`, import.meta.url))],

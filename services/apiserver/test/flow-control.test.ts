@@ -7,7 +7,7 @@ import { borrowedLimits, limitsOf } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { seatsOf } from '../src/flow/seats.js';
 import { dealtQueues } from '../src/flow/shuffle-sharding.js';
-import { flowControlObjects } from '../src/registry/bootstrap-objects.js';
+import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
 import { requestInfo } from '../src/request/request-info.js';
 import { admin, eventually, readyServer } from './harness.js';
 

@@ -21,10 +21,7 @@ import {
 } from './controllers/auth/certificates.js';
 import { clusterRoleAggregationController } from './controllers/auth/clusterrole-aggregation.js';
 import { serviceAccountTokenController } from './controllers/auth/service-account-tokens.js';
-import { deploymentController } from './controllers/deployment.js';
 import { resourceClaimController } from './controllers/devices/resource-claims.js';
-import { endpointSliceController } from './controllers/endpointslice.js';
-import { ephemeralVolumeController } from './controllers/ephemeral-volume.js';
 import { garbageCollector } from './controllers/garbage-collector.js';
 import { cronJobController } from './controllers/jobs/cronjob.js';
 import { jobController } from './controllers/jobs/job.js';
@@ -40,10 +37,11 @@ import { resourceQuotaController } from './controllers/resource-quota.js';
 import { autoscalerController } from './controllers/scaling/autoscaler.js';
 import { disruptionController } from './controllers/scaling/disruption.js';
 import { endpointsController } from './controllers/services/endpoints.js';
+import { endpointSliceController } from './controllers/services/endpointslice.js';
 import { endpointSliceMirroringController } from './controllers/services/mirroring.js';
 import { serviceCidrController } from './controllers/services/service-cidr.js';
-import { statefulSetController } from './controllers/statefulset.js';
 import { attachDetachController } from './controllers/volumes/attach-detach.js';
+import { ephemeralVolumeController } from './controllers/volumes/ephemeral-volume.js';
 import {
   attributesClassProtection,
   claimProtection,
@@ -52,7 +50,9 @@ import {
 import { volumeBinderController } from './controllers/volumes/volume-binder.js';
 import { volumeExpander } from './controllers/volumes/volume-expander.js';
 import { daemonSetController } from './controllers/workloads/daemonset.js';
+import { deploymentController } from './controllers/workloads/deployment.js';
 import { replicaSetController, replicationController } from './controllers/workloads/replicaset.js';
+import { statefulSetController } from './controllers/workloads/statefulset.js';
 
 export const leaseName = 'kube-controller-manager';
 

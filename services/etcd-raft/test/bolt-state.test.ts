@@ -8,7 +8,7 @@ import { saveState } from '../src/bolt/save-state.js';
 import { MemoryBackend } from '../src/mvcc/memory-backend.js';
 import { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { StoreState } from '../src/state/state-machine.js';
-import { bytes, everything, header, text, timers, turn } from './mvcc-stores.js';
+import { bytes, everything, header, text, timers, turn } from './mvcc/mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 

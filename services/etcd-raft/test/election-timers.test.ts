@@ -2,7 +2,7 @@ import { operatorsGroup } from '@kubelab/component';
 import { type RaftMemberStatus, silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, put, txnOf } from './server/etcd-cluster.js';
 
 const names = ['a', 'b', 'c'];
 const electionTimeoutMs = 1_000;

@@ -1,4 +1,4 @@
-// Runs in a pod's network namespace (runtime/namespace/port-forward.ts) and copies data between its stdin and stdout
+// Runs in a pod's network namespace (runtime/namespace/network/port-forward.ts) and copies data between its stdin and stdout
 // and localhost:PORT. Each direction ends independently. Writes a `+` before all data once it is connected. Exits with
 // 1 if the connection fails or breaks.
 'use strict';

@@ -3,14 +3,14 @@ export { imageService } from './image-service.js';
 export { parseTaint } from './node/taints.js';
 export { type NodeAbilities, proveContainers } from './proof.js';
 export type { ContainerRuntime } from './runtime/cri.js';
-export { findOciRuntimes, installOciRuntime } from './runtime/namespace/oci-runtimes.js';
+export { findOciRuntimes, installOciRuntime } from './runtime/namespace/host/oci-runtimes.js';
 export {
   findProgram,
   missingFor,
   missingForNamespaces,
   missingPrograms,
   neededPrograms,
-} from './runtime/namespace/preflight.js';
+} from './runtime/namespace/host/preflight.js';
 export { nodeNames } from './runtime/namespace/records.js';
 export { ProcessRuntime, type ProcessRuntimeOptions } from './runtime/process/runtime.js';
 export { type KubeletConfig, startKubelet } from './start.js';

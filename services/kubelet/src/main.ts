@@ -5,7 +5,7 @@ import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
 import { nodeFlags, readNodeFlags } from './node/node-flags.js';
-import { ociRuntimeNames } from './runtime/namespace/oci-runtimes.js';
+import { ociRuntimeNames } from './runtime/namespace/host/oci-runtimes.js';
 import { runtimeNames } from './runtime/open.js';
 import { socketOf } from './runtime/remote/node.js';
 import { evictionHardDefault, startKubelet } from './start.js';

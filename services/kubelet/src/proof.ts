@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { readMachine } from './machine/machine.adapter.js';
 import { linuxContainer, linuxSandbox } from './pod/containers/linux-config.js';
 import { type ContainerRuntime, RuntimeError } from './runtime/cri.js';
-import type { OciRuntimeName } from './runtime/namespace/oci-runtimes.js';
+import type { OciRuntimeName } from './runtime/namespace/host/oci-runtimes.js';
 import { openRuntime, type RuntimeCondition } from './runtime/open.js';
 
 const execTimeoutMs = 10_000;

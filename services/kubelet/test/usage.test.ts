@@ -5,7 +5,7 @@ import t from 'tap';
 import { parseInterfaces } from '../src/machine/interfaces.adapter.js';
 import { readMachine } from '../src/machine/machine.adapter.js';
 import type { ContainerStatus } from '../src/runtime/cri.js';
-import { cgroupDetails } from '../src/runtime/namespace/cgroup-details.js';
+import { cgroupDetails } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { StatsCollector } from '../src/stats/collector.js';
 import { family } from '../src/stats/exposition.js';
 import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js';

@@ -143,7 +143,7 @@ export const controllerBugs = {
     effect: 'a rollout makes all new pods at once, whatever maxSurge says',
     edits: [
       {
-        file: 'controllers/deployment.js',
+        file: 'controllers/workloads/deployment.js',
         find: 'planRollout(deployment, ',
         replace: `planRollout({ ...deployment, spec: { ...deployment.spec, strategy: {
           type: 'RollingUpdate', rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } } } }, `,
@@ -154,7 +154,7 @@ export const controllerBugs = {
     effect: 'a StatefulSet makes the next pod before the former is ready',
     edits: [
       {
-        file: 'controllers/statefulset.js',
+        file: 'controllers/workloads/statefulset.js',
         find: 'planStatefulSet(set, ',
         replace: "planStatefulSet({ ...set, spec: { ...set.spec, podManagementPolicy: 'Parallel' } }, ",
       },

@@ -1,5 +1,5 @@
 import type { APIService } from '@kubelab/api';
-import type { Strategy } from '../registry/strategy.js';
+import type { Strategy } from '../objects/strategy.js';
 import { local, withAvailability } from './availability.js';
 
 /** An APIService without a Service is available as soon as it exists, so this saves a second write. */

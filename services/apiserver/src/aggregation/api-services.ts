@@ -19,9 +19,9 @@ import { apiServiceKind } from '../admission/kinds.js';
 import type { CustomResources } from '../crd/custom-resources.js';
 import { compareVersions } from '../crd/version-order.js';
 import type { RemoteVersion } from '../endpoints/discovery.js';
-import { serviceTarget } from '../endpoints/proxy.js';
+import { serviceTarget } from '../endpoints/subresources/proxy.js';
+import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
-import type { Registry } from '../registry/registry.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { serverScope } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
@@ -64,7 +64,7 @@ export interface ApiServicesParts {
   readonly tls: TlsMaterial;
   readonly clientCaPem: string;
   readonly frontProxy: TlsMaterial;
-  readonly registry: Registry;
+  readonly apiObjects: ApiObjects;
   readonly custom: CustomResources;
 }
 
@@ -100,7 +100,7 @@ export class ApiServices {
     const { log } = this.#parts.context.telemetry;
     const { world } = this.#parts.context;
     const follow = (kind: KindInfo, changed: (object: KubeObject | undefined) => void) =>
-      followCache(world, this.#parts.registry.storage.cache(kind), changed);
+      followCache(world, this.#parts.apiObjects.storage.cache(kind), changed);
     this.#unfollow = [
       follow(apiServiceKind, () => this.#sync()),
       follow(serviceKind, (object) =>
@@ -185,7 +185,7 @@ export class ApiServices {
 
   /** Applies the APIServices in the cache. */
   #sync(): void {
-    const all = this.#parts.registry.storage.cache(apiServiceKind).all();
+    const all = this.#parts.apiObjects.storage.cache(apiServiceKind).all();
     const found = new Map(all.map(({ object }) => [object.metadata.name, object as APIService]));
     for (const [name, { server, apiService }] of this.#extensions)
       if (specOf(found.get(name)) !== specOf(apiService)) {
@@ -230,17 +230,17 @@ export class ApiServices {
 
   /** Connects through the kubelet of an endpoint's pod, so the apiserver's machine needs no kube-proxy. */
   async #dial(namespace: string, name: string, port: number): Promise<DialedEndpoint> {
-    const { context, tls, registry } = this.#parts;
+    const { context, tls, apiObjects } = this.#parts;
     const { world } = context;
     const { spec } = this.#cached<Service>(serviceKind, namespace, name) ?? {};
     if (spec?.type === 'ExternalName') return { host: spec.externalName ?? '', port, done: () => undefined };
     // The connection outlives the request for which it is opened.
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
-    return serviceTarget({ registry, namespace, world, call }, { name, port: String(port) }, context, tls);
+    return serviceTarget({ apiObjects, namespace, world, call }, { name, port: String(port) }, context, tls);
   }
 
   #cached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
-    const found = this.#parts.registry.storage.cache(kind).get(objectKeyText(kind, namespace, name));
+    const found = this.#parts.apiObjects.storage.cache(kind).get(objectKeyText(kind, namespace, name));
     return found?.object as T | undefined;
   }
 
@@ -260,7 +260,7 @@ export class ApiServices {
   async #check(name: string, extension: Extension): Promise<ReconcileResult> {
     const { service } = extension.apiService.spec ?? {};
     const [namespace = '', serviceName = ''] = [service?.namespace, service?.name];
-    const { storage } = this.#parts.registry;
+    const { storage } = this.#parts.apiObjects;
     // After a start, a Service that is not in the cache may exist.
     for (const kind of [serviceKind, endpointSliceKind]) await storage.cache(kind).waitFor(0);
     const slices = storage
@@ -296,26 +296,26 @@ export class ApiServices {
     const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === state[key]);
     if (isSame) return;
     const ref = { kind: apiServiceKind, namespace: '', name: known.metadata.name };
-    await this.#parts.registry.mutate(serverScope(world), ref, 'status', (object) => {
+    await this.#parts.apiObjects.mutate(serverScope(world), ref, 'status', (object) => {
       const conditions = withAvailability(object as APIService, state, world.clock.nowMs());
       Reflect.set(object, 'status', { ...(object as APIService).status, conditions });
     });
   }
 
   async #publishTrust(): Promise<void> {
-    const { registry, clientCaPem, frontProxy, context } = this.#parts;
+    const { apiObjects, clientCaPem, frontProxy, context } = this.#parts;
     const { world } = context;
     const { kind, namespace, name } = trustRef;
     const own = { clientCaPem, frontProxy };
-    const known = await registry.storage.get(kind, namespace, name);
+    const known = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
       authenticationData(Object(Reflect.get(Object(object), 'data')), own, world.clock.nowMs());
     if (known === undefined) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: dataOf(undefined) };
-      await registry.create(serverScope(world), kind, namespace, object);
+      await apiObjects.create(serverScope(world), kind, namespace, object);
       return;
     }
-    await registry.mutate(serverScope(world), trustRef, '', (object) => {
+    await apiObjects.mutate(serverScope(world), trustRef, '', (object) => {
       Reflect.set(object, 'data', dataOf(object));
     });
   }
@@ -324,13 +324,13 @@ export class ApiServices {
    * Creates the APIServices of all groups that this server serves, and deletes those of removed definitions.
    */
   async #register(): Promise<undefined> {
-    const { registry, custom, context } = this.#parts;
+    const { apiObjects, custom, context } = this.#parts;
     const scope = serverScope(context.world);
-    const cache = registry.storage.cache(apiServiceKind);
+    const cache = apiObjects.storage.cache(apiServiceKind);
     await cache.waitFor(0);
     const known = new Set(cache.all().map(({ object }) => object.metadata.name));
     const missing = localServices(custom.groupVersions()).filter(({ metadata }) => !known.has(metadata.name));
-    const creations = missing.map((apiService) => registry.create(scope, apiServiceKind, '', apiService));
+    const creations = missing.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isOurs = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
@@ -340,10 +340,10 @@ export class ApiServices {
     };
     if (leftOver().length === 0) return undefined;
     // Another apiserver may know a definition that this one has not seen yet.
-    await registry.storage.fresh(definitionKind);
+    await apiObjects.storage.fresh(definitionKind);
     for (const { object } of leftOver()) {
       const ref = { kind: apiServiceKind, namespace: '', name: object.metadata.name };
-      await registry.delete(scope, ref, {}).catch((error: unknown) => {
+      await apiObjects.delete(scope, ref, {}).catch((error: unknown) => {
         if (!isReason(error, 'NotFound')) throw error;
       });
     }

@@ -15,7 +15,7 @@ import { type RoleTable, ruleOf, writesEvents } from './roles/rules.js';
 /*
  * The roles and bindings of a new cluster, built from the tables in `roles`. They are reconciled when an
  * apiserver starts: missing rules are added, and rules that users added are kept
- * (registry/reconcile-rbac.ts). No component of kubelab is cluster-admin.
+ * (objects/reconcile-rbac.ts). No component of kubelab is cluster-admin.
  */
 
 const rbac = 'rbac.authorization.k8s.io';

@@ -15,8 +15,8 @@ import {
 import { StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
+import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
-import type { Registry } from '../registry/registry.js';
 import type { GroupVersion } from '../request/group-version.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
@@ -55,7 +55,7 @@ interface Entry {
  */
 export class CustomResources {
   readonly #world: World;
-  readonly #registry: Registry;
+  readonly #apiObjects: ApiObjects;
   readonly #log: Logger;
   readonly #entries = new Map<string, Entry>();
   #byResource = new Map<string, ServedVersion>();
@@ -76,15 +76,15 @@ export class CustomResources {
 
   constructor(
     world: World,
-    registry: Registry,
+    apiObjects: ApiObjects,
     log: Logger,
     { callWebhook, timeRules }: Pick<WebhookParts, 'callWebhook'> & { readonly timeRules: TimeRules },
   ) {
     this.#timeRules = timeRules;
     this.#world = world;
-    this.#registry = registry;
+    this.#apiObjects = apiObjects;
     this.#log = log;
-    const lookup = new Lookup(registry.storage);
+    const lookup = new Lookup(apiObjects.storage);
     this.#webhook = { callWebhook, findService: (...of) => lookup.get<Service>(serviceKind, ...of) };
     this.#begun = new Promise((resolve) => {
       this.#began = resolve;
@@ -110,7 +110,7 @@ export class CustomResources {
   async find(group: string, version: string, resource: string): Promise<KindInfo | undefined> {
     const known = this.#byResource.get(`${group}/${version}/${resource}`);
     if (known !== undefined || !group.includes('.')) return known?.kind;
-    await this.#cache.waitFor(await this.#registry.storage.currentRevision());
+    await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
     await this.#begun;
     return this.#byResource.get(`${group}/${version}/${resource}`)?.kind;
   }
@@ -147,7 +147,7 @@ export class CustomResources {
   }
 
   get #cache(): WatchCache {
-    return this.#registry.storage.cache(definitionKind);
+    return this.#apiObjects.storage.cache(definitionKind);
   }
 
   #served({ group, version, resource }: KindInfo): ServedVersion | undefined {
@@ -190,13 +190,13 @@ export class CustomResources {
     const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((version) =>
       serveVersion(definition, version, conversion, this.#timeRules),
     );
-    for (const { kind } of versions) this.#registry.storage.addKind(kind);
+    for (const { kind } of versions) this.#apiObjects.storage.addKind(kind);
     return { definition, versions };
   }
 
   #drop(entry: Entry): void {
     for (const { kind, dispose } of entry.versions) {
-      void this.#registry.storage.removeKind(kind).then(dispose);
+      void this.#apiObjects.storage.removeKind(kind).then(dispose);
     }
   }
 
@@ -284,10 +284,10 @@ export class CustomResources {
     const wanted = decideNames(definition, this.#definitions(), clock.nowMs());
     if (sameStatus(wanted, definition.status)) return;
     // The decision must take all existing definitions into account.
-    await this.#cache.waitFor(await this.#registry.storage.currentRevision());
+    await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
     const { name } = definition.metadata;
     const ref = { kind: definitionKind, namespace: '', name };
-    await this.#registry.mutate(serverScope(this.#world), ref, 'status', (object) => {
+    await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
       object.status = decideNames(object as CustomResourceDefinition, this.#definitions(), clock.nowMs());
     });
   }
@@ -300,14 +300,14 @@ export class CustomResources {
     const left = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
     const ref = { kind: definitionKind, namespace: '', name };
     if (left > 0) {
-      await this.#registry.mutate(serverScope(this.#world), ref, 'status', (object) => {
+      await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
         const { status } = object as CustomResourceDefinition;
         if (status !== undefined)
           status.conditions = withCondition(status.conditions, deleting, this.#world.clock.nowMs());
       });
       return false;
     }
-    await this.#registry.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {
+    await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', ({ metadata }) => {
       metadata.finalizers = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== cleanupFinalizer);
     });
     return true;
@@ -319,7 +319,7 @@ export class CustomResources {
    * does not keep the others.
    */
   async #deleteAll(kind: KindInfo): Promise<number> {
-    const { storage } = this.#registry;
+    const { storage } = this.#apiObjects;
     const list = async () => {
       const all = { namespace: '', after: '', revision: await storage.currentRevision(), limit: 0 };
       return (await storage.pageAt(kind, all)).objects;
@@ -330,7 +330,7 @@ export class CustomResources {
       const { namespace = '', name, deletionTimestamp } = object.metadata;
       if (deletionTimestamp !== undefined) continue;
       try {
-        await this.#registry.delete(scope, { kind, namespace, name }, {});
+        await this.#apiObjects.delete(scope, { kind, namespace, name }, {});
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (error.reason !== 'NotFound') failure ??= error; // NotFound: already deleted.

@@ -7,7 +7,7 @@ import {
   versionSchemas,
   withCondition,
 } from '@kubelab/api';
-import type { Strategy } from '../registry/strategy.js';
+import type { Strategy } from '../objects/strategy.js';
 import { compileRules } from './cel/rules.js';
 import { cleanupFinalizer } from './custom-resources.js';
 

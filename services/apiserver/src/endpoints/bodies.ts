@@ -12,7 +12,7 @@ import {
   undeclaredText,
   untypedIntent,
 } from '@kubelab/api';
-import type { Patch } from '../registry/patches.js';
+import type { Patch } from '../objects/patches.js';
 import type { ApiCall } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';

@@ -7,13 +7,13 @@ import {
   statusErrors,
 } from '@kubelab/api';
 import type { World } from '@kubelab/world';
+import type { ApiObjects } from '../objects/api-objects.js';
+import { type Aspect, mainAspect, statusAspect } from '../objects/aspects.js';
+import type { ObjectRef } from '../objects/preconditions.js';
+import { checkNamed, checkNamespace } from '../objects/preconditions.js';
+import { continuedBy } from '../objects/trace-annotation.js';
 import { partialMetadata } from '../printers/partial.js';
 import { tableFor } from '../printers/table.js';
-import { type Aspect, mainAspect, statusAspect } from '../registry/aspects.js';
-import type { ObjectRef } from '../registry/preconditions.js';
-import { checkNamed, checkNamespace } from '../registry/preconditions.js';
-import type { Registry } from '../registry/registry.js';
-import { continuedBy } from '../registry/trace-annotation.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
@@ -25,12 +25,12 @@ import { selection, turnsOf } from './list.js';
 import { listReply } from './list-body.js';
 import { readResourceVersion } from './list-options.js';
 import { type AcceptedForm, includeObjectOf, kindReply, optionalBody, reply } from './negotiate.js';
-import { approvalAspect, finalizeAspect } from './object-aspects.js';
-import { ephemeralAspect, resizeAspect } from './pod-aspects.js';
+import { approvalAspect, finalizeAspect } from './subresources/object-aspects.js';
+import { ephemeralAspect, resizeAspect } from './subresources/pod-aspects.js';
 
 export interface ObjectParts {
   readonly world: World;
-  readonly registry: Registry;
+  readonly apiObjects: ApiObjects;
 }
 
 /** Parameters of a verb on an object or a collection. handler.ts maps verbs to the functions below. */
@@ -47,13 +47,13 @@ export interface ObjectCall extends ObjectParts {
 export async function getObject(request: ObjectCall): Promise<ApiReply> {
   const notOlderThan = readResourceVersion(request.call.query);
   if (notOlderThan !== undefined) return objectReply(request, 200, await cached(request, notOlderThan));
-  return objectReply(request, 200, await request.registry.read(ref(request)));
+  return objectReply(request, 200, await request.apiObjects.read(ref(request)));
 }
 
 /** Reads from the cache without asking the store, because every state since `revision` is new enough. */
 async function cached(request: ObjectCall, revision: number): Promise<KubeObject> {
-  const { kind, namespace, name, registry, call } = request;
-  const cache = registry.storage.cache(kind);
+  const { kind, namespace, name, apiObjects, call } = request;
+  const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
   const found = cache.get(objectKeyText(kind, namespace, name));
   if (found === undefined) throw statusErrors.notFound(kind, name);
@@ -62,31 +62,31 @@ async function cached(request: ObjectCall, revision: number): Promise<KubeObject
 }
 
 export async function createObject(request: ObjectCall): Promise<ApiReply> {
-  const { kind, namespace, scope, registry } = request;
+  const { kind, namespace, scope, apiObjects } = request;
   const sent = decodeBody(request);
   checkNamespace(request, sent);
-  return objectReply(request, 201, await registry.create(continuedBy(scope, sent), kind, namespace, sent));
+  return objectReply(request, 201, await apiObjects.create(continuedBy(scope, sent), kind, namespace, sent));
 }
 
 export async function updateObject(request: ObjectCall): Promise<ApiReply> {
-  const { scope, registry } = request;
+  const { scope, apiObjects } = request;
   const sent = decodeBody(request);
   checkNamed(request, sent);
-  const { object, created } = await registry.update(scope, ref(request), sent, aspectOf(request));
+  const { object, created } = await apiObjects.update(scope, ref(request), sent, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
 export async function patchObject(request: ObjectCall): Promise<ApiReply> {
-  const { scope, registry } = request;
+  const { scope, apiObjects } = request;
   const patch = readPatch(request);
-  const { object, created } = await registry.patch(scope, ref(request), patch, aspectOf(request));
+  const { object, created } = await apiObjects.patch(scope, ref(request), patch, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
 export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
-  const { kind, name, registry, call, form } = request;
+  const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
-  const { object, gone } = await registry.delete(scope, ref(request), readDeleteOptions(call));
+  const { object, gone } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
   if (!gone && olderPolicy(optionalBody(call), call.query) === 'Background')
     return objectReply(request, 202, object);
   if (!gone || (kind.custom === undefined && kindsAnsweredWhole.has(kind.kind)))
@@ -127,22 +127,22 @@ const kindsAnsweredWhole = new Set([
 ]);
 
 export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
-  const { kind, namespace, registry, call, form } = request;
+  const { kind, namespace, apiObjects, call, form } = request;
   const scope = deletionScope(request);
   const { selects } = selection(kind, namespace, '', call);
-  const cache = await registry.storage.fresh(kind, call.signal);
+  const cache = await apiObjects.storage.fresh(kind, call.signal);
   const options = readDeleteOptions(call);
   const chosen = cache.all().filter(selects);
   for (const { object } of chosen) {
     const { namespace: inside = '', name } = object.metadata;
     try {
-      await registry.delete(scope, { kind, namespace: inside, name }, options);
+      await apiObjects.delete(scope, { kind, namespace: inside, name }, options);
     } catch (error) {
       if (!isNotFound(error)) throw error; // Another client has deleted the object already.
     }
   }
   const metadata = { resourceVersion: String(cache.revision) };
-  return listReply({ call, kind, form, metadata, ...turnsOf(registry.storage) }, chosen);
+  return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);
 }
 
 function isNotFound(error: unknown): boolean {

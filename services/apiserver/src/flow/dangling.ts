@@ -1,21 +1,21 @@
 import { deepEqual, type FlowSchema, type FlowSchemaCondition, withCondition } from '@kubelab/api';
 import { flowSchemaKind, priorityLevelKind } from '../admission/kinds.js';
-import { applyStatus } from '../registry/apply-status.js';
-import { CheckOnChange, type CheckParts } from '../registry/check-on-change.js';
-import type { Registry } from '../registry/registry.js';
+import type { ApiObjects } from '../objects/api-objects.js';
+import { applyStatus } from '../objects/apply-status.js';
+import { CheckOnChange, type CheckParts } from '../objects/check-on-change.js';
 
 /**
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).
  * The result depends only on the content of the store, so all instances write the same.
  */
-export function danglingSchemas(parts: CheckParts, registry: Registry): CheckOnChange {
+export function danglingSchemas(parts: CheckParts, apiObjects: ApiObjects): CheckOnChange {
   const { world, storage } = parts;
   const report = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
     const all = withDangling(schema, levels, world.clock.nowMs());
     if (deepEqual(all, schema.status?.conditions)) return;
     const conditions = all.filter(({ type }) => type === 'Dangling');
     await applyStatus(
-      { world, registry },
+      { world, apiObjects },
       'api-priority-and-fairness-config-consumer-v1',
       { kind: flowSchemaKind, name: schema.metadata.name },
       { conditions },

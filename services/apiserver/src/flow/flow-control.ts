@@ -2,7 +2,7 @@ import type { FlowSchema, KubeObject, PriorityLevelConfiguration } from '@kubela
 import { statusErrors } from '@kubelab/api';
 import type { Timer, World } from '@kubelab/world';
 import { flowSchemaKind, priorityLevelKind } from '../admission/kinds.js';
-import { flowControlObjects } from '../registry/bootstrap-objects.js';
+import { flowControlObjects } from '../objects/bootstrap-objects.js';
 import type { Query, RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
@@ -114,7 +114,7 @@ export class FlowControl {
    * Takes seats for a request. Returns a promise only if it has to wait. Throws or
    * rejects with TooManyRequests (429).
    */
-  admit(flow: Flow | undefined, { user, info, query, signal }: FlowRequest): Release | Promise<Release> {
+  takeSeats(flow: Flow | undefined, { user, info, query, signal }: FlowRequest): Release | Promise<Release> {
     if (flow === undefined) return () => undefined;
     const { level, schema } = flow;
     const seats = level.isExempt

@@ -44,7 +44,7 @@ const everything: Permission = { type: 'readWrite', key: new Uint8Array(0), rang
 
 /**
  * Users, roles and permissions with etcd's rules (server/auth/store.go). They are replicated: only apply()
- * changes them, equally on every member. `revision` increases with each change. A request that was admitted
+ * changes them, equally on every member. `revision` increases with each change. A request that was authorized
  * under an older revision is refused, so that no revoked permission can still be used.
  */
 export class AuthStore {
@@ -125,7 +125,7 @@ export class AuthStore {
 
   /* ------------------------------------------------------------ authorization */
 
-  /** Refuses a request without a user, with an unknown user, or admitted before the last change. */
+  /** Refuses a request without a user, with an unknown user, or authorized before the last change. */
   checkUser(principal: Principal): StoreError | undefined {
     const found = this.#find(principal);
     return 'error' in found ? found.error : undefined;

@@ -1,7 +1,7 @@
 import { TableWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { masquerade, type PodNetwork } from '../runtime/namespace/pod-network.js';
+import { masquerade, type PodNetwork } from '../runtime/namespace/network/pod-network.js';
 
 const retryMs = 10_000;
 

@@ -1,7 +1,7 @@
 import { parseFirstDocument, yamlNodes } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { type ExtensionPoint, extensionPoints, type Profile } from '../framework/profile.js';
-import { registry } from '../plugins/registry.js';
+import { allPlugins } from '../plugins/index.js';
 import { ConfigError, Reader } from './reader.js';
 
 /**
@@ -125,7 +125,7 @@ function pluginSet(reader: Reader): PluginSet {
 
 function knownPlugin(reader: Reader): string {
   const name = reader.string();
-  if (!registry.some((known) => known.name === name)) reader.fail(`there is no plugin "${name}"`);
+  if (!allPlugins.some((known) => known.name === name)) reader.fail(`there is no plugin "${name}"`);
   return name;
 }
 
@@ -135,8 +135,8 @@ const emptySet: PluginSet = { enabled: [], disabled: [] };
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
   const { schedulerName, percentageOfNodesToScore, plugins: sets, args } = configuration;
   const made = new Map<string, Plugin>();
-  for (const { name, create } of registry) made.set(name, create(args.get(name), handle));
-  const weights = new Map(registry.map(({ name, weight }) => [name, weight ?? 1]));
+  for (const { name, create } of allPlugins) made.set(name, create(args.get(name), handle));
+  const weights = new Map(allPlugins.map(({ name, weight }) => [name, weight ?? 1]));
   const everywhere = multiPoint(sets.get('multiPoint') ?? emptySet, weights);
   const at = (point: ExtensionPoint): Plugin[] => {
     const { enabled, disabled } = sets.get(point) ?? emptySet;
@@ -176,9 +176,9 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
   return { schedulerName, percentageOfNodesToScore, plugins, weights };
 }
 
-/** Keeps the registry's order. A plugin that is enabled again keeps its position, with the new weight. */
+/** Keeps the default order. A plugin that is enabled again keeps its position, with the new weight. */
 function multiPoint({ enabled, disabled }: PluginSet, weights: Map<string, number>): string[] {
-  const kept = registry
+  const kept = allPlugins
     .map(({ name }) => name)
     .filter((name) => !disabled.includes('*') && !disabled.includes(name));
   for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);

@@ -62,10 +62,10 @@ export function taintToleration(): Plugin {
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
         helps: ({ pod }, event) => {
-          const admits = (node: Node | undefined) =>
+          const isTolerated = (node: Node | undefined) =>
             node !== undefined &&
             untoleratedTaint(pod.spec?.tolerations ?? [], node.spec?.taints) === undefined;
-          return 'node' in event && admits(event.node.after) && !admits(event.node.before);
+          return 'node' in event && isTolerated(event.node.after) && !isTolerated(event.node.before);
         },
       },
       { on: ['TargetPod/UpdateToleration'] },

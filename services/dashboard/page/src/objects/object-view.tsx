@@ -3,17 +3,17 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../api.js';
 import { go, link, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
-import { EventsTab } from './events-tab.js';
-import { LogsTab } from './logs-tab.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
 import type { Place } from './model/place.js';
 import { Age, Dialog, Spinner, Tabs, Trouble } from './parts.js';
 import { listLink } from './places.js';
-import { PodStatusTab } from './pod-status-tab.js';
-import { TerminalTab } from './terminal-tab.js';
-import { TreeTab } from './tree-tab.js';
+import { EventsTab } from './tabs/events-tab.js';
+import { LogsTab } from './tabs/logs-tab.js';
+import { PodStatusTab } from './tabs/pod-status-tab.js';
+import { TerminalTab } from './tabs/terminal-tab.js';
+import { TreeTab } from './tabs/tree-tab.js';
+import { YamlTab } from './tabs/yaml-tab.js';
 import { useObject } from './use-object.js';
-import { YamlTab } from './yaml-tab.js';
 
 /** Shows one object live: its content, its Events, and its owners and dependents. */
 export function ObjectView(place: Place) {

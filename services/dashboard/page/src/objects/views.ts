@@ -29,7 +29,7 @@ export const objectViews: readonly View[] = [
     needs: 'the history service',
     group: 'Cluster',
     icon: 'M4.5 12a7.5 7.5 0 1 1 2.3 5.4M4.5 12l-2-2m2 2 2-2M12 8v4.5l3 1.8',
-    load: () => import('./history-view.js'),
+    load: () => import('./history/history-view.js'),
   },
   {
     path: '/why',

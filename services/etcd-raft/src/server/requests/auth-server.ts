@@ -2,7 +2,7 @@ import { type ResponseHeader, storeError } from '@kubelab/store';
 import type { AuthServer, Caller } from '../../etcd-server.js';
 import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { admitCommand, originOf, readBarrier, type ServerParts, throwIf } from './parts.js';
+import { originOf, readBarrier, type ServerParts, submitCommand, throwIf } from './parts.js';
 
 const tokenKeyBytes = 32;
 const saltBytes = 16;
@@ -11,7 +11,7 @@ const saltBytes = 16;
 export function createAuthServer(parts: ServerParts, hasher: PasswordHasher): AuthServer {
   const { random } = parts.world;
   const change = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>
-    admitCommand(parts, { type: 'auth', operation }, caller);
+    submitCommand(parts, { type: 'auth', operation }, caller);
   const hashOf = (password: string) => hasher.hash(password, random.bytes(saltBytes));
   return {
     enable: (caller) => change({ type: 'enable', tokenKey: random.bytes(tokenKeyBytes) }, caller),
@@ -19,12 +19,12 @@ export function createAuthServer(parts: ServerParts, hasher: PasswordHasher): Au
     authenticate: (name, password, { signal }) => authenticate(parts, hasher, { name, password, signal }),
     userAdd: async ({ name, password, noPassword }, caller) => {
       if (name === '') throw storeError('userEmpty');
-      await admitAdmin(parts, caller);
+      await authorizeAdmin(parts, caller);
       const passwordHash = noPassword ? '' : await hashOf(password);
       return change({ type: 'userAdd', user: name, passwordHash }, caller);
     },
     userChangePassword: async (user, password, caller) => {
-      await admitAdmin(parts, caller);
+      await authorizeAdmin(parts, caller);
       // A user without a password is identified by its certificate only, and stays so.
       const hasNone = parts.state.auth.user(user)?.passwordHash === '';
       const passwordHash = hasNone ? '' : await hashOf(password);
@@ -44,7 +44,7 @@ export function createAuthServer(parts: ServerParts, hasher: PasswordHasher): Au
 }
 
 /** Checks the caller before a password is hashed, because hashing is slow. */
-async function admitAdmin(parts: ServerParts, caller: Caller): Promise<void> {
+async function authorizeAdmin(parts: ServerParts, caller: Caller): Promise<void> {
   await readBarrier(parts);
   throwIf(parts.state.auth.checkAdmin(originOf(parts, caller)));
 }
@@ -54,7 +54,7 @@ function reads(
 ): Pick<AuthServer, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'> {
   const { auth } = parts.state;
   /** `own`: whether this user may read it about itself. */
-  const admit = async (caller: Caller, own: (user: string) => boolean = () => false) => {
+  const authorize = async (caller: Caller, own: (user: string) => boolean = () => false) => {
     await readBarrier(parts);
     const origin = originOf(parts, caller);
     const refused = auth.checkAdmin(origin);
@@ -63,27 +63,27 @@ function reads(
   };
   return {
     status: async (caller) => {
-      await admit(caller, () => true);
+      await authorize(caller, () => true);
       return { header: parts.header(), enabled: auth.enabled, authRevision: auth.revision };
     },
     userGet: async (name, caller) => {
-      await admit(caller, (user) => user === name);
+      await authorize(caller, (user) => user === name);
       const user = auth.user(name);
       if (user === undefined) throw storeError('userNotFound');
       return { header: parts.header(), roles: user.roles };
     },
     userList: async (caller) => {
-      await admit(caller);
+      await authorize(caller);
       return { header: parts.header(), users: auth.users() };
     },
     roleGet: async (name, caller) => {
-      await admit(caller, (user) => auth.user(user)?.roles.includes(name) === true);
+      await authorize(caller, (user) => auth.user(user)?.roles.includes(name) === true);
       const role = auth.role(name);
       if (role === undefined) throw storeError('roleNotFound');
       return { header: parts.header(), permissions: role.permissions };
     },
     roleList: async (caller) => {
-      await admit(caller);
+      await authorize(caller);
       return { header: parts.header(), roles: auth.roles() };
     },
   };

@@ -2,7 +2,7 @@ import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
 import type { MembershipChange } from '../../contract.js';
 import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
 import { addedMemberId, encodeMemberFacts } from '../../state/members.js';
-import { admitCommand, originOf, readBarrier, type ServerParts, throwIf } from './parts.js';
+import { originOf, readBarrier, type ServerParts, submitCommand, throwIf } from './parts.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
 const learnersMax = 1;
@@ -19,7 +19,7 @@ type ClusterCalls = Pick<
  */
 export function createClusterServer(parts: ServerParts): ClusterCalls {
   const { members } = parts.state;
-  const admit = async (caller: Caller) => {
+  const authorize = async (caller: Caller) => {
     await readBarrier(parts);
     throwIf(parts.state.auth.checkAdmin(originOf(parts, caller)));
   };
@@ -38,7 +38,7 @@ export function createClusterServer(parts: ServerParts): ClusterCalls {
     },
     memberAdd: async ({ peerUrls, isLearner }, caller) => {
       checkUrls(peerUrls);
-      await admit(caller);
+      await authorize(caller);
       const { list } = members;
       if (list.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
         throw storeError('peerUrlExists');
@@ -53,7 +53,7 @@ export function createClusterServer(parts: ServerParts): ClusterCalls {
       return { ...response, member };
     },
     memberRemove: async (id, caller) => {
-      await admit(caller);
+      await authorize(caller);
       const member = memberOf(parts, id);
       const started = member.name === '' ? 0 : -1;
       if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
@@ -61,16 +61,16 @@ export function createClusterServer(parts: ServerParts): ClusterCalls {
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {
       checkUrls(peerUrls);
-      await admit(caller);
+      await authorize(caller);
       memberOf(parts, id);
       const others = members.list.filter((member) => member.id !== id);
       if (others.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
         throw storeError('peerUrlExists');
-      const header = await admitCommand(parts, { type: 'memberUpdate', id, peerUrls }, caller);
+      const header = await submitCommand(parts, { type: 'memberUpdate', id, peerUrls }, caller);
       return { header, members: members.list };
     },
     memberPromote: async (id, caller) => {
-      await admit(caller);
+      await authorize(caller);
       const { isLearner, name } = memberOf(parts, id);
       if (!isLearner) throw storeError('notLearner');
       // A learner that never started would only add a vote that is missing, even if it lacks few entries.

@@ -28,13 +28,13 @@ import { LeaderMonitor } from './leader-monitor.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import { createMaintenance, Quota } from './maintenance.js';
 import {
-  admit,
-  admitCommand,
   ensured,
   forwardInternal,
   originOf,
   readBarrier,
   type ServerParts,
+  submit,
+  submitCommand,
   throwIf,
 } from './parts.js';
 
@@ -161,14 +161,14 @@ function createKv(
       if (isReadOnly(request)) return readTxnNow(parts, request, caller);
       checkBacklog(parts);
       if (quota.isExceededBy(request, bytes.byteLength)) await quota.refuse();
-      const write = () => admit(parts, caller, (origin) => encodeTxnEntry(bytes, origin));
+      const write = () => submit(parts, caller, (origin) => encodeTxnEntry(bytes, origin));
       const { revision, txn } = await traced(parts, caller, write);
       if (txn === undefined) throw storeError('corrupt', { detail: 'a transaction gave no result' });
       return { header: header(revision), ...txn };
     },
     compact: async ({ revision, physical }, caller) => {
       if (!Number.isSafeInteger(revision)) throw invalidArgument('revision is not a whole number');
-      const header = await admitCommand(parts, { type: 'compact', revision: Math.max(0, revision) }, caller);
+      const header = await submitCommand(parts, { type: 'compact', revision: Math.max(0, revision) }, caller);
       if (physical) await store.physicallyCompacted();
       return header;
     },
@@ -238,12 +238,12 @@ function createLeases(
       if (quota.isExceeded(leaseBytes)) await quota.refuse();
       const ttl = Math.max(Math.ceil(request.ttl), ttlMinSeconds);
       const id = request.id === 0n ? randomLeaseId(parts) : request.id;
-      const granted = await admitCommand(parts, { type: 'leaseGrant', id, ttl }, caller);
+      const granted = await submitCommand(parts, { type: 'leaseGrant', id, ttl }, caller);
       return { header: granted, id, ttl };
     },
     leaseRevoke: (id, caller) => {
       if (id <= 0n) throw storeError('leaseNotFound');
-      return admitCommand(parts, { type: 'leaseRevoke', id }, caller);
+      return submitCommand(parts, { type: 'leaseRevoke', id }, caller);
     },
     leaseKeepAlive: async (id, caller) => {
       originOf(parts, caller);

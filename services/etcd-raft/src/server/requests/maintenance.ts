@@ -4,12 +4,12 @@ import type { AlarmRequest, AlarmResponse, Caller, EtcdServer } from '../../etcd
 import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/permit.js';
 import {
-  admitCommand,
   ensured,
   forwardInternal,
   originOf,
   readBarrier,
   type ServerParts,
+  submitCommand,
   throwIf,
 } from './parts.js';
 import { storeErrorOf } from './raft-errors.js';
@@ -31,7 +31,7 @@ type MaintenanceCalls = Pick<
 export function createMaintenance(parts: ServerParts): MaintenanceCalls {
   const { state, node } = parts;
   const { store } = state;
-  const admit = (caller: Caller) => throwIf(state.auth.checkAdmin(originOf(parts, caller)));
+  const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(originOf(parts, caller)));
   return {
     status: async (caller) => {
       throwIf(state.auth.checkUser(originOf(parts, caller)));
@@ -39,26 +39,26 @@ export function createMaintenance(parts: ServerParts): MaintenanceCalls {
     },
     alarm: (request, caller) => alarm(parts, request, caller),
     defragment: async (caller) => {
-      admit(caller);
+      authorize(caller);
       await store.defragment();
       return parts.header();
     },
     hash: async (caller) => {
-      admit(caller);
+      authorize(caller);
       const { hash } = await store.hash();
       return { header: parts.header(), hash };
     },
     hashKv: async (revision, caller) => {
-      admit(caller);
+      authorize(caller);
       const { hash, compactRevision } = ensured(await store.hashKv(revision));
       return { header: parts.header(), hash, compactRevision };
     },
     snapshot: async (caller) => {
-      admit(caller);
+      authorize(caller);
       return snapshot(parts);
     },
     moveLeader: async (to, caller) => {
-      admit(caller);
+      authorize(caller);
       if (node.status().role !== 'leader') throw storeError('notLeader');
       if (state.members.get(to)?.isLearner !== false) throw storeError('badLeaderTransferee');
       try {
@@ -104,7 +104,7 @@ async function alarm(parts: ServerParts, request: AlarmRequest, caller: Caller):
     return { header: parts.header(), alarms: alarms.list(memberId, type) };
   }
   const before = alarms.list(memberId, type);
-  const header = await admitCommand(parts, { type: 'alarm', action, memberId, alarm: type }, caller);
+  const header = await submitCommand(parts, { type: 'alarm', action, memberId, alarm: type }, caller);
   return { header, alarms: action === 'deactivate' ? before : alarms.list(memberId, type) };
 }
 

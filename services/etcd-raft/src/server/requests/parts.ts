@@ -47,13 +47,13 @@ export function readBarrier({ forwarder }: ServerParts): Promise<void> {
 }
 
 /** Attempts per entry, if users and roles keep changing. */
-const admissionsMax = 4;
+const attemptsMax = 4;
 
 /**
  * Writes an entry on behalf of a caller. If users or roles change before the entry is applied, all members
  * refuse it. It is then checked again under the new rules and forwarded again.
  */
-export async function admit(
+export async function submit(
   parts: ServerParts,
   caller: Caller,
   encode: (origin: Origin) => Uint8Array,
@@ -63,7 +63,7 @@ export async function admit(
     try {
       return await parts.forwarder.forward(encode(origin));
     } catch (error) {
-      if (!isStale(error, origin) || attempt >= admissionsMax) throw error;
+      if (!isStale(error, origin) || attempt >= attemptsMax) throw error;
       await readBarrier(parts);
     }
   }
@@ -79,12 +79,12 @@ export function forwardInternal(parts: ServerParts, command: Command): Promise<A
   return parts.forwarder.forward(encodeEntry(command, internalOrigin));
 }
 
-export async function admitCommand(
+export async function submitCommand(
   parts: ServerParts,
   command: Command,
   caller: Caller,
 ): Promise<ResponseHeader> {
-  const { revision } = await admit(parts, caller, (origin) => encodeEntry(command, origin));
+  const { revision } = await submit(parts, caller, (origin) => encodeEntry(command, origin));
   return parts.header(revision);
 }
 

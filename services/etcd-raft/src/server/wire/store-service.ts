@@ -58,11 +58,11 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
     unary: {
       'store.range': answering(async (request, caller) => {
         const range = decodeRange(request.payload);
-        admitKeys(caller, () => [range]);
+        authorizeKeys(caller, () => [range]);
         return payload(encodeRangeResponse(await server.range(range, caller)));
       }),
       'store.txn': answering(async (request, caller) => {
-        admitKeys(caller, () => rangesOf(decodeTxn(request.payload)));
+        authorizeKeys(caller, () => rangesOf(decodeTxn(request.payload)));
         return written(encodeTxnResponse(await server.txn(request.payload, caller)));
       }),
       'store.compact': answering(async ({ head }, caller) => {
@@ -98,7 +98,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
         try {
           const caller = new WireCaller(context);
           const watch = decodeWatch(request.payload);
-          admitKeys(caller, () => [watch]);
+          authorizeKeys(caller, () => [watch]);
           await serveWatch({ server, stream, request: watch, caller });
         } catch (error) {
           throw refusal(error, undefined);
@@ -108,7 +108,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
   };
 }
 
-function admitKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): void {
+function authorizeKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): void {
   const refused = identity === undefined ? undefined : refuseKeys(identity, ranges);
   if (refused !== undefined) throw refused;
 }

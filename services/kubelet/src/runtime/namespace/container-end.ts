@@ -7,13 +7,13 @@ import type { Inventory } from '../inventory.js';
 import { logDrained } from '../log-writer.js';
 import { endExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
-import type { Cgroups } from './cgroup.adapter.js';
+import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { cgroupNameOf, firstProcessOf, readBundle } from './container.js';
-import { sendStopSignal } from './host.adapter.js';
+import { sendStopSignal } from './host/host.adapter.js';
+import { killContainerProcesses } from './host/strays.adapter.js';
 import type { SandboxFile } from './records.js';
 import { killedWaitMs } from './sandbox.js';
 import { endRecorded } from './started.js';
-import { killContainerProcesses } from './strays.adapter.js';
 import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;

@@ -1,12 +1,12 @@
 import type { World } from '@kubelab/world';
 import { readRecord } from '../process/files.js';
 import { readSandbox } from '../sandbox-record.js';
-import { Cgroups } from './cgroup.adapter.js';
-import { removePodNetwork } from './pod-network.js';
+import { Cgroups } from './cgroups/cgroup.adapter.js';
+import { killContainerProcesses } from './host/strays.adapter.js';
+import { removePodNetwork } from './network/pod-network.js';
 import { type NodeFile, nodeFileName, type SandboxFile } from './records.js';
 import { endPause } from './sandbox.js';
 import { endRecorded } from './started.js';
-import { killContainerProcesses } from './strays.adapter.js';
 
 /**
  * Ends everything that a namespace runtime created for the node of this data directory: processes (and with

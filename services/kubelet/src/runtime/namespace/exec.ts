@@ -3,7 +3,7 @@ import { DiskError, type World } from '@kubelab/world';
 import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
 import { firstProcessOf, readBundle } from './container.js';
-import { resizeTerminal } from './host.adapter.js';
+import { resizeTerminal } from './host/host.adapter.js';
 import { execCommand, hasStarted, type MonitorParts, startError } from './monitor.js';
 
 /** In a container's folder. Each running command has a folder in it. */

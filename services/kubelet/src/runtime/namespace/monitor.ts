@@ -14,8 +14,8 @@ import type { World } from '@kubelab/world';
 import { isWithin, mountTable } from '../../machine/mount-table.adapter.js';
 import { RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
-import type { Launcher } from './launcher.js';
-import { installOciRuntime, type OciRuntime } from './oci-runtimes.js';
+import type { Launcher } from './host/launcher.js';
+import { installOciRuntime, type OciRuntime } from './host/oci-runtimes.js';
 import { systemPath } from './shell.js';
 
 /**

@@ -1,6 +1,6 @@
 import type { ProcessReference } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
-import type { PodNetwork } from './pod-network.js';
+import type { PodNetwork } from './network/pod-network.js';
 
 /** The content of `pods/UID/sandbox.json`. */
 export interface SandboxFile extends PodSandbox {

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { StageStep } from '@kubelab/launcher';
 import { isWithin } from '../../machine/mount-table.adapter.js';
-import type { HostLayout } from './host-layout.js';
+import type { HostLayout } from './host/host-layout.js';
 
 /** The root filesystem in a container's folder, which is its OCI bundle. */
 export const rootfsName = 'rootfs';

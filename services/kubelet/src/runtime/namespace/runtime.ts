@@ -28,7 +28,8 @@ import type { Image } from '../process/images.js';
 import { processStats } from '../process/stats.js';
 import { type SecondFamily, secondAddress } from '../second-family.js';
 import { shimCommand } from '../shim.js';
-import { Cgroups, unlimited, unlimitedBy } from './cgroup.adapter.js';
+import { Cgroups, unlimited, unlimitedBy } from './cgroups/cgroup.adapter.js';
+import { cgroupStats, sandboxStats } from './cgroups/stats.js';
 import {
   type Containment,
   cgroupNameOf,
@@ -39,23 +40,22 @@ import {
 import { type EndParts, observeEnd, stopContainer } from './container-end.js';
 import { endPod } from './end-node.js';
 import { commandsFolder, execIn, execSyncIn } from './exec.js';
-import { ownCapabilities, resizeTerminal } from './host.adapter.js';
-import { hostLayout } from './host-layout.js';
+import { ownCapabilities, resizeTerminal } from './host/host.adapter.js';
+import { hostLayout } from './host/host-layout.js';
+import { Launcher } from './host/launcher.js';
+import { chooseOciRuntime, type OciRuntimeName } from './host/oci-runtimes.js';
+import { refusesPivotRoot } from './host/preflight.js';
+import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
-import { Launcher } from './launcher.js';
+import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
+import { forwardTo } from './network/port-forward.js';
 import { Notices } from './notices.js';
-import { chooseOciRuntime, type OciRuntimeName } from './oci-runtimes.js';
-import { type PodNetwork, setUpPodNetwork } from './pod-network.js';
-import { forwardTo } from './port-forward.js';
-import { refusesPivotRoot } from './preflight.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
 import { refusalOfContainer } from './refusals.js';
 import { endPause, pausePlanFile, startPause } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { endRecorded, untilStarted } from './started.js';
-import { cgroupStats, sandboxStats } from './stats.js';
 import { refusalOfSysctls } from './sysctls.js';
-import { copyTools } from './tools.js';
 import { refusalOfUserNamespace } from './user-namespace.js';
 
 export interface NamespaceRuntimeOptions {

@@ -5,9 +5,9 @@ import { type PodSandbox, RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
 import { recordedProcess } from '../recorded.js';
 import type { MonitorParts } from './monitor.js';
+import { attachPod, type PodNetwork } from './network/pod-network.js';
 import { Notices } from './notices.js';
 import { podFiles } from './pod-files.js';
-import { attachPod, type PodNetwork } from './pod-network.js';
 import { sysctlsOf } from './sysctls.js';
 import { firstIdOf, idsPerPod } from './user-namespace.js';
 

@@ -1,7 +1,7 @@
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
 import { removeWithMounts } from '../mounts.adapter.js';
-import { type PodNetwork, removePodNetwork, setUpPodNetwork } from '../namespace/pod-network.js';
+import { type PodNetwork, removePodNetwork, setUpPodNetwork } from '../namespace/network/pod-network.js';
 import { nodeNames } from '../namespace/records.js';
 import { readRecord, writeRecord } from '../process/files.js';
 import type { RuntimeHandler } from './messages.js';

@@ -6,8 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import { decompressed, readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
 import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
+import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
-import { toolCommand, toolsMountPoint } from '../tools.js';
 import { pathWithin } from './within.adapter.js';
 
 /** The limits that remain for an image. Each layer reduces them. */

@@ -1,0 +1,23 @@
+import t from 'tap';
+import { applyIntent, configMapKind, defineSchemaTypes } from '../../src/index.js';
+
+t.test("an abandoned entry stays if another applier's stored fields lie inside it", async (t) => {
+  t.teardown(defineSchemaTypes('free', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }));
+  const kind = { ...configMapKind, schema: 'free' };
+  const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };
+  const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+  const leftFor = (operation: 'Apply' | 'Update') => {
+    const live = applyIntent(context, undefined, { ...empty, free: { a: 1 } });
+    const fieldsV1 = { 'f:free': { 'f:b': {} } };
+    live.metadata.managedFields?.push({
+      manager: 'b',
+      operation,
+      apiVersion: 'v1',
+      fieldsType: 'FieldsV1',
+      fieldsV1,
+    });
+    return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, empty).free;
+  };
+  t.same(leftFor('Apply'), { b: 1 });
+  t.equal(leftFor('Update'), undefined);
+});

@@ -1,0 +1,207 @@
+import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
+import { apply, data, finalizers, named, pod, ports, type Row, template, update } from './apply-steps.js';
+
+const a = '.spec.containers[name="a"]';
+const b = '.spec.containers[name="b"]';
+
+/** Server-side apply to lists whose items have keys. */
+export const listRows: readonly Row[] = [
+  {
+    name: 'an item belongs to whoever applied it',
+    kind: podKind,
+    steps: [apply('one', named('a')), apply('two', named('b'))],
+    becomes: named('a', 'b'),
+    owners: { 'one Apply': `${a} ${a}.name`, 'two Apply': `${b} ${b}.name` },
+  },
+  {
+    name: 'one removes its own',
+    kind: podKind,
+    steps: [apply('one', named('a', 'b')), apply('two', named('c')), apply('one', named('a'))],
+    becomes: named('a', 'c'),
+  },
+  {
+    name: 'what both applied stays when one leaves it out',
+    kind: podKind,
+    steps: [apply('one', named('a', 'b', 'c')), apply('two', named('c', 'd')), apply('one', named('a'))],
+    becomes: named('a', 'c', 'd'),
+  },
+  {
+    name: 'fields of an item of two managers',
+    kind: podKind,
+    steps: [apply('one', pod({ name: 'a', image: 'i' })), apply('two', pod({ name: 'a', tty: true }))],
+    becomes: pod({ name: 'a', image: 'i', tty: true }),
+    owners: { 'one Apply': `${a} ${a}.image ${a}.name`, 'two Apply': `${a} ${a}.name ${a}.tty` },
+  },
+  {
+    name: 'a field of an item is a conflict like any other',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', image: 'i' })),
+      apply('two', pod({ name: 'a', image: 'j' }), { conflicts: [`one ${a}.image`] }),
+    ],
+  },
+  {
+    name: 'an item that an update added a field to goes with that field',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', image: 'i' }, { name: 'b' })),
+      update('u', pod({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
+      apply('one', named('b')),
+    ],
+    becomes: named('b'),
+  },
+  {
+    name: 'an item that an update added stays',
+    kind: podKind,
+    steps: [apply('one', named('a')), update('u', named('a', 'b')), apply('one', named('a'))],
+    becomes: named('a', 'b'),
+    owners: { 'one Apply': `${a} ${a}.name`, 'u Update': `${b} ${b}.name` },
+  },
+  {
+    name: 'an item that an update removed comes back',
+    kind: podKind,
+    steps: [apply('one', named('a', 'b')), update('u', named('a')), apply('one', named('a', 'b'))],
+    becomes: named('a', 'b'),
+  },
+  {
+    name: 'the last item takes the list along',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
+      apply('one', named('a')),
+    ],
+    becomes: named('a'),
+  },
+  {
+    name: 'items within items',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', env: [{ name: 'X', value: '1' }] })),
+      apply('two', pod({ name: 'a', env: [{ name: 'Y', value: '2' }] })),
+      apply('one', named('a')),
+    ],
+    becomes: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
+  },
+  {
+    name: 'a key of two fields, one with a default',
+    kind: serviceKind,
+    steps: [
+      apply('one', ports({ port: 80, protocol: 'TCP', targetPort: 1 })),
+      apply('two', ports({ port: 80, protocol: 'UDP', targetPort: 2 })),
+      apply('three', ports({ port: 80, nodePort: 30000 })),
+    ],
+    becomes: ports(
+      { port: 80, protocol: 'TCP', targetPort: 1, nodePort: 30000 },
+      { port: 80, protocol: 'UDP', targetPort: 2 },
+    ),
+  },
+  {
+    name: 'a key that differs is another item',
+    kind: serviceKind,
+    steps: [apply('one', ports({ port: 80, name: 'web' })), apply('one', ports({ port: 81, name: 'web' }))],
+    becomes: ports({ port: 81, name: 'web' }),
+  },
+  {
+    name: 'a set is owned by its values',
+    steps: [apply('one', finalizers('x/a')), apply('two', finalizers('x/a', 'x/b'))],
+    becomes: { metadata: { name: 'x', finalizers: ['x/a', 'x/b'] } },
+    owners: {
+      'one Apply': '.metadata.finalizers[="x/a"]',
+      'two Apply': '.metadata.finalizers[="x/a"] .metadata.finalizers[="x/b"]',
+    },
+  },
+  {
+    name: 'a value of a set goes with its last owner',
+    steps: [
+      apply('one', finalizers('x/a', 'x/b')),
+      apply('two', finalizers('x/b')),
+      apply('one', finalizers('x/a')),
+      apply('two', data({ x: '1' })),
+    ],
+    becomes: { metadata: { name: 'x', finalizers: ['x/a'] } },
+  },
+  {
+    name: 'an atomic list is replaced by its owner',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', args: ['1', '2'] })),
+      apply('one', pod({ name: 'a', args: ['2'] })),
+    ],
+    becomes: pod({ name: 'a', args: ['2'] }),
+  },
+  {
+    name: 'and by nobody else',
+    kind: podKind,
+    steps: [
+      apply('one', pod({ name: 'a', args: ['1', '2'] })),
+      apply('two', pod({ name: 'a', args: ['2'] }), { conflicts: [`one ${a}.args`] }),
+      apply('three', pod({ name: 'a', args: ['1', '2'] })),
+    ],
+  },
+  {
+    name: 'tolerations are atomic',
+    kind: podKind,
+    steps: [
+      apply('one', { spec: { tolerations: [{ key: 'x', operator: 'Exists' }] } }),
+      apply('two', { spec: { tolerations: [{ key: 'y' }] } }, { conflicts: ['one .spec.tolerations'] }),
+    ],
+  },
+  {
+    name: 'owner references go by uid',
+    steps: [
+      update('gc', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'n', uid: '1' }] } }),
+      apply('one', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'm', uid: '2' }] } }),
+    ],
+    becomes: {
+      metadata: {
+        name: 'x',
+        ownerReferences: [
+          { apiVersion: 'v1', kind: 'K', name: 'n', uid: '1' },
+          { apiVersion: 'v1', kind: 'K', name: 'm', uid: '2' },
+        ],
+      },
+    },
+  },
+  {
+    name: 'host aliases go by ip, and their names are atomic',
+    kind: podKind,
+    steps: [
+      apply('one', { spec: { hostAliases: [{ ip: '1.1.1.1', hostnames: ['a'] }] } }),
+      apply(
+        'two',
+        { spec: { hostAliases: [{ ip: '1.1.1.1', hostnames: ['b'] }] } },
+        {
+          conflicts: ['one .spec.hostAliases[ip="1.1.1.1"].hostnames'],
+        },
+      ),
+      apply('two', { spec: { hostAliases: [{ ip: '2.2.2.2', hostnames: ['b'] }] } }),
+    ],
+    becomes: {
+      spec: {
+        hostAliases: [
+          { ip: '1.1.1.1', hostnames: ['a'] },
+          { ip: '2.2.2.2', hostnames: ['b'] },
+        ],
+      },
+    },
+  },
+  {
+    name: 'volume mounts go by their path',
+    kind: deploymentKind,
+    steps: [
+      apply('one', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),
+      apply('two', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] })),
+    ],
+    becomes: template({
+      containers: [
+        {
+          name: 'a',
+          volumeMounts: [
+            { name: 'v', mountPath: '/1' },
+            { name: 'v', mountPath: '/2' },
+          ],
+        },
+      ],
+    }),
+  },
+];

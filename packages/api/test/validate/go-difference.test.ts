@@ -1,0 +1,16 @@
+import t from 'tap';
+import { goDifference } from '../../src/go/difference.js';
+
+t.test('a difference has three lines of context, also in texts that are too long to search', async (t) => {
+  for (const length of [20, 5_000]) {
+    const old = Array.from({ length }, (_, at) => at);
+    t.equal(goDifference(old, old), '');
+    t.equal(
+      goDifference(
+        old,
+        old.map((item) => (item === 5 ? 'x' : item)),
+      ),
+      '@@ -4,7 +4,7 @@\n  2,\n  3,\n  4,\n- 5,\n+ "x",\n  6,\n  7,\n  8,\n',
+    );
+  }
+});

@@ -1,0 +1,216 @@
+import { podWith } from '../support.js';
+import { type Row, type Table, testTables } from '../table-support.js';
+
+const named = (part: object) => ({ metadata: { name: 'x' }, ...part });
+const withSpec = (base: object) => (part: object) => named({ spec: { ...base, ...part } });
+const c = 'spec.containers[0]';
+const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
+const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
+const mount = (more: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...more }] });
+const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
+
+const containers: readonly Row[] = [
+  [fromField('status.podIPs')],
+  [fromField("metadata.annotations['Example.com/a']")],
+  [fromField('metadata.labels'), `${c}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
+  [
+    fromField('spec.x'),
+    `${c}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
+  ],
+  [variable({ resourceFieldRef: { resource: 'limits.hugepages-2Mi' } })],
+  [
+    variable({ resourceFieldRef: { resource: 'cpu' } }),
+    `${c}.env[0].valueFrom.resourceFieldRef.resource: Unsup`,
+  ],
+  [variable({ resourceFieldRef: {} }), `${c}.env[0].valueFrom.resourceFieldRef.resource: Required value`],
+  [
+    variable({ secretKeyRef: { name: 'A', key: 'k' } }),
+    `${c}.env[0].valueFrom.secretKeyRef.name: Invalid value`,
+  ],
+  [{ envFrom: [{ configMapRef: { name: 'a b' } }] }, `${c}.envFrom[0].configMapRef.name: Invalid value`],
+  [mount({ subPath: '..data/file' })],
+  [
+    mount({ subPath: '../file' }),
+    `${c}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
+  ],
+  [mount({ recursiveReadOnly: 'Yes' }), `${c}.volumeMounts.recursiveReadOnly: Unsupported value`],
+  [sleep(30)],
+  [sleep(31), `${c}.lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and less than`],
+  [{ resizePolicy: [{ resourceName: 'cpu' }] }, `${c}.resizePolicy: Required value`],
+  [
+    { readinessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } },
+    `${c}.readinessProbe.httpGet.httpHeaders: Invalid value: "a b"`,
+  ],
+];
+
+const pod = { containers: [{ name: 'c', image: 'i' }] };
+const workload = (part: { metadata?: object; spec?: object }) =>
+  named({
+    spec: {
+      selector: { matchLabels: { a: 'b' } },
+      template: { metadata: { labels: { a: 'b' }, ...part.metadata }, spec: { ...pod, ...part.spec } },
+    },
+  });
+const badAnnotation: Row = [
+  { metadata: { annotations: { 'a b': '' } } },
+  'spec.template.annotations: Invalid value',
+];
+const templates: readonly Row[] = [
+  badAnnotation,
+  [{ spec: { terminationGracePeriodSeconds: -1 } }],
+  [{ spec: { hostNetwork: true, containers: [{ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }] } }],
+  [{ spec: { activeDeadlineSeconds: 1 } }, 'spec.template.spec.activeDeadlineSeconds: Forbidden'],
+  [
+    { spec: { ephemeralContainers: [{ name: 'e', image: 'i' }] } },
+    'spec.template.spec.ephemeralContainers: Forbidden',
+  ],
+];
+
+const job = { template: { spec: { ...pod, restartPolicy: 'Never' } } };
+const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
+const flow = (part: object) => ({
+  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...part }] }],
+});
+const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
+const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+
+const projecting = (...paths: string[]) => ({
+  volumes: [
+    {
+      name: 'v',
+      projected: { sources: paths.map((path) => ({ secret: { name: 's', items: [{ key: 'k', path }] } })) },
+    },
+  ],
+});
+
+const tables: readonly Table[] = [
+  ['pods', containers, (part) => podWith({ volumes: [{ name: 'v' }] }, part)],
+  [
+    'pods',
+    [
+      [{ dnsConfig: { searches: ['_tcp.a_b.example.'] } }],
+      [{ dnsConfig: { searches: ['a_.example'] } }, 'spec.dnsConfig.searches[0]: Invalid value'],
+      [projecting('p', 'q')],
+      [projecting('p', 'p'), 'spec.volumes[0].projected: Invalid value: "s": conflicting duplicate paths'],
+    ],
+    podWith,
+  ],
+  [
+    'ingresses',
+    [
+      [{ ingressClassName: 'a' }],
+      [{}],
+      [{ ingressClassName: 'b' }, 'annotations.kubernetes.io/ingress.class: Invalid'],
+    ],
+    (part) => ({
+      metadata: { name: 'x', annotations: { 'kubernetes.io/ingress.class': 'a' } },
+      spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } }, ...part },
+    }),
+  ],
+  ['deployments', templates, workload],
+  ['daemonsets', templates, workload],
+  ['statefulsets', [badAnnotation], workload],
+  [
+    'statefulsets',
+    [[{ revisionHistoryLimit: -1 }]],
+    withSpec({
+      selector: { matchLabels: { a: 'b' } },
+      template: { metadata: { labels: { a: 'b' } }, spec: pod },
+    }),
+  ],
+  [
+    'configmaps',
+    [
+      [finalizers('example.com/a', 'orphan')],
+      [
+        finalizers('a'),
+        'metadata.finalizers[0]: Invalid value: "a": name is neither a standard finalizer name',
+      ],
+      [finalizers('example.com/a b'), 'metadata.finalizers: Invalid value'],
+    ],
+    named,
+  ],
+  ['events', [[{ metadata: { name: 'system:Node.1' }, involvedObject: {} }]], named],
+  [
+    'services',
+    [
+      [{ type: 'ExternalName', externalName: 'example.com.' }],
+      [{ type: 'LoadBalancer', loadBalancerSourceRanges: [' 10.0.0.0/8 '] }],
+      [{ loadBalancerIP: '10.0.0.1,10.0.0.2' }],
+      [{ ports: [{ port: 80, appProtocol: 'a b' }] }, 'spec.ports[0].appProtocol: Invalid value'],
+      [{ type: 'LoadBalancer', loadBalancerClass: 'a b' }, 'spec.loadBalancerClass: Invalid value'],
+    ],
+    withSpec({ ports: [{ port: 80 }] }),
+  ],
+  [
+    'jobs',
+    [
+      [{ managedBy: 'example.com/queue' }],
+      [{ managedBy: 'queue' }, 'spec.managedBy: Invalid value: "queue": must be a domain-prefixed path'],
+      [
+        { completionMode: 'Indexed', completions: 2, successPolicy: { rules: [{ succeededIndexes: 'a' }] } },
+        'spec.successPolicy.rules[0].succeededIndexes: Invalid value',
+      ],
+      [
+        { manualSelector: true },
+        'spec.selector: Required value',
+        'spec.template.metadata.labels: Invalid value',
+      ],
+    ],
+    withSpec(job),
+  ],
+  [
+    'poddisruptionbudgets',
+    [[{ minAvailable: '150%' }, 'spec.minAvailable: Invalid value: "150%": must not be']],
+    withSpec({}),
+  ],
+  [
+    'persistentvolumeclaims',
+    [[{ dataSource: { kind: 'PersistentVolumeClaim' } }, 'spec.dataSource.name: Required value']],
+    withSpec(claim),
+  ],
+  [
+    'storageclasses',
+    [
+      [{ provisioner: 'Example.com/Disk', reclaimPolicy: '' }],
+      [{ provisioner: 'a b' }, 'provisioner: Invalid value'],
+    ],
+    named,
+  ],
+  ['csidrivers', [[{ tokenRequests: [{ audience: '' }] }]], withSpec({})],
+  ['ingressclasses', [[{}, 'spec.controller: Required value']], withSpec({})],
+  [
+    'limitranges',
+    [
+      [{ type: 'Container', max: { 'example.com/gpu': '1' } }],
+      [{ type: 'Pod', max: { storage: '1' } }, 'spec.limits[0].max[storage]: Invalid value'],
+      [{ type: 'container' }, 'spec.limits[0].type: Invalid value'],
+    ],
+    (part) => named({ spec: { limits: [part] } }),
+  ],
+  [
+    'runtimeclasses',
+    [
+      [{ handler: 'a.b' }, 'handler: Invalid value'],
+      [{ handler: 'h', overhead: { podFixed: { cpu: '-1' } } }, 'overhead.limits[cpu]: Invalid value'],
+    ],
+    named,
+  ],
+  [
+    'validatingadmissionpolicybindings',
+    [[{ paramRef: { name: 'p' } }, 'spec.paramRef.parameterNotFoundAction: Required value']],
+    withSpec({ policyName: 'p', validationActions: ['Deny'] }),
+  ],
+  [
+    'flowschemas',
+    [
+      [flow({ verbs: ['*'] })],
+      [flow({ verbs: ['read'] }), 'spec.rules[0].resourceRules[0].verbs: Unsupported value'],
+      [flow({ clusterScope: false }), 'spec.rules[0].resourceRules[0].namespaces: Required value'],
+      [{ matchingPrecedence: 1 }, 'spec.matchingPrecedence: Invalid value: 1'],
+    ],
+    withSpec({ priorityLevelConfiguration: { name: 'p' } }),
+  ],
+];
+
+testTables(tables, 50);

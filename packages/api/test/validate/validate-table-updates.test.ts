@@ -1,0 +1,151 @@
+import t from 'tap';
+import { findResourceByName } from '../../src/index.js';
+import { findings, podWith } from '../support.js';
+
+const required = 'requiredDuringSchedulingIgnoredDuringExecution';
+const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
+const exists = (key: string) => ({ key, operator: 'Exists' });
+const choosing = (...all: object[][]) => ({
+  affinity: {
+    nodeAffinity: {
+      [required]: { nodeSelectorTerms: all.map((requirements) => ({ matchExpressions: requirements })) },
+    },
+  },
+});
+const gated = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
+const frozen = 'spec: Forbidden: pod updates may not change fields other than';
+const neighbours = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
+
+const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+const workload = (status: object) => ({
+  metadata: { name: 'w' },
+  spec: { selector: { matchLabels: { a: 'b' } }, template },
+  status,
+});
+const settings = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
+const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
+const service = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
+const event = (more: object) => ({
+  metadata: { name: 'e', namespace: 'default' },
+  eventTime: '2026-01-01T00:00:00.000000Z',
+  type: 'Normal',
+  reportingController: 'a',
+  reportingInstance: 'b',
+  action: 'c',
+  reason: 'd',
+  ...more,
+});
+
+type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];
+
+const rows: readonly Row[] = [
+  ['a gated pod gets a node selector', 'pods', gated(), podWith({ nodeSelector: { a: '1' } })],
+  ['another pod does not', 'pods', podWith(), podWith({ nodeSelector: { a: '1' } }), frozen],
+  [
+    'the selector of a gated pod only grows',
+    'pods',
+    gated({ nodeSelector: { a: '1' } }),
+    gated({ nodeSelector: { a: '2' } }),
+    'spec.nodeSelector: Invalid value: {"a":"2"}: only additions',
+  ],
+  ['a gated pod gets a node affinity', 'pods', gated(), gated(choosing([exists('a')], [exists('b')]))],
+  [
+    'a term gets a requirement',
+    'pods',
+    gated(choosing([exists('a')])),
+    gated(choosing([exists('a'), exists('b')])),
+  ],
+  [
+    'it loses none',
+    'pods',
+    gated(choosing([exists('a')])),
+    gated(choosing([exists('b')])),
+    `${terms}[0]: Invalid`,
+  ],
+  [
+    'a further term would allow more nodes',
+    'pods',
+    gated(choosing([exists('a')])),
+    gated(choosing([exists('a')], [exists('b')])),
+    `${terms}: Invalid`,
+  ],
+  ['a gated pod gets no pod affinity', 'pods', gated(), gated(neighbours), frozen],
+  ['a stored fault may stay', 'cm', settings(['mine']), settings(['mine'], { a: '' })],
+  [
+    'no other may come',
+    'cm',
+    settings(['mine']),
+    settings(['mine', 'new']),
+    'metadata.finalizers[1]: Invalid',
+  ],
+  [
+    'a pod with a stored fault gets a new image',
+    'pods',
+    podWith({}, badHeader),
+    podWith({}, { ...badHeader, image: 'i:2' }),
+  ],
+  [
+    'a ClusterIP Service gets no node port',
+    'svc',
+    service({}),
+    service({ ports: [{ port: 80, nodePort: 30_001 }] }),
+    "spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'",
+  ],
+  [
+    'consistent counts',
+    'deploy',
+    workload({}),
+    workload({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
+  ],
+  [
+    'more ready pods than pods',
+    'deploy',
+    workload({}),
+    workload({ replicas: 1, readyReplicas: 2 }),
+    'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
+  ],
+  [
+    'more available pods than ready ones',
+    'rs',
+    workload({}),
+    workload({ replicas: 1, availableReplicas: 1 }),
+    'status.availableReplicas: Invalid value: 1: cannot be greater than readyReplicas',
+  ],
+  [
+    'more current pods than pods',
+    'sts',
+    workload({}),
+    workload({ currentReplicas: 1 }),
+    'status.currentReplicas: Invalid value: 1: cannot be greater than status.replicas',
+  ],
+  [
+    'an event gets a series',
+    'events.events.k8s.io',
+    event({}),
+    event({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
+  ],
+  [
+    'a series has at least two events',
+    'events.events.k8s.io',
+    event({}),
+    event({ series: { count: 1, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
+    'series.count: Invalid value',
+  ],
+  [
+    'but no note',
+    'events.events.k8s.io',
+    event({}),
+    event({ note: 'n' }),
+    'message: Invalid value: "n": field is immutable',
+  ],
+];
+
+for (const [name, resource, before, after, ...wrong] of rows)
+  t.test(name, async (t) => {
+    const kind = findResourceByName(resource);
+    if (kind === undefined) throw new Error(`no kind ${resource}`);
+    const found = findings(kind, after, before, wrong[0]?.startsWith('status.') ? 'status' : '').map(
+      (text, at) => text.slice(0, wrong[at]?.length),
+    );
+    t.same(found, wrong);
+  });

@@ -1,0 +1,69 @@
+import { isIP as nodeIsIP } from 'node:net';
+import fc from 'fast-check';
+import t from 'tap';
+import {
+  addressInCidr,
+  containsCidr,
+  formatIp,
+  indexInCidr,
+  isIP,
+  parseCidr,
+  parseIp,
+  standardCidr,
+  standardIp,
+} from '../../src/index.js';
+
+fc.configureGlobal({ seed: 1 });
+
+const group = fc.constantFrom('0', '0', '1', 'ff', 'FFFF', '0a0', '1.2.3.4', '1.2.3.256', 'g', '');
+const almostIpv6 = fc.array(group, { maxLength: 9 }).map((groups) => groups.join(':'));
+const almostIpv4 = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
+
+t.test('the same texts are valid addresses as for node:net', async () => {
+  const texts = fc.oneof(
+    fc.ipV4(),
+    fc.ipV6(),
+    almostIpv6,
+    almostIpv4.map((parts) => parts.join('.')),
+  );
+  fc.assert(fc.property(texts, (text) => isIP(text) === nodeIsIP(text)));
+});
+
+t.test('an address is formatted like the host of a URL', async () => {
+  const addresses = fc.oneof(fc.ipV6(), almostIpv6).filter((text) => nodeIsIP(text) === 6);
+  fc.assert(
+    fc.property(addresses, (text) => {
+      const address = parseIp(text);
+      return address !== undefined && `[${formatIp(address)}]` === new URL(`http://[${text}]/`).hostname;
+    }),
+  );
+  fc.assert(fc.property(fc.ipV4(), (text) => formatIp(parseIp(text) ?? { version: 4, bits: 0n }) === text));
+});
+
+t.test('ranges', async (t) => {
+  const [outer, inner, ipv6] = ['10.96.7.9/16', '10.96.255.0/24', 'fd00::/120'].map(parseCidr);
+  if (outer === undefined || inner === undefined || ipv6 === undefined) throw new Error('they are valid');
+  t.equal(addressInCidr(outer, 0), '10.96.0.0');
+  t.equal(addressInCidr(outer, 65_535), '10.96.255.255');
+  t.equal(addressInCidr(outer, 65_536), undefined);
+  t.equal(addressInCidr(ipv6, 255), 'fd00::ff');
+  t.equal(indexInCidr(outer, { version: 4, bits: 0x0a60_0102n }), 258);
+  t.equal(indexInCidr(outer, { version: 4, bits: 0x0a61_0000n }), undefined);
+  t.equal(indexInCidr(ipv6, { version: 4, bits: 0x0a60_0102n }), undefined);
+  t.same(
+    [containsCidr(outer, inner), containsCidr(inner, outer), containsCidr(outer, outer)],
+    [true, false, true],
+  );
+  for (const text of ['10.0.0.0', '10.0.0.0/33', '10.0.0.0/8/8', '10.0.0/8', 'fd00::/129', '10.0.0.0/-1'])
+    t.equal(parseCidr(text), undefined, text);
+});
+
+t.test('old spellings of addresses have a standard form', async (t) => {
+  t.same(['010.0.00.1', '::ffff:10.0.0.1', 'FD00:0::01', 'a b'].map(standardIp), [
+    '10.0.0.1',
+    '10.0.0.1',
+    'fd00::1',
+    'a b',
+  ]);
+  t.same(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(standardCidr), ['10.0.0.0/8', '10.0.0.0/8']);
+});

@@ -1,0 +1,35 @@
+import t from 'tap';
+import { knownKind } from '../../src/index.js';
+import { findings } from '../support.js';
+
+const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+
+t.test('schedules', async (t) => {
+  const wrong = (schedule: string) =>
+    findings(knownKind('batch', 'v1', 'CronJob'), {
+      metadata: { name: 'x' },
+      spec: { schedule, jobTemplate: { spec: { template: once } } },
+    }).map((text) => text.replace(/^spec.schedule: Invalid value: ".*?": /, ''));
+  for (const schedule of [
+    '* * * * *',
+    '0 0 1 1 0',
+    '*/15 8-18/2 ? JAN-mar,dec mon-FRI',
+    '59 23 31 12 6',
+    '5/10 * * * *',
+    '@yearly',
+    '@every 1h30m',
+  ])
+    t.same(wrong(schedule), [], schedule);
+  const cases = [
+    ['x * * * *', 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
+    ['* 24 * * *', 'end of range (24) above maximum (23): 24'],
+    ['* * 0 * *', 'beginning of range (0) below minimum (1): 0'],
+    ['* * * * 7', 'end of range (7) above maximum (6): 7'],
+    ['30-10 * * * *', 'beginning of range (30) beyond end of range (10): 30-10'],
+    ['*/0 * * * *', 'step of range should be a positive number: */0'],
+    ['1/2/3 * * * *', 'too many slashes: 1/2/3'],
+    ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
+    ['@never', 'unrecognized descriptor: @never'],
+  ] as const;
+  for (const [schedule, text] of cases) t.same(wrong(schedule), [text]);
+});

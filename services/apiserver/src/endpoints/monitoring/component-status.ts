@@ -1,0 +1,113 @@
+import {
+  ApiError,
+  componentStatusKind,
+  type KubeObject,
+  type Lease,
+  leaseKind,
+  matchesAll,
+  parseLabelSelector,
+  statusErrors,
+} from '@kubelab/api';
+import { StoreError } from '@kubelab/store';
+import type { World } from '@kubelab/world';
+import { column, nameColumn } from '../../printers/column.js';
+import { tableOf } from '../../printers/table.js';
+import type { ApiCall, ApiReply } from '../../request/contract.js';
+import type { RequestInfo } from '../../request/request-info.js';
+import type { Storage } from '../../storage/storage.js';
+import { type AcceptedForm, includeObjectOf, jsonForm, reply } from '../negotiate.js';
+
+/*
+ * Serves `componentstatuses`. Kubernetes asks the health ports of its control plane. This apiserver reads
+ * the leader election Leases of the scheduler and the controller-manager, and checks that the store
+ * answers. These objects are not stored.
+ */
+
+interface ComponentStatus extends KubeObject {
+  readonly conditions: readonly {
+    readonly type: string;
+    readonly status: string;
+    readonly message: string;
+    readonly error?: string;
+  }[];
+}
+
+const leaders = ['controller-manager', 'scheduler'];
+const columns = [
+  nameColumn,
+  column<ComponentStatus>('Status', ({ conditions }) =>
+    conditions[0]?.status === 'True' ? 'Healthy' : 'Unhealthy',
+  ),
+  column<ComponentStatus>('Message', ({ conditions }) => conditions[0]?.message ?? ''),
+  column<ComponentStatus>('Error', ({ conditions }) => conditions[0]?.error ?? ''),
+];
+
+export async function componentStatuses(
+  parts: { readonly world: World; readonly storage: Storage },
+  call: ApiCall,
+  info: RequestInfo & { readonly resource: true },
+  form: AcceptedForm,
+): Promise<ApiReply> {
+  const all = await Promise.all([...leaders.map((name) => leader(parts, name)), store(parts.storage)]);
+  const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
+  const found = all.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
+  if (found.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
+  if (form.form === 'table') {
+    const options = {
+      nowMs: parts.world.clock.nowMs(),
+      includeObject: includeObjectOf(call),
+      metadata: {},
+      version: form.version,
+    };
+    return reply(call, 200, tableOf(columns, found, options), form);
+  }
+  const [first] = found;
+  if (info.name !== '' && first !== undefined) return reply(call, 200, first, form);
+  const items = found.filter(({ metadata }) => matchesAll(labels, metadata.labels ?? {}));
+  const list = { kind: componentStatusKind.listKind, apiVersion: 'v1', metadata: {}, items };
+  return reply(call, 200, list, jsonForm);
+}
+
+function status(name: string, message: string, error?: string): ComponentStatus {
+  const condition =
+    error === undefined
+      ? { type: 'Healthy', status: 'True', message }
+      : { type: 'Healthy', status: 'Unknown', message, error };
+  return {
+    apiVersion: 'v1',
+    kind: componentStatusKind.kind,
+    metadata: { name },
+    conditions: [condition],
+  };
+}
+
+async function leader(
+  { world, storage }: { readonly world: World; readonly storage: Storage },
+  name: string,
+): Promise<ComponentStatus> {
+  try {
+    const lease = (await storage.get(leaseKind, 'kube-system', `kube-${name}`)) as Lease | undefined;
+    const { holderIdentity = '', renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
+    if (holderIdentity === '' || renewTime === undefined) return status(name, '', 'nobody leads');
+    const lateMs = world.clock.nowMs() - Date.parse(renewTime) - leaseDurationSeconds * 1000;
+    if (lateMs > 0)
+      return status(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(lateMs / 1000)} s ago`);
+    return status(name, 'ok');
+  } catch (error) {
+    return unreadable(name, error);
+  }
+}
+
+async function store(storage: Storage): Promise<ComponentStatus> {
+  try {
+    await storage.currentRevision();
+    return status('etcd-0', 'ok');
+  } catch (error) {
+    return unreadable('etcd-0', error);
+  }
+}
+
+function unreadable(name: string, error: unknown): ComponentStatus {
+  if (error instanceof StoreError || error instanceof ApiError) return status(name, '', error.message);
+  throw error;
+}

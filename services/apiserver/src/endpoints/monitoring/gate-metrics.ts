@@ -1,0 +1,103 @@
+import type { Metrics } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { AdmissionObserver } from '../../admission/contract.js';
+import type { TimeRules } from '../../crd/custom-kind.js';
+import type { UserInfo } from '../../request/scope.js';
+
+const admissionBuckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5];
+const policyBuckets = [0.0000005, 0.001, 0.01, 0.1, 1];
+const ruleBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+/**
+ * Metrics of authentication, authorization and admission, with kube-apiserver's names
+ * (https://kubernetes.io/docs/reference/instrumentation/metrics/).
+ */
+export class GateMetrics {
+  readonly #attempts;
+  readonly #decisions;
+  /** Measures the admission plugins. */
+  readonly admission: AdmissionObserver;
+  readonly timeRules: TimeRules;
+
+  constructor({ clock }: Pick<World, 'clock'>, metrics: Metrics) {
+    this.#attempts = metrics.counter(
+      'authentication_attempts',
+      'Number of authentication attempts by result.',
+      ['result'],
+    );
+    this.#decisions = metrics.counter(
+      'apiserver_authorization_decisions_total',
+      'Number of authorization decisions. An authorizer without an opinion is not counted.',
+      ['type', 'name', 'decision'],
+    );
+    this.admission = admissionObserver(clock, metrics);
+    this.timeRules = ruleTimer(clock, metrics);
+  }
+
+  /** Counts the result of an authentication and returns it. */
+  async authenticated(asked: Promise<UserInfo | undefined>): Promise<UserInfo | undefined> {
+    try {
+      const user = await asked;
+      this.#attempts.add({ result: user === undefined ? 'failure' : 'success' });
+      return user;
+    } catch (error) {
+      this.#attempts.add({ result: 'error' });
+      throw error;
+    }
+  }
+
+  /** Counts an allowed request. Authorizers here never deny: they allow, or have no opinion. */
+  allowed(by: 'Node' | 'RBAC'): void {
+    this.#decisions.add({ type: by, name: by.toLowerCase(), decision: 'allowed' });
+  }
+}
+
+function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionObserver {
+  const ofStep = ['type', 'operation', 'rejected'];
+  const times = (part: string, labels: readonly string[], buckets = admissionBuckets) =>
+    metrics.histogram(
+      `apiserver_admission_${part}_admission_duration_seconds`,
+      `Time of each admission ${part}.`,
+      labels,
+      buckets,
+    );
+  const plugins = times('controller', ['name', ...ofStep]);
+  const phases = times('step', ofStep);
+  const webhooks = times('webhook', ['name', ...ofStep], [...admissionBuckets, 10, 25]);
+  const check = 'apiserver_validating_admission_policy_check';
+  const ofCheck = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
+  const checks = metrics.counter(`${check}_total`, 'Failed validations of policies.', ofCheck);
+  const checkTimes = metrics.histogram(
+    `${check}_duration_seconds`,
+    'Time of policies with a failed validation.',
+    ofCheck,
+    policyBuckets,
+  );
+  return {
+    clock,
+    observe: (labels, seconds) => plugins.observe(labels, seconds),
+    phase: (labels, seconds) => phases.observe(labels, seconds),
+    webhook: (labels, seconds) => webhooks.observe(labels, seconds),
+    policy: (labels, seconds) => {
+      checks.add(labels);
+      checkTimes.observe(labels, seconds);
+    },
+  };
+}
+
+function ruleTimer(clock: World['clock'], metrics: Metrics): TimeRules {
+  const times = (step: string) =>
+    metrics.histogram(
+      `apiserver_cel_${step}_duration_seconds`,
+      `Time for the ${step} of a custom resource's validation rules.`,
+      [],
+      ruleBuckets,
+    );
+  const steps = { compilation: times('compilation'), evaluation: times('evaluation') };
+  return (step, work) => {
+    const startedMs = clock.monotonicMs();
+    const result = work();
+    steps[step].observe({}, (clock.monotonicMs() - startedMs) / 1000);
+    return result;
+  };
+}

@@ -1,0 +1,82 @@
+import { Metrics } from '@kubelab/telemetry';
+import type { ApiCall, ApiReply } from '../../request/contract.js';
+import type { RequestInfo } from '../../request/request-info.js';
+import { textReply } from '../negotiate.js';
+
+/** A check behind /livez, /readyz and /healthz. */
+interface HealthCheck {
+  readonly name: string;
+  readonly holds: () => boolean;
+}
+
+export interface HealthChecks {
+  readonly live: readonly HealthCheck[];
+  readonly ready: readonly HealthCheck[];
+  /** The results so far, for /metrics/slis (KEP-3466). */
+  readonly results: Metrics;
+  /** Runs a check for an endpoint such as `livez`, and records the result. */
+  run(check: HealthCheck, endpoint: string): boolean;
+}
+
+const always = (name: string): HealthCheck => ({ name, holds: () => true });
+
+/** `ready` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
+export function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
+  const given = Object.entries(ready).map(([name, holds]) => ({ name, holds }));
+  const results = new Metrics();
+  const labels = ['name', 'type'];
+  const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
+  const runs = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
+  return {
+    live: [always('ping'), always('log'), ...given.filter(({ name }) => name === 'etcd')],
+    ready: [always('ping'), ...given],
+    results,
+    run: ({ name, holds }, type) => {
+      const passed = holds();
+      latest.set({ name, type }, Number(passed));
+      runs.add({ name, type, status: passed ? 'success' : 'error' });
+      return passed;
+    },
+  };
+}
+
+export function isHealth(info: RequestInfo): boolean {
+  return !info.resource && /^\/(healthz|livez|readyz)(\/|$)/.test(info.path);
+}
+
+/**
+ * Serves `/livez`, `/livez?verbose&exclude=etcd`, `/livez/poststarthook/bootstrap` and `/metrics/slis`.
+ * Returns undefined for other paths.
+ */
+export function health(checks: HealthChecks, call: ApiCall, path: string): ApiReply | undefined {
+  if (path === '/metrics/slis')
+    return textReply(200, checks.results.text(), {
+      'content-type': 'text/plain; version=0.0.4; charset=utf-8',
+    });
+  const [endpoint = '', ...rest] = path.split('/').filter((part) => part !== '');
+  if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
+  const all = endpoint === 'readyz' ? checks.ready : checks.live;
+  if (rest.length > 0) return single(all.find((check) => check.name === rest.join('/')));
+  const excluded = call.query.exclude ?? [];
+  const failed: HealthCheck[] = [];
+  const lines = all.map((check) => {
+    if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`;
+    if (checks.run(check, endpoint)) return `[+]${check.name} ok`;
+    failed.push(check);
+    return `[-]${check.name} failed: reason withheld`;
+  });
+  const unknown = excluded.filter((name) => all.every((check) => check.name !== name));
+  if (unknown.length > 0) {
+    const names = unknown.map((name) => JSON.stringify(name)).join(', ');
+    lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
+  }
+  const report = `${lines.join('\n')}\n${endpoint} check`;
+  if (failed.length > 0) return textReply(500, `${report} failed\n`);
+  return textReply(200, call.query.verbose === undefined ? 'ok' : `${report} passed\n`);
+}
+
+function single(check: HealthCheck | undefined): ApiReply {
+  if (check === undefined) return textReply(404, '404 page not found\n');
+  if (check.holds()) return textReply(200, 'ok');
+  return textReply(500, `internal server error: ${check.name} does not hold\n`);
+}

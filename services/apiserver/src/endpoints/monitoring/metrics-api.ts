@@ -1,0 +1,239 @@
+import {
+  apiError,
+  isObject,
+  type KindInfo,
+  matchesAll,
+  type Node,
+  nodeKind,
+  type Pod,
+  parseLabelSelector,
+  podKind,
+  timestamp,
+} from '@kubelab/api';
+import { type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import { openKubelet, reportedAddress } from '../../kubelets/open.js';
+import type { ApiObjects } from '../../objects/api-objects.js';
+import type { ApiCall, ApiReply } from '../../request/contract.js';
+import type { GroupVersion } from '../../request/group-version.js';
+import type { RequestInfo } from '../../request/request-info.js';
+import { jsonForm, reply } from '../negotiate.js';
+
+/*
+ * Serves metrics.k8s.io/v1beta1, the current usage of nodes and pods, for `kubectl top` and the autoscaler.
+ * These objects are not stored. In Kubernetes, metrics-server serves them as an aggregated API. Here every
+ * apiserver asks the kubelets itself and caches their reports briefly. Like in
+ * metrics-server, kubelets that do not answer are left out.
+ */
+
+const group = 'metrics.k8s.io';
+const version = 'v1beta1';
+/** Kubelets measure every 10 s, so reports are cached for half of that. */
+const keepMs = 5_000;
+const askMsMax = 3_000;
+/** Maximum of kubelets that are asked at the same time. */
+const asksMax = 32;
+
+function kind(name: string, resource: string, namespaced: boolean): KindInfo {
+  return {
+    group,
+    version,
+    kind: name,
+    listKind: `${name}List`,
+    resource,
+    singular: '',
+    shortNames: [],
+    categories: [],
+    namespaced,
+    verbs: ['get', 'list'],
+    subresources: [],
+    schema: `io.k8s.metrics.pkg.apis.metrics.${version}.${name}`,
+    createOnUpdate: false,
+    hasGeneration: false,
+    hasStatus: false,
+  };
+}
+
+/** For discovery. */
+export const metricsGroupVersion: GroupVersion = {
+  group,
+  version,
+  kinds: [kind('NodeMetrics', 'nodes', false), kind('PodMetrics', 'pods', true)],
+};
+
+interface Usage {
+  readonly cpuNanoCores: number;
+  readonly memoryBytes: number;
+}
+
+/** The report of one kubelet; see stats/snapshot.ts there. */
+interface Report {
+  readonly timeMs: number;
+  readonly windowMs: number;
+  readonly nodes: ReadonlyMap<string, Usage>;
+  /** Containers by the pod's namespace/name. */
+  readonly pods: ReadonlyMap<string, readonly (Usage & { readonly name: string })[]>;
+}
+
+export class MetricsApi {
+  readonly #context: WireContext;
+  readonly #tls: TlsMaterial;
+  readonly #kept = new Map<string, { readonly atMs: number; readonly report: Promise<Report | undefined> }>();
+
+  constructor(context: WireContext, tls: TlsMaterial) {
+    this.#context = context;
+    this.#tls = tls;
+  }
+
+  /** Returns undefined for requests of other groups. The caller has already authorized the user. */
+  async answer(
+    apiObjects: ApiObjects,
+    call: ApiCall,
+    info: RequestInfo & { readonly resource: true },
+  ): Promise<ApiReply | undefined> {
+    if (info.group !== group || info.version !== version || info.subresource !== '') return undefined;
+    const of = metricsGroupVersion.kinds.find(({ resource }) => resource === info.resourceName);
+    if (of === undefined || !of.verbs.includes(info.verb)) return undefined;
+    const isPods = of.kind === 'PodMetrics';
+    const reports = await this.#reports(apiObjects);
+    const found = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
+    const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
+    const items = found.filter(
+      ({ metadata }) =>
+        matchesAll(labels, metadata.labels) && (info.name === '' || metadata.name === info.name),
+    );
+    const apiVersion = `${group}/${version}`;
+    if (info.verb === 'list')
+      return reply(call, 200, { kind: of.listKind, apiVersion, metadata: {}, items }, jsonForm);
+    const [item] = items;
+    if (item !== undefined) return reply(call, 200, item, jsonForm);
+    const resource = isPods ? 'podmetrics' : 'nodemetrics';
+    const full = isPods ? `${info.namespace}/${info.name}` : info.name;
+    throw apiError('NotFound', `${resource}.${group} "${full}" not found`);
+  }
+
+  /** Reports of all kubelets that answer. Several nodes may share a kubelet, which is asked once. */
+  async #reports(apiObjects: ApiObjects): Promise<Report[]> {
+    const byAddress = new Map<string, Node>();
+    for (const { object } of apiObjects.storage.cache(nodeKind).all()) {
+      const address = reportedAddress(object as Node);
+      if (address !== undefined) byAddress.set(`${address.host}:${address.port}`, object as Node);
+    }
+    for (const key of this.#kept.keys()) if (!byAddress.has(key)) this.#kept.delete(key);
+    const all: (Report | undefined)[] = [];
+    const waiting = [...byAddress];
+    for (let some = waiting.splice(0, asksMax); some.length > 0; some = waiting.splice(0, asksMax))
+      all.push(...(await Promise.all(some.map(([key, node]) => this.#ask(key, node)))));
+    return all.filter((report) => report !== undefined);
+  }
+
+  #ask(key: string, node: Node): Promise<Report | undefined> {
+    const nowMs = this.#context.world.clock.monotonicMs();
+    const known = this.#kept.get(key);
+    if (known !== undefined && nowMs - known.atMs < keepMs) return known.report;
+    const report = this.#request(node);
+    this.#kept.set(key, { atMs: nowMs, report });
+    return report;
+  }
+
+  async #request(node: Node): Promise<Report | undefined> {
+    const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
+    try {
+      return readReport(await kubelet.usage(askMsMax));
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return undefined;
+    } finally {
+      kubelet.close();
+    }
+  }
+}
+
+function nodeMetrics(apiObjects: ApiObjects, reports: readonly Report[]) {
+  return apiObjects.storage
+    .cache(nodeKind)
+    .all()
+    .flatMap(({ object }) => {
+      const { name } = object.metadata;
+      const report = reports.find(({ nodes }) => nodes.has(name));
+      const usage = report?.nodes.get(name);
+      if (report === undefined || usage === undefined) return [];
+      const labels = object.metadata.labels ?? {};
+      return [{ ...head('NodeMetrics', { name, labels }, report), usage: quantities(usage) }];
+    });
+}
+
+function podMetrics(
+  apiObjects: ApiObjects,
+  info: { readonly namespace: string },
+  reports: readonly Report[],
+) {
+  const used = new Map(
+    reports.flatMap((report) => [...report.pods.keys()].map((key) => [key, report] as const)),
+  );
+  return apiObjects.storage
+    .cache(podKind)
+    .all()
+    .flatMap(({ object }) => {
+      const { name, namespace = '', labels = {} } = object.metadata;
+      if (info.namespace !== '' && namespace !== info.namespace) return [];
+      const report = used.get(`${namespace}/${name}`);
+      if (report === undefined || (object as Pod).status?.phase !== 'Running') return [];
+      const containers = (report.pods.get(`${namespace}/${name}`) ?? []).map((container) => ({
+        name: container.name,
+        usage: quantities(container),
+      }));
+      return [{ ...head('PodMetrics', { name, namespace, labels }, report), containers }];
+    });
+}
+
+function head(
+  kindName: string,
+  metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly labels: Readonly<Record<string, string>>;
+  },
+  { timeMs, windowMs }: Report,
+) {
+  const at = timestamp(timeMs);
+  return {
+    kind: kindName,
+    apiVersion: `${group}/${version}`,
+    metadata: { ...metadata, creationTimestamp: at },
+    timestamp: at,
+    window: `${windowMs / 1000}s`,
+  };
+}
+
+function quantities({ cpuNanoCores, memoryBytes }: Usage) {
+  return { cpu: `${Math.round(cpuNanoCores)}n`, memory: `${Math.floor(memoryBytes / 1024)}Ki` };
+}
+
+/** Skips unknown parts, because a kubelet of another version may report more or less. */
+function readReport(value: unknown): Report | undefined {
+  if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
+    return undefined;
+  const nodes = new Map<string, Usage>();
+  for (const node of listOf(value.nodes)) {
+    const usage = usageOf(node);
+    if (usage !== undefined) nodes.set(usage.name, usage);
+  }
+  const pods = new Map<string, (Usage & { readonly name: string })[]>();
+  for (const pod of listOf(value.pods)) {
+    const containers = listOf(pod.containers).flatMap((container) => usageOf(container) ?? []);
+    pods.set(`${String(pod.namespace)}/${String(pod.name)}`, containers);
+  }
+  return { timeMs: value.timeMs, windowMs: value.windowMs, nodes, pods };
+}
+
+function listOf(value: unknown): Record<string, unknown>[] {
+  return Array.isArray(value) ? value.filter(isObject) : [];
+}
+
+function usageOf(value: Record<string, unknown>): (Usage & { readonly name: string }) | undefined {
+  const { name, cpuNanoCores, memoryBytes } = value;
+  const understood =
+    typeof name === 'string' && typeof cpuNanoCores === 'number' && typeof memoryBytes === 'number';
+  return understood ? { name, cpuNanoCores, memoryBytes } : undefined;
+}

@@ -1,0 +1,211 @@
+import type { KindInfo } from '@kubelab/api';
+import { type Store, StoreError } from '@kubelab/store';
+import type { Metrics } from '@kubelab/telemetry';
+import type { World } from '@kubelab/world';
+import type { FlowControl } from '../../flow/flow-control.js';
+import type { Release } from '../../flow/priority-level.js';
+import type { ApiCall, ApiReply, StreamChunk } from '../../request/contract.js';
+import type { RequestInfo } from '../../request/request-info.js';
+import type { Storage } from '../../storage/storage.js';
+
+const requestBuckets = [
+  0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60,
+];
+const sizeBuckets = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
+const what = ['verb', 'dry_run', 'group', 'version', 'resource', 'subresource', 'scope', 'component'];
+const ofReads = what.filter((label) => label !== 'dry_run');
+const storeStatusMs = 1_000;
+
+interface MeasuredRequest {
+  readonly call: ApiCall;
+  readonly info: RequestInfo;
+  /** Undefined if the resource does not exist. */
+  readonly kind: KindInfo | undefined;
+  readonly long: boolean;
+}
+
+/**
+ * Metrics of requests, with kube-apiserver's names
+ * (https://kubernetes.io/docs/reference/instrumentation/metrics/).
+ */
+export class ApiMetrics {
+  readonly #requests;
+  readonly #durations;
+  readonly #events;
+  readonly #sizes;
+  readonly #running;
+  readonly #deprecated;
+  readonly #storeSize;
+
+  constructor(metrics: Metrics) {
+    this.#requests = metrics.counter(
+      'apiserver_request_total',
+      'Number of requests by verb, resource and response code.',
+      [...what, 'code'],
+    );
+    this.#durations = metrics.histogram(
+      'apiserver_request_duration_seconds',
+      'Response time of requests, without streams.',
+      what,
+      requestBuckets,
+    );
+    this.#sizes = metrics.histogram(
+      'apiserver_response_sizes',
+      'Size of the responses to gets and lists in bytes, before compression.',
+      ofReads,
+      sizeBuckets,
+    );
+    this.#running = metrics.gauge(
+      'apiserver_longrunning_requests',
+      'Open watches and other streams.',
+      ofReads,
+    );
+    this.#deprecated = metrics.gauge(
+      'apiserver_requested_deprecated_apis',
+      '1 for each deprecated API that was requested.',
+      ['group', 'version', 'resource', 'subresource', 'removed_release'],
+    );
+    this.#storeSize = metrics.gauge('apiserver_storage_size_bytes', "Size of the store's data.", [
+      'storage_cluster_id',
+    ]);
+    this.#events = metrics.counter('apiserver_watch_events_total', 'Events sent to watchers.', [
+      'group',
+      'version',
+      'kind',
+    ]);
+  }
+
+  request(request: MeasuredRequest, { code, body }: ApiReply, seconds: number): void {
+    const labels = labelsOf(request);
+    if (!request.long) this.#durations.observe(labels, seconds);
+    if (request.call.method === 'GET' && body instanceof Uint8Array)
+      this.#sizes.observe(labels, body.byteLength);
+    this.#requests.add(Object.assign(labels, { code: String(code) }));
+  }
+
+  /** Measures a long list while it is read. */
+  async *measured(request: MeasuredRequest, body: AsyncIterable<StreamChunk>): AsyncGenerator<StreamChunk> {
+    let size = 0;
+    for await (const chunk of body) {
+      size += chunk.bytes.byteLength;
+      yield chunk;
+    }
+    this.#sizes.observe(labelsOf(request), size);
+  }
+
+  /** Counts a stream until the returned function is called, which also calls `release`. */
+  running(request: MeasuredRequest, release: Release): Release {
+    const labels = labelsOf(request);
+    let isOpen = true;
+    this.#running.add(labels);
+    return () => {
+      if (isOpen) this.#running.add(labels, -1);
+      isOpen = false;
+      release();
+    };
+  }
+
+  deprecated(request: MeasuredRequest): void {
+    this.#deprecated.set(labelsOf(request), 1);
+  }
+
+  /** Asks the store for its size. The metric has no value while the store does not answer. */
+  async measureStore(store: Store): Promise<void> {
+    try {
+      const { dbBytes } = await store.status({ deadlineMs: storeStatusMs });
+      this.#storeSize.set({ storage_cluster_id: 'etcd-0' }, dbBytes);
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      this.#storeSize.clear();
+    }
+  }
+
+  watchEvent({ group, version, kind }: KindInfo): void {
+    this.#events.add({ group, version, kind });
+  }
+}
+
+/** Metrics that are computed when /metrics is read. */
+export function lookedUpMetrics(metrics: Metrics, flow: FlowControl, storage: Storage): void {
+  const inFlight = metrics.gauge(
+    'apiserver_current_inflight_requests',
+    'Number of requests that are being processed.',
+    ['request_kind'],
+  );
+  const objects = metrics.gauge(
+    'apiserver_storage_objects',
+    'Number of stored objects of each kind that has been read.',
+    ['resource'],
+  );
+  metrics.collect(() => {
+    inFlight.set({ request_kind: 'readOnly' }, flow.running.readOnly);
+    inFlight.set({ request_kind: 'mutating' }, flow.running.mutating);
+    objects.clear();
+    for (const { kind, count } of storage.counts())
+      if (kind.storedAs === undefined)
+        objects.set(
+          { resource: kind.group === '' ? kind.resource : `${kind.resource}.${kind.group}` },
+          count,
+        );
+  });
+}
+
+/** Wraps the store to measure the duration of its requests. */
+export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics: Metrics): Store {
+  const durations = metrics.histogram(
+    'etcd_request_duration_seconds',
+    'Time of requests to the store.',
+    ['operation'],
+    requestBuckets,
+  );
+  const timed = async <T>(operation: string, work: Promise<T>): Promise<T> => {
+    const startedMs = world.clock.monotonicMs();
+    try {
+      return await work;
+    } finally {
+      durations.observe({ operation }, (world.clock.monotonicMs() - startedMs) / 1000);
+    }
+  };
+  return {
+    range: (request, options) =>
+      timed(request.rangeEnd === undefined ? 'get' : 'list', store.range(request, options)),
+    txn: (request, options) => timed('txn', store.txn(request, options)),
+    watch: (request, options) => store.watch(request, options),
+    compact: (revision, options) => timed('compact', store.compact(revision, options)),
+    leaseGrant: (request, options) => store.leaseGrant(request, options),
+    leaseRevoke: (id, options) => store.leaseRevoke(id, options),
+    leaseKeepAlive: (id, options) => store.leaseKeepAlive(id, options),
+    leaseTimeToLive: (id, options) => store.leaseTimeToLive(id, options),
+    leaseLeases: (options) => store.leaseLeases(options),
+    status: (options) => store.status(options),
+    close: () => store.close(),
+  };
+}
+
+const verbs: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
+const namedPaths = /^\/(healthz|livez|readyz|version)\b/;
+
+function verbOf({ call, info, long }: MeasuredRequest): string {
+  if (long && info.verb !== 'watch') return 'CONNECT';
+  if (call.headers['content-type']?.startsWith('application/apply-patch') === true) return 'APPLY';
+  return verbs[info.verb] ?? info.verb.toUpperCase();
+}
+
+/** Each property is written out, because spreading objects took a fiftieth of a request's time. */
+function labelsOf(request: MeasuredRequest) {
+  const { call, info, kind } = request;
+  const verb = verbOf(request);
+  const dry = call.query.dryRun === undefined ? '' : 'All';
+  if (!info.resource || kind === undefined) {
+    const [subresource = ''] = namedPaths.exec(call.path) ?? [];
+    const component = subresource === '' ? 'apiserver' : '';
+    return { verb, dry_run: dry, component, group: '', version: '', resource: '', subresource, scope: '' };
+  }
+  const { group, version, resourceName: resource, namespace, name } = info;
+  const isKnown =
+    info.subresource !== '' && kind.subresources.some((known) => known.name === info.subresource);
+  const subresource = isKnown ? info.subresource : '';
+  const scope =
+    name !== '' || info.verb === 'create' ? 'resource' : namespace === '' ? 'cluster' : 'namespace';
+  return { verb, dry_run: dry, component: 'apiserver', group, version, resource, subresource, scope };
+}

@@ -1,0 +1,187 @@
+import {
+  ApiError,
+  apiError,
+  decodeAs,
+  evictionKind,
+  evictionSchema,
+  isObject,
+  matchesSelector,
+  type Pod,
+  type PodDisruptionBudget,
+  podKind,
+  statusErrors,
+  timestamp,
+  withCondition,
+} from '@kubelab/api';
+import { disruptionBudgetKind } from '../../admission/kinds.js';
+import { checkDeletePreconditions, type ObjectRef } from '../../objects/preconditions.js';
+import type { ApiReply } from '../../request/contract.js';
+import type { DeleteOptions } from '../../request/delete-options.js';
+import { Lookup } from '../../storage/lookup.js';
+import { optionalBody, reply } from '../negotiate.js';
+import { deleteOptionsOf, type ObjectCall } from '../objects.js';
+
+/** Maximum of evictions per budget that the disruption controller has not processed yet. */
+const disruptedPodsMax = 2_000;
+const retryAfterSeconds = 10;
+const cause = 'DisruptionBudget';
+
+/**
+ * POST pods/NAME/eviction (https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/): deletes a
+ * pod if its disruption budget allows that. The budget's status is decreased by compare-and-swap before the
+ * deletion, so that only one of several concurrent requests gets the last allowed disruption.
+ */
+export async function evictPod(request: ObjectCall): Promise<ApiReply> {
+  const { apiObjects, namespace, name } = request;
+  const sent = optionalBody(request.call);
+  const { object: eviction } = decodeAs(
+    evictionSchema,
+    sent,
+    'Eviction in version "v1" cannot be handled as a Eviction',
+  );
+  const named = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
+  if (typeof named === 'string' && named !== '' && named !== name)
+    throw statusErrors.badRequest('name in URL does not match name in Eviction object');
+  const reviewed = await apiObjects.review(request.scope, request, {
+    bodyKind: evictionKind,
+    body: eviction,
+  });
+  const { body, scope } = reviewed;
+  const asked = isObject(body.deleteOptions) ? body.deleteOptions : {};
+  const dryRun = scope.dryRun || (Array.isArray(asked.dryRun) && asked.dryRun.includes('All'));
+  const options = deleteOptionsOf(asked, {});
+  const ref = { kind: podKind, namespace, name };
+  const pod = (await apiObjects.get(ref)) as Pod;
+  const evicting = { ...request, scope: { ...scope, dryRun } };
+  const spared = await takeFromBudget(evicting, pod);
+  const { resourceVersion } = pod.metadata;
+  const isPinned = spared !== undefined && options.preconditions?.resourceVersion === undefined;
+  const held = isPinned
+    ? { ...options, preconditions: { ...options.preconditions, resourceVersion } }
+    : options;
+  try {
+    await apiObjects.delete(evicting.scope, ref, dryRun ? held : await announce(evicting, ref, held));
+  } catch (error) {
+    // The pod may have become ready. Clients such as `kubectl drain` repeat a request after 429 only.
+    throw isPinned && error instanceof ApiError && error.reason === 'Conflict' ? notProcessed(spared) : error;
+  }
+  const success = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };
+  return reply(request.call, 201, success, request.form);
+}
+
+/**
+ * Adds the condition DisruptionTarget before the deletion, because a Job's podFailurePolicy may refer
+ * to it (KEP-3329). The preconditions of the deletion are checked first, and the returned ones refer
+ * to the pod with that condition.
+ */
+async function announce(
+  { apiObjects, scope, world }: ObjectCall,
+  ref: ObjectRef,
+  options: DeleteOptions,
+): Promise<DeleteOptions> {
+  const disrupted = {
+    type: 'DisruptionTarget',
+    status: 'True',
+    reason: 'EvictionByEvictionAPI',
+    message: 'Eviction API: evicting',
+  };
+  const addCondition = (pod: Pod) => {
+    checkDeletePreconditions(ref, pod, options);
+    pod.status = {
+      ...pod.status,
+      conditions: withCondition(pod.status?.conditions, disrupted, world.clock.nowMs()),
+    };
+  };
+  // No field manager owns the condition.
+  const { metadata } = await apiObjects.mutate(scope, ref, 'status', addCondition, { tracked: true });
+  const { preconditions } = options;
+  if (preconditions?.resourceVersion === undefined) return options;
+  return { ...options, preconditions: { ...preconditions, resourceVersion: metadata.resourceVersion } };
+}
+
+/**
+ * Throws if the eviction is forbidden. Returns the pod's budget if it was spared, which is only right while
+ * the pod is not ready.
+ */
+async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
+  const phase = pod.status?.phase;
+  const gone = phase !== 'Running' && phase !== 'Unknown';
+  if (gone || pod.metadata.deletionTimestamp !== undefined) return undefined;
+  const all = await new Lookup(request.apiObjects.storage).all<PodDisruptionBudget>(
+    disruptionBudgetKind,
+    pod.metadata.namespace ?? '',
+  );
+  // An empty selector matches all pods of the namespace, an absent one none (policy/v1).
+  const budgets = all.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
+  const [budget] = budgets;
+  if (budgets.length > 1) {
+    const text =
+      'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
+    throw apiError('', text, { code: 500 });
+  }
+  if (budget === undefined) return undefined;
+  const ready = (pod.status?.conditions ?? []).some(
+    ({ type, status }) => type === 'Ready' && status === 'True',
+  );
+  const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
+  const always = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
+  if (!ready && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
+  const ref = {
+    kind: disruptionBudgetKind,
+    namespace: pod.metadata.namespace ?? '',
+    name: budget.metadata.name,
+  };
+  const scope = { ...request.scope, fieldManager: 'kube-apiserver' };
+  await request.apiObjects.mutate(scope, ref, 'status', (found) => {
+    take(found as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
+  });
+  return undefined;
+}
+
+/** Uses one allowed disruption of the budget, in place. */
+function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
+  const { metadata, status } = budget;
+  const { disruptionsAllowed = 0, disruptedPods = {}, observedGeneration = 0 } = status ?? {};
+  if (observedGeneration < (metadata.generation ?? 0)) throw notProcessed(budget);
+  if (disruptionsAllowed < 0)
+    throw statusErrors.forbidden(disruptionBudgetKind, metadata.name, 'pdb disruptions allowed is negative');
+  if (Object.keys(disruptedPods).length > disruptedPodsMax)
+    throw statusErrors.forbidden(
+      disruptionBudgetKind,
+      metadata.name,
+      'DisruptedPods map too big - too many evictions not confirmed by PDB controller',
+    );
+  if (disruptionsAllowed === 0) {
+    const { desiredHealthy = 0, currentHealthy = 0 } = status ?? {};
+    throw refused(
+      `The disruption budget ${metadata.name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
+      0,
+    );
+  }
+  if (status === undefined) return;
+  status.disruptionsAllowed = disruptionsAllowed - 1;
+  status.disruptedPods = { ...disruptedPods, [pod]: timestamp(nowMs) };
+  if (status.disruptionsAllowed > 0) return;
+  const usedUp = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'InsufficientPods',
+    message: '',
+    observedGeneration,
+    lastTransitionTime: timestamp(nowMs),
+  };
+  status.conditions = withCondition(status.conditions, usedUp, nowMs);
+}
+
+function notProcessed({ metadata }: PodDisruptionBudget): Error {
+  return refused(
+    `The disruption budget ${metadata.name} is still being processed by the server.`,
+    retryAfterSeconds,
+  );
+}
+
+function refused(message: string, seconds: number): Error {
+  const text = "Cannot evict pod as it would violate the pod's disruption budget.";
+  const wait = seconds === 0 ? {} : { retryAfterSeconds: seconds };
+  return apiError('TooManyRequests', text, { details: { causes: [{ reason: cause, message }], ...wait } });
+}

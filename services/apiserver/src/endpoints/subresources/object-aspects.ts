@@ -1,0 +1,20 @@
+import { isObject } from '@kubelab/api';
+import type { Aspect } from '../../objects/aspects.js';
+
+/** A Namespace's /finalize changes everything but the status. */
+export const finalizeAspect: Aspect = {
+  subresource: 'finalize',
+  merge: (_kind, { status }, sent) => {
+    const { status: _status, ...rest } = sent;
+    return status === undefined ? rest : { ...rest, status };
+  },
+};
+
+/** A CertificateSigningRequest's /approval changes the metadata and the conditions. */
+export const approvalAspect: Aspect = {
+  subresource: 'approval',
+  merge: (_kind, old, { metadata, status }) => {
+    const { conditions = [] } = isObject(status) ? status : {};
+    return { ...old, metadata, status: Object.assign({}, old.status, { conditions }) };
+  },
+};

@@ -1,0 +1,82 @@
+import { type Pod, podKind, statusErrors } from '@kubelab/api';
+import { noBytes, type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import { podOfNode } from '../../kubelets/open.js';
+import type { ApiReply, CommandStreamsWanted } from '../../request/contract.js';
+import { readBoolean } from '../../request/request-info.js';
+import { textReply } from '../negotiate.js';
+import type { ObjectCall } from '../objects.js';
+import { containerName, dialKubelet } from './pods.js';
+
+/** Maximum of ports per request. Each one uses two of the 255 channels. */
+const portsMax = 100;
+
+/**
+ * GET (WebSocket) and POST (SPDY) of pods/NAME/exec and /attach: finds the container and
+ * connects to the pod's kubelet.
+ */
+export async function podCommand(
+  request: ObjectCall,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<ApiReply> {
+  const { call, apiObjects, namespace, name, subresource } = request;
+  const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
+  const container = containerName(pod, call.query.container?.[0]);
+  const on = (parameter: string) => readBoolean(call.query, parameter);
+  const tty = on('tty');
+  // A terminal has a single output. kubectl requests no stderr with it, and other clients get none either.
+  const wanted: CommandStreamsWanted = {
+    stdin: on('stdin'),
+    stdout: on('stdout'),
+    stderr: on('stderr') && !tty,
+    tty,
+  };
+  const command = call.query.command ?? [];
+  if (subresource === 'exec' && command.length === 0)
+    throw statusErrors.badRequest('you must specify at least 1 command for the container');
+  if (!wanted.stdin && !wanted.stdout && !wanted.stderr)
+    throw statusErrors.badRequest('you must specify at least 1 of stdin, stdout, stderr');
+  assertUpgradable(request);
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const type = subresource === 'exec' ? 'exec' : 'attach';
+  const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...wanted });
+  const close = () => kubelet.close();
+  try {
+    const first = await stream[Symbol.asyncIterator]().next();
+    if (first.done === true) throw new WireError('internal', 'the kubelet ended the stream before it began');
+  } catch (error) {
+    close();
+    if (!(error instanceof WireError)) throw error;
+    if (error.code === 'unavailable' || error.code === 'internal')
+      throw statusErrors.internal(`error dialing backend: ${error.message}`);
+    // Plain text, because kubectl puts "unable to upgrade connection" before it.
+    return textReply(error.code === 'notFound' ? 404 : 500, error.message);
+  }
+  return { ...upgraded, upgrade: { type: 'command', wanted, stream, close } };
+}
+
+/** pods/NAME/portforward: opens a separate stream to the pod's kubelet for each connection. */
+export async function podPortForward(
+  request: ObjectCall,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<ApiReply> {
+  const { call, apiObjects, namespace, name } = request;
+  const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
+  const ports = (call.query.ports ?? []).flatMap((text) => text.split(',').map(Number));
+  if (ports.length > portsMax || ports.some((port) => !Number.isInteger(port) || port < 1 || port > 65_535))
+    throw statusErrors.badRequest(`ports: at most ${portsMax}, each from 1 to 65535`);
+  assertUpgradable(request);
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const dial = (port: number) => kubelet.port(podOfNode(pod), port);
+  const close = () => kubelet.close();
+  return { ...upgraded, upgrade: { type: 'portForward', ports, dial, close } };
+}
+
+const upgraded = { code: 101, headers: {}, body: noBytes };
+
+function assertUpgradable({ call }: ObjectCall): void {
+  if (call.upgrade === undefined || call.upgrade === 'other')
+    throw statusErrors.badRequest('Upgrade request required');
+}

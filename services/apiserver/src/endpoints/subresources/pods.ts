@@ -1,0 +1,216 @@
+import {
+  apiError,
+  bindingKind,
+  bindingSchema,
+  decodeAs,
+  type FieldError,
+  fieldErrors,
+  isObject,
+  type JsonObject,
+  type Node,
+  nodeKind,
+  type Pod,
+  podKind,
+  statusErrors,
+  timestamp,
+} from '@kubelab/api';
+import { type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import type { KubeletLink } from '../../kubelets/contract.js';
+import { openKubelet, podOfNode } from '../../kubelets/open.js';
+import { checkPreconditions } from '../../objects/preconditions.js';
+import type { ApiCall, ApiReply, StreamChunk } from '../../request/contract.js';
+import { readBoolean } from '../../request/request-info.js';
+import { parseBody, reply } from '../negotiate.js';
+import type { ObjectCall } from '../objects.js';
+import { continuePodTrace } from './binding-trace.js';
+
+/** The resource that conflict errors name. */
+const bindingResource = { group: '', resource: 'pods/binding' };
+
+/** POST pods/NAME/binding or bindings: assigns a pod to the node that the scheduler chose. */
+export async function createBinding(request: ObjectCall): Promise<ApiReply> {
+  const { call, form } = request;
+  const { object } = decodeAs(
+    bindingSchema,
+    parseBody(call).value,
+    'Binding in version "v1" cannot be handled as a Binding',
+  );
+  const sent = isObject(object.metadata) ? object.metadata : {};
+  const named = typeof sent.name === 'string' ? sent.name : '';
+  const name = request.name === '' ? named : request.name;
+  if (name === '' || (named !== '' && named !== name))
+    throw statusErrors.badRequest('name in URL does not match name in Binding object');
+  const span = await continuePodTrace(request, name);
+  const scope = span === undefined ? request.scope : { ...request.scope, trace: span.traceparent };
+  try {
+    await bind({ ...request, scope, name }, object);
+  } catch (error) {
+    span?.end(error);
+    throw error;
+  }
+  span?.end();
+  return reply(
+    call,
+    201,
+    { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 },
+    form,
+  );
+}
+
+async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
+  const { apiObjects, kind, subresource, namespace, name, world } = request;
+  const binding = { kind, namespace, name, subresource };
+  const { body, scope } = await apiObjects.review(request.scope, binding, {
+    bodyKind: bindingKind,
+    body: object,
+  });
+  const { annotations } = body.metadata;
+  const target = isObject(body.target) ? body.target : {};
+  const node = typeof target.name === 'string' ? target.name : '';
+  if ((target.kind || 'Node') !== 'Node') {
+    const { message } = fieldErrors.notSupported('', target.kind, ['Node', '<empty>']);
+    throw apiError('', `target.kind: ${message}`);
+  }
+  if (node === '') throw apiError('', 'target.name: Required value');
+  // A request to the resource `bindings` has no subresource.
+  const asBinding = { ...scope, request: { verb: 'create', subresource: 'binding' } };
+  const ref = { kind: podKind, namespace, name };
+  const assign = (pod: Pod) => {
+    checkPreconditions(ref, pod, body.metadata);
+    const obstacle = obstacleOf(pod);
+    if (obstacle !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${obstacle}`);
+    if (pod.spec === undefined) return;
+    pod.spec.nodeName = node;
+    if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
+    const conditions = pod.status?.conditions ?? [];
+    const at = conditions.findIndex(({ type }) => type === 'PodScheduled');
+    const lastTransitionTime = timestamp(world.clock.nowMs());
+    conditions[at < 0 ? conditions.length : at] = {
+      type: 'PodScheduled',
+      status: 'True',
+      lastTransitionTime,
+    };
+    pod.status = { ...pod.status, conditions };
+  };
+  // A binding leaves managedFields as they are.
+  await apiObjects.mutate(asBinding, ref, 'binding', assign, { tracked: true });
+}
+
+function obstacleOf({ metadata, spec }: Pod): string | undefined {
+  if (metadata.deletionTimestamp !== undefined) return 'is being deleted, cannot be assigned to a host';
+  if (spec?.nodeName !== undefined) return `is already assigned to node "${spec.nodeName}"`;
+  return spec?.schedulingGates === undefined ? undefined : 'has non-empty .spec.schedulingGates';
+}
+
+const logParameters = ['sinceSeconds', 'sinceTime', 'tailLines', 'limitBytes'] as const;
+const logSwitches = ['follow', 'previous', 'timestamps'] as const;
+
+/** Rejects invalid log options before the kubelet is asked, with the errors of an invalid object. */
+function checkLogOptions({ call, name }: ObjectCall): void {
+  const findings: FieldError[] = [];
+  const value = (field: string): string => call.query[field]?.[0] ?? '';
+  const atLeast = (field: string, least: number, text: string) => {
+    const given = value(field);
+    if (given === '') return;
+    if (!/^-?\d+$/.test(given)) throw statusErrors.badRequest(`${field}: "${given}" is not a whole number`);
+    if (Number(given) < least) findings.push(fieldErrors.invalid(field, Number(given), text));
+  };
+  atLeast('tailLines', 0, 'must be greater than or equal to 0');
+  atLeast('limitBytes', 1, 'must be greater than 0');
+  atLeast('sinceSeconds', 1, 'must be greater than 0');
+  if (value('sinceSeconds') !== '' && value('sinceTime') !== '')
+    findings.push(fieldErrors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
+  if (value('sinceTime') !== '' && Number.isNaN(Date.parse(value('sinceTime'))))
+    throw statusErrors.badRequest(`sinceTime: "${value('sinceTime')}" is not a time`);
+  if (findings.length > 0) throw statusErrors.invalid({ group: '', kind: 'PodLogOptions' }, name, findings);
+}
+
+/** GET pods/NAME/log: streams the log from the pod's kubelet. */
+export async function podLog(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+  const { call, apiObjects, namespace, name } = request;
+  checkLogOptions(request);
+  const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
+  const container = containerName(pod, call.query.container?.[0]);
+  const node = pod.spec?.nodeName ?? '';
+  if (node === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
+  const options: Record<string, string> = {};
+  for (const parameter of logParameters)
+    if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];
+  for (const parameter of logSwitches) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const iterator = kubelet.logs({ container, ...podOfNode(pod) }, options)[Symbol.asyncIterator]();
+  try {
+    // The first message only confirms that the container and its log exist.
+    const first = await iterator.next();
+    if (first.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
+  } catch (error) {
+    kubelet.close();
+    throw logError(error, node);
+  }
+  const chunks = async function* (): AsyncGenerator<StreamChunk> {
+    try {
+      for (let next = await iterator.next(); next.done !== true; next = await iterator.next())
+        yield { bytes: next.value.payload, trace: undefined };
+    } catch (error) {
+      // The kubelet disconnected: the log ends with the part received so far.
+      if (!(error instanceof WireError)) throw error;
+    } finally {
+      kubelet.close();
+    }
+  };
+  return {
+    code: 200,
+    headers: { 'content-type': 'text/plain', 'transfer-encoding': 'chunked' },
+    body: chunks(),
+    messages: 'bytes',
+  };
+}
+
+export function containerName(pod: Pod, wanted: string | undefined): string {
+  const names = (containers: readonly { readonly name: string }[] | undefined) =>
+    (containers ?? []).map((container) => container.name);
+  const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};
+  const main = names(containers);
+  const [init, ephemeral] = [names(initContainers), names(ephemeralContainers)];
+  const { name } = pod.metadata;
+  if (wanted !== undefined && wanted !== '') {
+    if ([...main, ...init, ...ephemeral].includes(wanted)) return wanted;
+    throw statusErrors.badRequest(`container ${wanted} is not valid for pod ${name}`);
+  }
+  const [only] = main;
+  if (only !== undefined && main.length === 1) return only;
+  const others = (sort: string, list: readonly string[]) =>
+    list.length === 0 ? '' : ` or one of the ${sort} containers: [${list.join(' ')}]`;
+  throw statusErrors.badRequest(
+    `a container name must be specified for pod ${name}, choose one of: [${main.join(' ')}]` +
+      others('init', init) +
+      others('ephemeral', ephemeral),
+  );
+}
+
+/** Opens a new link to the kubelet of the pod's node. */
+export async function dialKubelet(
+  { apiObjects, call }: Pick<ObjectCall, 'apiObjects'> & { readonly call: Pick<ApiCall, 'signal' | 'trace'> },
+  pod: Pod,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<KubeletLink> {
+  const name = pod.spec?.nodeName ?? '';
+  if (name === '') throw statusErrors.badRequest(`pod ${pod.metadata.name} does not have a host assigned`);
+  const node = (await apiObjects.get({ kind: nodeKind, namespace: '', name })) as Node;
+  return openKubelet(node, { context, tls, call });
+}
+
+function logError(error: unknown, node: string): unknown {
+  if (!(error instanceof WireError)) return error;
+  switch (error.code) {
+    case 'invalidArgument':
+    case 'failedPrecondition':
+      return statusErrors.badRequest(error.message);
+    case 'notFound':
+      return apiError('NotFound', error.message);
+    default:
+      return statusErrors.internal(`the kubelet of ${node} did not answer: ${error.message}`);
+  }
+}

@@ -1,0 +1,180 @@
+import {
+  type EndpointSlice,
+  endpointSliceKind,
+  type Node,
+  nodeKind,
+  type ObjectReference,
+  type Pod,
+  podKind,
+  type Service,
+  serviceKind,
+  statusErrors,
+} from '@kubelab/api';
+import { type WireContext, WireError } from '@kubelab/wire';
+import type { TlsMaterial } from '@kubelab/world';
+import { kubeletAddress, openKubelet, podOfNode } from '../../kubelets/open.js';
+import type { ApiCall, ApiReply } from '../../request/contract.js';
+import { searchOf, splitProxyPath } from '../../request/request-info.js';
+import { type ProxyTarget, proxyHttp } from '../../streaming/http-proxy.adapter.js';
+import { textReply } from '../negotiate.js';
+import type { ObjectCall } from '../objects.js';
+import { dialKubelet } from './pods.js';
+
+interface Reference {
+  readonly scheme: 'http' | 'https';
+  readonly name: string;
+  /** Number or name. If it is empty, the first port is used. */
+  readonly port: string;
+}
+
+/** `name`, `name:port` or `scheme:name:port`. */
+export function proxyReference(text: string): Reference {
+  const parts = text.split(':');
+  const [first = '', second = '', third = ''] = parts;
+  if (parts.length === 1) return { scheme: 'http', name: first, port: '' };
+  if (parts.length === 2) return { scheme: 'http', name: first, port: second };
+  if (parts.length > 3 || !['http', 'https', ''].includes(first))
+    throw statusErrors.badRequest(`invalid proxy request "${text}"`);
+  return { scheme: first === 'https' ? 'https' : 'http', name: second, port: third };
+}
+
+/**
+ * pods/NAME/proxy/PATH, services/NAME/proxy/PATH, nodes/NAME/proxy/PATH:
+ * forwards HTTP requests to the target.
+ */
+export async function proxy(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+  const { call, kind, name } = request;
+  const { prefix, rest } = splitProxyPath(call.path, kind);
+  const search = call.search ?? searchOf(call.query);
+  // Relative links of a page only work if its URL ends with a slash.
+  if (rest === '' && (call.method === 'GET' || call.method === 'HEAD'))
+    return textReply(301, '', { location: `${prefix}/${search}` });
+  const reference = proxyReference(name);
+  const shown = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
+  const found = async (): Promise<Omit<ProxyTarget, keyof typeof shown> | ApiReply> => {
+    if (kind === podKind) return podTarget(request, reference, context, tls);
+    if (kind === serviceKind) return serviceTarget(request, { ...reference, podsOnly: true }, context, tls);
+    return nodeTarget(request, reference, shown.path, context, tls);
+  };
+  const target = await found();
+  return 'code' in target ? target : proxyHttp(request.world, call, { ...shown, ...target });
+}
+
+type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
+
+async function podTarget(
+  request: ObjectCall,
+  { scheme, name, port }: Reference,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<Target> {
+  const { apiObjects, namespace } = request;
+  const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
+  const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
+  const named = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
+  const number = /^\d+$/.test(port) ? Number(port) : (named ?? (scheme === 'https' ? 443 : 80));
+  return throughKubelet(request, pod, number, context, tls);
+}
+
+/** The parts of a request that are needed to connect to a pod or Service. */
+export type Dialing = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'> & {
+  readonly call: Pick<ApiCall, 'signal' | 'trace'>;
+};
+
+/**
+ * Connects through the pod's kubelet, which can reach the pod even if the apiserver is in another network.
+ */
+async function throughKubelet(
+  request: Dialing,
+  pod: Pod,
+  port: number,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<Target> {
+  const kubelet = await dialKubelet(request, pod, context, tls);
+  const stream = kubelet.port(podOfNode(pod), port);
+  return { host: pod.status?.podIP ?? pod.metadata.name, port, stream, done: () => kubelet.close() };
+}
+
+/**
+ * Connects to a random ready endpoint of a Service. With `podsOnly`, endpoints that are no pods of its
+ * namespace are left out, like in Kubernetes: otherwise, whoever writes EndpointSlices could reach every
+ * address that the apiserver reaches.
+ */
+export async function serviceTarget(
+  request: Dialing,
+  { name, port, podsOnly = false }: Pick<Reference, 'name' | 'port'> & { readonly podsOnly?: boolean },
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<Target> {
+  const { apiObjects, namespace, world } = request;
+  const service = (await apiObjects.get({ kind: serviceKind, namespace, name })) as Service;
+  const ports = service.spec?.ports ?? [];
+  const wanted = ports.find((servicePort) =>
+    port === '' ? ports.length === 1 : servicePort.name === port || String(servicePort.port) === port,
+  );
+  if (wanted === undefined && /^\d+$/.test(port))
+    throw statusErrors.serviceUnavailable(`no service port ${port} found for service "${name}"`);
+  const portName = wanted === undefined ? port : (wanted.name ?? '');
+  const choices = apiObjects.storage
+    .cache(endpointSliceKind)
+    .all()
+    .map(({ object }) => object as EndpointSlice)
+    .filter(
+      ({ metadata }) =>
+        metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
+    )
+    .flatMap((slice) => {
+      const number = slice.ports?.find((slicePort) => (slicePort.name ?? '') === portName)?.port;
+      const ready = (slice.endpoints ?? []).filter(
+        ({ conditions, targetRef }) =>
+          conditions?.ready !== false && (!podsOnly || isPodIn(namespace, targetRef)),
+      );
+      return number === undefined ? [] : ready.map((endpoint) => ({ endpoint, number }));
+    });
+  const choice = choices[world.random.int(Math.max(1, choices.length))];
+  if (choice === undefined)
+    throw statusErrors.serviceUnavailable(`no endpoints available for service "${name}"`);
+  const { endpoint, number } = choice;
+  const [host = ''] = endpoint.addresses;
+  const pod = endpoint.targetRef?.kind === 'Pod' ? (endpoint.targetRef.name ?? '') : '';
+  if (pod === '') return { host, port: number, done: () => {} };
+  const found = (await apiObjects.get({ kind: podKind, namespace, name: pod })) as Pod;
+  return throughKubelet(request, found, number, context, tls);
+}
+
+/** Without a name, a reference leads to no pod, and the endpoint's address would be used instead. */
+function isPodIn(namespace: string, reference: ObjectReference | undefined): boolean {
+  const { kind, name = '', namespace: wanted = namespace } = reference ?? {};
+  return kind === 'Pod' && name !== '' && wanted === namespace;
+}
+
+/**
+ * Serves the kubelet's own pages. With another port, forwards to the program that listens on it on the node.
+ */
+async function nodeTarget(
+  request: ObjectCall,
+  { name, port }: Reference,
+  path: string,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<Target | ApiReply> {
+  const { call, apiObjects } = request;
+  const node = (await apiObjects.get({ kind: nodeKind, namespace: '', name })) as Node;
+  const address = kubeletAddress(node);
+  if (port !== '' && Number(port) !== address.port) {
+    if (!/^\d+$/.test(port)) throw statusErrors.badRequest(`invalid proxy request: port "${port}"`);
+    return { host: address.host, port: Number(port), done: () => {} };
+  }
+  if (call.method !== 'GET') throw statusErrors.methodNotAllowed(nodeKind, call.method.toLowerCase());
+  const kubelet = await openKubelet(node, { context, tls, call });
+  try {
+    const { code, contentType, body } = await kubelet.page(path);
+    return { code, headers: { 'content-type': contentType }, body };
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    throw statusErrors.serviceUnavailable(`error trying to reach service: ${error.message}`);
+  } finally {
+    kubelet.close();
+  }
+}

@@ -1,0 +1,143 @@
+import {
+  applyIntent,
+  deepClone,
+  fieldErrors,
+  getField,
+  isObject,
+  type JsonObject,
+  type KubeObject,
+  labelSelectorText,
+  ownersFromScale,
+  ownersOfScale,
+  type Scale,
+  scaleKind,
+  setField,
+  statusErrors,
+  trackUpdate,
+} from '@kubelab/api';
+import type { ScalePaths } from '../../crd/custom-kind.js';
+import { decodePatched, patched } from '../../objects/patches.js';
+import { checkNamed, checkPreconditions } from '../../objects/preconditions.js';
+import { scaleColumns } from '../../printers/scale-columns.js';
+import { tableOf } from '../../printers/table.js';
+import type { ApiReply } from '../../request/contract.js';
+import { decodeBody, readPatch } from '../bodies.js';
+import { includeObjectOf, reply } from '../negotiate.js';
+import type { ObjectCall } from '../objects.js';
+
+const builtInPaths: ScalePaths = {
+  spec: ['spec', 'replicas'],
+  status: ['status', 'replicas'],
+  selector: ['spec', 'selector'],
+};
+
+/** GET, PUT and PATCH of /scale. The definition of a custom resource names the `paths` of its fields. */
+export async function scale(request: ObjectCall, paths = builtInPaths): Promise<ApiReply> {
+  const { call, apiObjects, form, world } = request;
+  const isRead = call.method === 'GET' || call.method === 'HEAD';
+  const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths));
+  if (typeof at(object, paths.spec) !== 'number')
+    throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
+  const view = scaleOf(object, paths);
+  if (form.form !== 'table') return reply(call, 200, view, form);
+  const metadata = { resourceVersion: view.metadata.resourceVersion ?? '' };
+  const options = {
+    nowMs: world.clock.nowMs(),
+    includeObject: includeObjectOf(call),
+    metadata,
+    version: form.version,
+  };
+  return reply(call, 200, tableOf(scaleColumns, [view], options), form);
+}
+
+function writeScale(request: ObjectCall, paths: ScalePaths): Promise<KubeObject> {
+  const { apiObjects, scope } = request;
+  const change = async (object: KubeObject) => {
+    const old = scaleOf(object, paths);
+    old.metadata.managedFields = ownersOfScale(object, paths.spec);
+    const sent = changedScale(request, old);
+    checkNamed(request, sent);
+    checkPreconditions(request, object, sent.metadata);
+    const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
+    const replicas = Number(at(body, builtInPaths.spec) ?? 0);
+    if (replicas < 0) throw negativeReplicas(request, paths, replicas);
+    put(object, paths.spec, replicas);
+    const owners = ownersFromScale(object, paths.spec, sent);
+    object.metadata.managedFields = owners.length === 0 ? undefined : owners;
+  };
+  return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', change, { tracked: true });
+}
+
+/** Returns the Scale that the request asks for, with its managedFields. */
+function changedScale({ call, scope, world }: ObjectCall, old: Scale): KubeObject {
+  const request = { call, scope, kind: scaleKind };
+  const context = {
+    kind: scaleKind,
+    manager: scope.fieldManager,
+    subresource: 'scale',
+    nowMs: world.clock.nowMs(),
+  };
+  const tracked = (next: KubeObject) => {
+    // Go omits a zero, so nobody owns the replicas after a scale to 0.
+    if ((at(next, builtInPaths.spec) ?? 0) === 0) next.spec = {};
+    trackUpdate(context, old, next);
+    return next;
+  };
+  if (call.method === 'PUT') return tracked(decodeBody(request));
+  const patch = readPatch(request);
+  if (patch.type === 'apply') {
+    patch.intent.metadata.name ||= old.metadata.name;
+    return applyIntent({ ...context, force: patch.force }, old, deepClone(patch.intent));
+  }
+  const changed = patched(scaleKind, old, patch);
+  const { object, unknownFields } = decodePatched(scaleKind, changed, patch);
+  patch.unknownFields(unknownFields, changed);
+  return tracked(object);
+}
+
+function negativeReplicas({ kind, name }: ObjectCall, paths: ScalePaths, replicas: number): Error {
+  if (kind.custom === undefined)
+    return statusErrors.invalid(scaleKind, name, [
+      fieldErrors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0'),
+    ]);
+  return statusErrors.invalid(kind, name, [
+    fieldErrors.invalid(`.${paths.spec.join('.')}`, replicas, 'should be a non-negative integer'),
+  ]);
+}
+
+function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
+  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
+  const count = (path: readonly string[]) => {
+    const value = at(object, path);
+    return typeof value === 'number' ? value : 0;
+  };
+  const selector = paths.selector && at(object, paths.selector);
+  const text = paths === builtInPaths ? selectorText(object, selector) : selector;
+  return {
+    kind: 'Scale',
+    apiVersion: 'autoscaling/v1',
+    metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
+    spec: count(paths.spec) === 0 ? {} : { replicas: count(paths.spec) },
+    status: {
+      replicas: count(paths.status),
+      ...(typeof text === 'string' && text !== '' ? { selector: text } : {}),
+    },
+  };
+}
+
+/** The selector of a ReplicationController is a map of labels. */
+function selectorText({ kind }: KubeObject, selector: unknown): string {
+  const whole = kind === 'ReplicationController' ? { matchLabels: selector } : selector;
+  return isObject(whole) ? labelSelectorText(whole) : '';
+}
+
+function at(object: unknown, path: readonly string[]): unknown {
+  return path.reduce<unknown>((inner, name) => (isObject(inner) ? getField(inner, name) : undefined), object);
+}
+
+function put(object: JsonObject, [name = '', ...rest]: readonly string[], value: number): void {
+  const known = getField(object, name);
+  const inner = isObject(known) ? known : {};
+  if (rest.length > 0) put(inner, rest, value);
+  setField(object, name, rest.length > 0 ? inner : value);
+}

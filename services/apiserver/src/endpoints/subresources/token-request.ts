@@ -1,0 +1,208 @@
+import {
+  decodeAs,
+  type FieldError,
+  fieldErrors,
+  isObject,
+  type KubeObject,
+  nodeKind,
+  type Pod,
+  podKind,
+  secretKind,
+  statusErrors,
+  timestamp,
+  tokenRequestKind,
+  trackUpdate,
+} from '@kubelab/api';
+import { type BoundObject, signToken, type TokenClaims } from '@kubelab/pki/tokens';
+import { assertTokenForOwnPod } from '../../admission/node-restriction.js';
+import type { Authorizer } from '../../auth/authorize.js';
+import type { Tokens } from '../../auth/tokens/index.js';
+import type { ApiReply } from '../../request/contract.js';
+import { parseBody, reply } from '../negotiate.js';
+import type { ObjectCall } from '../objects.js';
+
+const group = 'authentication.k8s.io';
+const defaultSeconds = 3_600;
+const secondsMin = 600;
+const secondsMax = 2 ** 32;
+/**
+ * Lifetime that the volumes added by admission request. Old clients read such a token only once, so it stays
+ * valid for a year. Its claim `warnafter` names the time by which it should have been renewed (KEP-1205,
+ * `--service-account-extend-token-expiration`).
+ */
+const admittedSeconds = 3_607;
+const extendedSeconds = 365 * 86_400;
+
+interface Spec {
+  readonly audiences: readonly string[];
+  /** The audiences in the request. If there are none, the token is for this API. */
+  readonly asked: readonly string[];
+  readonly seconds: number;
+  readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
+}
+
+/**
+ * POST serviceaccounts/NAME/token: creates a token for the account. The token expires, and becomes invalid
+ * when the object to which it is bound is deleted
+ * (https://kubernetes.io/docs/reference/kubernetes-api/authentication-resources/token-request-v1/).
+ */
+export async function createToken(
+  request: ObjectCall,
+  tokens: Tokens,
+  authorizer: Authorizer,
+): Promise<ApiReply> {
+  const { kind, namespace, name, call, form, apiObjects, scope, world } = request;
+  const { value } = parseBody(call);
+  const { object } = decodeAs(
+    tokenRequestKind.schema,
+    value,
+    'TokenRequest in version "v1" cannot be handled as a TokenRequest',
+  );
+  const metadata = isObject(object.metadata) ? object.metadata : {};
+  checkMetadata(metadata, { namespace, name });
+  const { body } = await apiObjects.review(scope, request, { bodyKind: tokenRequestKind, body: object });
+  const spec = readSpec(body.spec, tokens.config.audiences);
+  const { bound: wanted, asked } = spec;
+  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, bound: wanted, audiences: asked });
+  const account = await apiObjects.get({ kind, namespace, name });
+  const bound = await boundObjects(request, spec.bound);
+  const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
+  const isExtended =
+    bound.pod !== undefined &&
+    spec.seconds === admittedSeconds &&
+    spec.audiences.every((audience) => tokens.config.audiences.includes(audience));
+  const claims: TokenClaims = {
+    namespace,
+    serviceAccount: { name, uid: account.metadata.uid ?? '' },
+    ...bound,
+    audiences: spec.audiences,
+    issuedAt: nowSeconds,
+    expires: nowSeconds + (isExtended ? extendedSeconds : spec.seconds),
+    warnAfter: isExtended ? nowSeconds + spec.seconds : undefined,
+    id: world.random.uuid(),
+  };
+  const sent: KubeObject = {
+    ...body,
+    spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.seconds },
+  };
+  const write = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
+  trackUpdate({ kind: tokenRequestKind, ...write }, undefined, sent);
+  const answer = {
+    kind: 'TokenRequest',
+    apiVersion: `${group}/v1`,
+    metadata: {
+      ...sent.metadata,
+      uid: account.metadata.uid,
+      creationTimestamp: timestamp(nowSeconds * 1000),
+    },
+    spec: {
+      audiences: spec.audiences,
+      expirationSeconds: spec.seconds,
+      boundObjectRef: wanted === undefined ? null : { ...wanted, uid: wanted.uid || undefined },
+    },
+    status: {
+      token: scope.dryRun ? '' : signToken(tokens.config.keys.signingKey, tokens.config.issuer, claims),
+      expirationTimestamp: timestamp((nowSeconds + spec.seconds) * 1000),
+    },
+  };
+  return reply(call, 201, answer, form);
+}
+
+function checkMetadata(
+  metadata: Record<string, unknown>,
+  wanted: { readonly namespace: string; readonly name: string },
+): void {
+  const differs = (sent: unknown, own: string) => typeof sent === 'string' && sent !== '' && sent !== own;
+  const errors: FieldError[] = [];
+  if (differs(metadata.name, wanted.name))
+    errors.push(
+      fieldErrors.invalid('metadata.name', metadata.name, 'must match the service account name if specified'),
+    );
+  if (differs(metadata.namespace, wanted.namespace))
+    errors.push(
+      fieldErrors.invalid(
+        'metadata.namespace',
+        metadata.namespace,
+        'must match the service account namespace if specified',
+      ),
+    );
+  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, wanted.name, errors);
+}
+
+function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
+  const spec = isObject(value) ? value : {};
+  const seconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultSeconds;
+  const errors: FieldError[] = [];
+  const field = 'spec.expirationSeconds';
+  if (seconds < secondsMin)
+    errors.push(fieldErrors.invalid(field, seconds, 'may not specify a duration less than 10 minutes'));
+  if (seconds > secondsMax)
+    errors.push(fieldErrors.invalid(field, seconds, 'may not specify a duration larger than 2^32 seconds'));
+  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
+  const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
+  const bound = isObject(spec.boundObjectRef) ? spec.boundObjectRef : undefined;
+  const text = (name: string) => (typeof bound?.[name] === 'string' ? bound[name] : '');
+  return {
+    audiences: audiences.length === 0 ? defaultAudiences : audiences,
+    asked: audiences,
+    seconds,
+    bound:
+      bound === undefined
+        ? undefined
+        : { apiVersion: text('apiVersion'), kind: text('kind'), name: text('name'), uid: text('uid') },
+  };
+}
+
+type Bound = Pick<TokenClaims, 'pod' | 'secret' | 'node'>;
+
+async function boundObjects(
+  { apiObjects, namespace, name }: ObjectCall,
+  bound: Spec['bound'],
+): Promise<Bound> {
+  if (bound === undefined) return {};
+  const found = async (kind: typeof podKind, inside: string) => {
+    const object = await apiObjects.get({ kind, namespace: inside, name: bound.name });
+    if (bound.uid !== '' && bound.uid !== object.metadata.uid) throw uidConflict(bound);
+    return object;
+  };
+  switch (bound.apiVersion.includes('/') ? '' : bound.kind) {
+    case 'Pod': {
+      const pod = (await apiObjects.get({ kind: podKind, namespace, name: bound.name })) as Pod;
+      if (pod.spec?.serviceAccountName !== name)
+        throw statusErrors.badRequest(
+          `cannot bind token for serviceaccount "${name}" to pod running with different serviceaccount name.`,
+        );
+      if (bound.uid !== '' && bound.uid !== pod.metadata.uid) throw uidConflict(bound);
+      const node = pod.spec.nodeName ?? '';
+      if (node === '') return { pod: named(pod) };
+      // The token contains the node's name even if the node no longer exists.
+      const uid = (await apiObjects.storage.get(nodeKind, '', node))?.metadata.uid;
+      return { pod: named(pod), node: { name: node, uid } };
+    }
+    case 'Node':
+      return { node: named(await found(nodeKind, '')) };
+    case 'Secret':
+      return { secret: named(await found(secretKind, namespace)) };
+    default: {
+      const [owner = '', version = ''] = bound.apiVersion.includes('/')
+        ? bound.apiVersion.split('/')
+        : ['', bound.apiVersion];
+      throw statusErrors.badRequest(
+        `cannot bind token to object of type ${owner}/${version}, Kind=${bound.kind}`,
+      );
+    }
+  }
+}
+
+function named({ metadata }: KubeObject): BoundObject {
+  return { name: metadata.name, uid: metadata.uid ?? '' };
+}
+
+function uidConflict({ kind, name, uid }: NonNullable<Spec['bound']>) {
+  const what = `the UID in the bound object reference (${uid}) does not match the UID in record`;
+  return statusErrors.conflict(
+    { group: '', resource: kind },
+    name,
+    `${what}. The object might have been deleted and then recreated`,
+  );
+}

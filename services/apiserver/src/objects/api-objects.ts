@@ -1,0 +1,489 @@
+import {
+  ApiError,
+  applyDefaults,
+  applyIntent,
+  applyLateRules,
+  deepClone,
+  deepEqual,
+  groupVersionOf,
+  isObject,
+  type JsonObject,
+  type KindInfo,
+  type KubeObject,
+  normalizeObject,
+  roundResources,
+  type SubresourceInfo,
+  statusErrors,
+  trackUpdate,
+  validate,
+  warningsFor,
+} from '@kubelab/api';
+import { type Admission, together } from '../admission/admission.js';
+import type { Attributes } from '../admission/contract.js';
+import type { DeleteOptions } from '../request/delete-options.js';
+import type { RequestScope } from '../request/scope.js';
+import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
+import type { Aspect } from './aspects.js';
+import { isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
+import { finalizerErrors, isGone, planDeletion } from './deletion.js';
+import {
+  assignIdentity,
+  clearIdentity,
+  dropRepeatedOwners,
+  identityErrors,
+  keepIdentity,
+} from './identity.js';
+import { withVersions, withVersionsIfPossible } from './owned-versions.js';
+import { decodePatched, type Patch, patched } from './patches.js';
+import {
+  checkConditional,
+  checkDeletePreconditions,
+  checkNamed,
+  checkNoUid,
+  checkPreconditions,
+  checkUid,
+  checkUnversioned,
+  type ObjectRef,
+} from './preconditions.js';
+import type { Strategy } from './strategy.js';
+import { annotateTrace } from './trace-annotation.js';
+import { trackCreate } from './track-create.js';
+
+const generateNameTries = 8;
+const conflictTries = 8;
+/**
+ * A creation whose reserved address or quota was taken by another request is retried
+ * this often, after a random pause.
+ */
+const createTries = 64;
+const raceWaitMsMax = 20;
+
+/** Returns the object that replaces `old`. It must not change `old`, nor share parts that may change. */
+type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
+
+interface Tracking {
+  /** The managed fields are complete, because the object is the result of an apply. */
+  readonly tracked?: boolean;
+}
+
+/** The body of a request to a subresource. `old` is its state before an update. */
+export interface SentBody {
+  readonly bodyKind: KindInfo;
+  readonly body: JsonObject;
+  readonly old?: KubeObject;
+}
+
+/**
+ * Creates, updates, patches and deletes objects of every kind. The steps have the same order as in
+ * Kubernetes. Strategies contain the differences between kinds.
+ */
+export class ApiObjects {
+  readonly storage: Storage;
+  readonly #admission: Admission;
+  readonly #strategyOf: (kind: KindInfo) => Strategy;
+
+  constructor(storage: Storage, admission: Admission, strategyOf: (kind: KindInfo) => Strategy) {
+    this.storage = storage;
+    this.#admission = admission;
+    this.#strategyOf = strategyOf;
+  }
+
+  async get(ref: ObjectRef): Promise<KubeObject> {
+    const found = await this.storage.get(ref.kind, ref.namespace, ref.name);
+    if (found === undefined) throw statusErrors.notFound(ref.kind, ref.name);
+    return found;
+  }
+
+  /** Like get(), for callers that do not change the object. */
+  async read({ kind, namespace, name }: ObjectRef): Promise<KubeObject> {
+    const found = await this.storage.read(kind, namespace, name);
+    if (found === undefined) throw statusErrors.notFound(kind, name);
+    return found;
+  }
+
+  /**
+   * Creates an object. Tries again if a generated name is taken, or if another request has taken a reserved
+   * address or quota meanwhile.
+   */
+  async create(
+    scope: RequestScope,
+    kind: KindInfo,
+    namespace: string,
+    sent: KubeObject,
+    options: Tracking = {},
+  ): Promise<KubeObject> {
+    const { resourceVersion = '' } = sent.metadata;
+    const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
+    for (let attempt = 1; ; attempt += 1) {
+      const object = await this.#prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
+      if (!scope.dryRun) checkUnversioned(resourceVersion);
+      else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
+      try {
+        return await this.#storeNew(scope, kind, object);
+      } catch (error) {
+        if (!(error instanceof RacedError)) throw error;
+        const taken = await this.storage.get(kind, namespace, object.metadata.name);
+        // The name is free, so the conflict concerned a reservation, such as an address.
+        // The next attempt makes a new one.
+        if (taken === undefined && attempt < createTries) {
+          await scope.world.timers.sleep(scope.world.random.int(Math.min(attempt, raceWaitMsMax)));
+          continue;
+        }
+        if (taken === undefined) throw statusErrors.tooManyRequests(busyText, 1);
+        if (!generated || attempt >= generateNameTries) throw nameTaken(kind, taken);
+      }
+    }
+  }
+
+  /** Returns the object that will be stored: with metadata and defaults, after admission and validation. */
+  async #prepareCreate(
+    scope: RequestScope,
+    { kind, namespace }: Omit<ObjectRef, 'name'>,
+    object: KubeObject,
+    { tracked }: Tracking,
+  ): Promise<KubeObject> {
+    clearIdentity(kind, namespace, object);
+    dropRepeatedOwners(scope, object);
+    if (kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true) delete object.status;
+    applyDefaults(kind, object);
+    normalizeObject(kind, object);
+    this.#strategyOf(kind).defaultCreate?.(object);
+    if (tracked !== true) trackCreate(scope, kind, object);
+    const attributes = creationAttributes(scope, kind, object);
+    await this.#admission.admit(attributes);
+    assignIdentity(scope.world, kind, object);
+    roundResources(kind, object);
+    applyLateRules(kind, object);
+    this.#strategyOf(kind).prepareCreate?.(object, scope.user);
+    normalizeObject(kind, object);
+    throwInvalid(kind, object, await this.#findings(kind, object, undefined));
+    for (const text of warningsFor(kind, object)) scope.warn(text);
+    await this.#admission.validate(attributes);
+    return annotateTrace(scope, object);
+  }
+
+  /** Returns the errors of an object that is not valid. */
+  #findings(kind: KindInfo, object: KubeObject, old: KubeObject | undefined, subresource = '') {
+    const errors = validate(kind, object, old, subresource);
+    // Further checks may be expensive, so they run only on objects that are valid so far.
+    return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);
+  }
+
+  async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
+    const companions = await this.#strategyOf(kind).companions?.(undefined, object, scope);
+    return this.#admission.reserved(creationAttributes(scope, kind, object), async (reserved) => {
+      if (scope.dryRun) {
+        const { namespace = '', name } = object.metadata;
+        if ((await this.storage.get(kind, namespace, name)) === undefined) return object;
+        throw statusErrors.alreadyExists(kind, name);
+      }
+      const all = together(companions ?? noCompanions, reserved);
+      return this.storage.create(kind, object, { scope, companions: all });
+    });
+  }
+
+  /** PUT. */
+  async update(
+    scope: RequestScope,
+    ref: ObjectRef,
+    sent: KubeObject,
+    aspect: Aspect,
+  ): Promise<{ object: KubeObject; created: boolean }> {
+    const wanted = sent.metadata.resourceVersion;
+    try {
+      const object = await this.#change(scope, ref, aspect, (old) => {
+        checkConditional(ref, sent);
+        checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: wanted });
+        return deepClone(sent);
+      });
+      return { object, created: false };
+    } catch (error) {
+      const absent = error instanceof ApiError && error.reason === 'NotFound';
+      if (!absent || !ref.kind.createOnUpdate || aspect.subresource !== '') throw error;
+      checkUid(ref, '', sent.metadata.uid);
+      scope.authorizeCreate?.();
+      delete sent.metadata.resourceVersion;
+      return { object: await this.create(scope, ref.kind, ref.namespace, sent), created: true };
+    }
+  }
+
+  async patch(
+    scope: RequestScope,
+    ref: ObjectRef,
+    patch: Patch,
+    aspect: Aspect,
+  ): Promise<{ object: KubeObject; created: boolean }> {
+    if (patch.type === 'apply') return this.#apply(scope, ref, patch, aspect);
+    const object = await this.#change(scope, ref, aspect, (old) => {
+      const changed = patched(ref.kind, old, patch);
+      const { object: next, unknownFields } = decodePatched(ref.kind, changed, patch);
+      patch.unknownFields(unknownFields, changed);
+      checkNamed(ref, next);
+      checkPreconditions(ref, old, { resourceVersion: next.metadata.resourceVersion });
+      return next;
+    });
+    return { object, created: false };
+  }
+
+  async #apply(
+    scope: RequestScope,
+    ref: ObjectRef,
+    patch: Patch & { type: 'apply' },
+    aspect: Aspect,
+  ): Promise<{ object: KubeObject; created: boolean }> {
+    const { kind } = ref;
+    const intent = aspect.applied?.(kind, patch.intent) ?? patch.intent;
+    if ((intent.metadata.managedFields ?? []).length > 0)
+      throw statusErrors.badRequest('metadata.managedFields must be nil');
+    const context = {
+      kind,
+      manager: scope.fieldManager,
+      subresource: aspect.subresource,
+      nowMs: scope.world.clock.nowMs(),
+      force: patch.force,
+      sent: patch.sent && (aspect.applied?.(kind, patch.sent) ?? patch.sent),
+    };
+    const live = await this.storage.get(kind, ref.namespace, ref.name);
+    const creates = live === undefined && aspect.subresource === '';
+    if (!creates) intent.metadata.name ||= ref.name;
+    checkNamed(ref, intent);
+    if (creates) {
+      checkNoUid(ref, intent);
+      scope.authorizeCreate?.();
+      // A new Node keeps its status, although the applier does not own it.
+      const applied = { ...patch.intent, ...applyIntent(context, undefined, intent) };
+      delete applied.metadata.resourceVersion;
+      return {
+        object: await this.create(scope, kind, ref.namespace, applied, { tracked: true }),
+        created: true,
+      };
+    }
+    const wanted = intent.metadata.resourceVersion;
+    const object = await this.#change(
+      scope,
+      ref,
+      aspect,
+      (old) => {
+        checkPreconditions(ref, old, { resourceVersion: wanted });
+        // Defaults and admission change the result, which shares parts with the intent.
+        const own = deepClone(intent);
+        return withVersions(kind, (convert) => applyIntent({ ...context, convert }, old, own));
+      },
+      { tracked: true },
+    );
+    return { object, created: false };
+  }
+
+  /**
+   * Reads, changes, admits, validates and writes an object, and repeats this if another request has changed
+   * it meanwhile. An unchanged object is not written. As in Kubernetes, the first attempt starts from the
+   * watch cache. That saves the store a read, and the write fails if the object has changed.
+   */
+  async #change(
+    scope: RequestScope,
+    ref: ObjectRef,
+    aspect: Aspect,
+    change: Change,
+    options: Tracking = {},
+  ): Promise<KubeObject> {
+    const { kind } = ref;
+    let cached = scope.dryRun ? undefined : this.storage.cached(kind, ref.namespace, ref.name);
+    for (let attempt = 1; ; attempt += 1) {
+      const old = cached ?? (await this.get(ref));
+      const isOutdated = async () => cached !== undefined && !isSameRevision(old, await this.get(ref));
+      let attributes: Attributes;
+      try {
+        attributes = await this.#prepareUpdate(scope, kind, aspect, old, { change, attempt, ...options });
+      } catch (error) {
+        if (!(error instanceof ApiError) || !(await isOutdated())) throw error;
+        cached = undefined;
+        continue;
+      }
+      const next = attributes.object;
+      const isSame = isUnchanged(next, old);
+      if (isSame && !(await isOutdated())) return old;
+      cached = undefined;
+      if (isSame) continue;
+      const companions =
+        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next, scope) : undefined;
+      try {
+        return await this.#admission.reserved(attributes, async (reserved) => {
+          if (scope.dryRun) return next;
+          const all = together(companions ?? noCompanions, reserved);
+          const write: WriteOptions = { scope, companions: all };
+          if (isGone(next)) return this.#finishDelete(kind, old, next, write);
+          return this.storage.replace(kind, old, annotateTrace(scope, next), write);
+        });
+      } catch (error) {
+        if (!(error instanceof RacedError)) throw error;
+        if (attempt >= conflictTries) throw statusErrors.modified(kind, ref.name);
+      }
+    }
+  }
+
+  /** Returns the changed object that will replace `old`, after admission and validation. */
+  async #prepareUpdate(
+    scope: RequestScope,
+    kind: KindInfo,
+    aspect: Aspect,
+    old: KubeObject,
+    options: {
+      readonly change: Change;
+      readonly tracked?: boolean;
+      readonly attempt: number;
+    },
+  ): Promise<Attributes> {
+    const next = aspect.merge(kind, old, await options.change(old));
+    const metadataErrors = identityErrors(next, old);
+    keepIdentity(kind, next, old);
+    dropRepeatedOwners(scope, next);
+    if (aspect.subresource === '' || kind.custom !== undefined) applyDefaults(kind, next);
+    else if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
+    const { subresource } = aspect;
+    normalizeObject(kind, next);
+    // The client does not own the changes of admission and strategies.
+    if (options.tracked !== true) {
+      const nowMs = scope.world.clock.nowMs();
+      const context = { kind, manager: scope.fieldManager, subresource, nowMs };
+      await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
+    }
+    const attributes = { scope, operation: 'UPDATE', kind, subresource, object: next, old } as const;
+    await this.#admission.admit(attributes);
+    roundResources(kind, next, old);
+    applyLateRules(kind, next, old);
+    this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
+    normalizeObject(kind, next);
+    const isTrusted = aspect.byServer === true && kind.custom === undefined;
+    // A status that the server itself writes is valid, and the rest of the object was validated before.
+    const findings =
+      isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
+    metadataErrors.unshift(...finalizerErrors(next, old));
+    // Kubernetes checks the metadata of an update twice.
+    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
+    if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
+    await this.#admission.validate(attributes);
+    shareEqual(next, old);
+    if (isNewGeneration(kind, subresource, { next, old }))
+      next.metadata.generation = (old.metadata.generation ?? 0) + 1;
+    return attributes;
+  }
+
+  /** Removes a deleted object from the store after its last finalizer has been removed. */
+  async #finishDelete(
+    kind: KindInfo,
+    old: KubeObject,
+    next: KubeObject,
+    write: WriteOptions,
+  ): Promise<KubeObject> {
+    const companions = (await this.#strategyOf(kind).companions?.(old, undefined)) ?? noCompanions;
+    await this.storage.remove(kind, old, { ...write, companions });
+    return next;
+  }
+
+  /** Returns the last state of the object, and whether it has been removed from the store. */
+  async delete(
+    scope: RequestScope,
+    ref: ObjectRef,
+    options: DeleteOptions,
+  ): Promise<{ object: KubeObject; gone: boolean }> {
+    const { kind } = ref;
+    const strategy = this.#strategyOf(kind);
+    if (options.propagationPolicy === undefined && strategy.defaultPropagationWarning !== undefined)
+      scope.warn(strategy.defaultPropagationWarning);
+    for (let attempt = 1; ; attempt += 1) {
+      const old = await this.get(ref);
+      checkDeletePreconditions(ref, old, options);
+      const operation = 'DELETE';
+      await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
+      const { next, stays } = planDeletion(scope, strategy, old, options);
+      if (scope.dryRun || (stays && deepEqual(next, old))) return { object: next, gone: !stays };
+      try {
+        if (stays) return { object: await this.storage.replace(kind, old, next, { scope }), gone: false };
+        const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
+        const revision = await this.storage.remove(kind, old, { scope, companions });
+        const last = strategy.decideDelete === undefined ? old : next;
+        return {
+          object: { ...last, metadata: { ...last.metadata, resourceVersion: String(revision) } },
+          gone: true,
+        };
+      } catch (error) {
+        if (!(error instanceof RacedError)) throw error;
+        if (attempt >= conflictTries) throw statusErrors.modified(kind, ref.name);
+      }
+    }
+  }
+
+  /**
+   * Asks admission whether a connection to an object may be made. `options` are those of the
+   * connection, such as the command.
+   */
+  async connect(
+    scope: RequestScope,
+    { kind, namespace, name }: ObjectRef,
+    { name: subresource, kind: optionsKind = '' }: SubresourceInfo,
+    options: Readonly<Record<string, unknown>>,
+  ): Promise<void> {
+    const metadata = { name, ...(kind.namespaced ? { namespace } : {}) };
+    const object: KubeObject = { ...options, kind: optionsKind, apiVersion: 'v1', metadata };
+    await this.#admission.connect({ scope, operation: 'CONNECT', kind, subresource, object, old: undefined });
+  }
+
+  /**
+   * Asks webhooks and policies about a request to a subresource whose body is not stored, such
+   * as an Eviction. Returns the body, which they may have changed, and the scope for the
+   * changes that follow from the request.
+   */
+  async review(
+    scope: RequestScope,
+    { kind, namespace, name, subresource }: ObjectRef & { readonly subresource: string },
+    { bodyKind, body, old }: SentBody,
+  ): Promise<{ readonly body: KubeObject; readonly scope: RequestScope }> {
+    const sent = isObject(body.metadata) ? body.metadata : {};
+    const metadata = { ...sent, name, ...(kind.namespaced ? { namespace } : {}) };
+    const object = { ...body, apiVersion: groupVersionOf(bodyKind), kind: bodyKind.kind, metadata };
+    const operation = old === undefined ? 'CREATE' : 'UPDATE';
+    const attributes = { scope, operation, kind, subresource, object, old, bodyKind } as const;
+    await this.#admission.admit(attributes);
+    await this.#admission.validate(attributes);
+    return { body: object, scope: { ...scope, isReviewed: true } };
+  }
+
+  /** Applies a change of the server itself, such as a binding. */
+  async mutate(
+    scope: RequestScope,
+    ref: ObjectRef,
+    subresource: string,
+    change: (object: KubeObject) => void | Promise<void>,
+    tracking: Tracking = {},
+  ): Promise<KubeObject> {
+    const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
+    const changed = async (old: KubeObject) => {
+      const next = deepClone(old);
+      await change(next);
+      return next;
+    };
+    return this.#change(scope, ref, aspect, changed, tracking);
+  }
+}
+
+function nameTaken(kind: KindInfo, { metadata }: KubeObject): ApiError {
+  const { status } = statusErrors.alreadyExists(kind, metadata.name);
+  const prefix = metadata.deletionTimestamp === undefined ? '' : 'object is being deleted: ';
+  return new ApiError({ ...status, message: `${prefix}${status.message}` });
+}
+
+function isSameRevision(object: KubeObject, other: KubeObject): boolean {
+  return object.metadata.resourceVersion === other.metadata.resourceVersion;
+}
+
+function creationAttributes(scope: RequestScope, kind: KindInfo, object: KubeObject): Attributes {
+  return { scope, operation: 'CREATE', kind, subresource: '', object, old: undefined };
+}
+
+/** The request is valid, but other requests took the reserved resources in every attempt. */
+const busyText = 'what the object needs was given to others each time; try again';
+
+function throwInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
+  if (errors.length > 0)
+    throw statusErrors.invalid({ ...kind, ...kind.storedAs }, object.metadata.name, errors);
+}

@@ -1,0 +1,26 @@
+import { groupVersionOf, type KindInfo, type KubeObject } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import { serverScope } from '../request/scope.js';
+import type { ApiObjects } from './api-objects.js';
+import { statusAspect } from './aspects.js';
+import { ifExists } from './check-on-change.js';
+
+/** Applies a part of a cluster-wide object's status, under the name of Kubernetes' controller for it. */
+export function applyStatus(
+  { world, apiObjects }: { readonly world: World; readonly apiObjects: ApiObjects },
+  fieldManager: string,
+  { kind, name }: { readonly kind: KindInfo; readonly name: string },
+  status: object,
+): Promise<void> {
+  const scope = { ...serverScope(world), fieldManager, isReviewed: true } as const;
+  const intent: KubeObject = {
+    apiVersion: groupVersionOf(kind),
+    kind: kind.kind,
+    metadata: { name },
+    status,
+  };
+  const aspect = { ...statusAspect, byServer: true };
+  return ifExists(
+    apiObjects.patch(scope, { kind, namespace: '', name }, { type: 'apply', intent, force: true }, aspect),
+  );
+}

@@ -1,0 +1,39 @@
+import type { ValidatingAdmissionPolicy } from '@kubelab/api';
+import type { AdmissionOptions } from '../admission/contract.js';
+import { typeWarnings } from '../admission/dynamic/type-warnings.js';
+import { admissionPolicyKind } from '../admission/kinds.js';
+import type { ApiObjects } from './api-objects.js';
+import { applyStatus } from './apply-status.js';
+import { CheckOnChange, type CheckParts } from './check-on-change.js';
+
+/**
+ * Checks the types in the expressions of each new version of a ValidatingAdmissionPolicy, and writes the
+ * result to its status. The result depends only on the content of the store, so all instances write the same.
+ */
+export function checkedPolicies(
+  parts: CheckParts,
+  apiObjects: ApiObjects,
+  served: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
+): CheckOnChange {
+  const check = (policy: ValidatingAdmissionPolicy) => {
+    const { name, generation: observedGeneration = 1 } = policy.metadata;
+    const expressionWarnings = typeWarnings(policy, served);
+    // An empty list also removes the warnings that another manager owns.
+    const hadWarnings = policy.status?.typeChecking?.expressionWarnings !== undefined;
+    const typeChecking = expressionWarnings.length === 0 && !hadWarnings ? {} : { expressionWarnings };
+    return applyStatus(
+      { world: parts.world, apiObjects },
+      'validatingadmissionpolicy-status',
+      { kind: admissionPolicyKind, name },
+      { observedGeneration, typeChecking },
+    );
+  };
+  const run = async () => {
+    for (const { object } of parts.storage.cache(admissionPolicyKind).all()) {
+      const policy = object as ValidatingAdmissionPolicy;
+      const { observedGeneration = 0 } = policy.status ?? {};
+      if ((policy.metadata.generation ?? 1) > observedGeneration) await check(policy);
+    }
+  };
+  return new CheckOnChange(parts, { name: 'policies', kinds: [admissionPolicyKind], run });
+}

@@ -1,0 +1,164 @@
+import { tests } from '@bufbuild/cel-spec/testdata/conformance.js';
+import { CelEnvironment, listOf, mapOf, opaque, type Type, types, type Value } from '@kubelab/api/cel';
+import {
+  EntryMap,
+  isEqual,
+  parseDuration,
+  parseTimestamp,
+  TypeValue,
+  typeNameOf,
+  Uint,
+} from '@kubelab/api/cel/values';
+import t from 'tap';
+import { pick } from '../harness.js';
+
+/**
+ * Runs the test data of the language (cel-spec). packages/api/src/cel/README.md says which
+ * parts do not apply to Kubernetes.
+ */
+
+/** These files test extensions that Kubernetes does not have. */
+const otherExtensions = new Set(['block_ext', 'encoders_ext']);
+const messages =
+  /TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|proto\.|NestedEnum|TestRequired|GlobalEnum/;
+/**
+ * Kubernetes formats texts like version 2 of cel-go's strings extension, and
+ * the data expects a later version.
+ */
+const formatted = /^string_ext\/format\//;
+const formattedFailures = 17;
+
+type Json = Readonly<Record<string, unknown>>;
+interface Suite {
+  readonly name: string;
+  readonly suites?: readonly Suite[];
+  readonly tests?: readonly { readonly original: Json }[];
+}
+
+class NotApplicable extends Error {}
+
+const primitives: Readonly<Record<string, Type>> = {
+  BOOL: types.bool,
+  INT64: types.int,
+  UINT64: types.uint,
+  DOUBLE: types.double,
+  STRING: types.string,
+  BYTES: types.bytes,
+  TIMESTAMP: types.timestamp,
+  DURATION: types.duration,
+};
+
+function typeFrom(json: unknown): Type {
+  const of = (path: string) => pick(json, path);
+  const simple = primitives[String(of('primitive') ?? of('wellKnown') ?? of('wrapper'))];
+  if (simple !== undefined) return of('wrapper') === undefined ? simple : { ...simple, isNullable: true };
+  if (of('listType') !== undefined) return listOf(typeFrom(of('listType.elemType')));
+  if (of('mapType') !== undefined)
+    return mapOf(typeFrom(of('mapType.keyType')), typeFrom(of('mapType.valueType')));
+  if (of('messageType') !== undefined) throw new NotApplicable();
+  const params = of('abstractType.parameterTypes');
+  if (of('abstractType') === undefined) return types.dyn;
+  return opaque(String(of('abstractType.name')), ...(Array.isArray(params) ? params.map(typeFrom) : []));
+}
+
+const listAt = (json: unknown, path: string): unknown[] => {
+  const found = pick(json, path);
+  return Array.isArray(found) ? found : [];
+};
+
+function valueFrom(json: unknown): Value {
+  const [[kind, value] = ['', undefined]] = Object.entries(
+    typeof json === 'object' && json !== null ? json : {},
+  );
+  switch (kind) {
+    case 'int64Value':
+      return BigInt(String(value));
+    case 'uint64Value':
+      return new Uint(BigInt(String(value)));
+    case 'doubleValue':
+      return Number(value);
+    case 'stringValue':
+      return String(value);
+    case 'boolValue':
+      return value === true;
+    case 'nullValue':
+      return null;
+    case 'bytesValue':
+      return new Uint8Array(Buffer.from(String(value), 'base64'));
+    case 'typeValue':
+      return new TypeValue(String(value));
+    case 'listValue':
+      return listAt(value, 'values').map(valueFrom);
+    case 'mapValue':
+      return new EntryMap(
+        listAt(value, 'entries').map((entry) => [
+          valueFrom(pick(entry, 'key')),
+          valueFrom(pick(entry, 'value')),
+        ]),
+      );
+    default: {
+      const type = String(Reflect.get(Object(value), '@type'));
+      const text = String(pick(value, 'value'));
+      if (type.endsWith('Timestamp')) return parseTimestamp(text);
+      if (type.endsWith('Duration')) return parseDuration(text);
+      throw new NotApplicable();
+    }
+  }
+}
+
+/** Returns undefined if the test passes, and otherwise what went wrong. Throws NotApplicable. */
+function problemOf(test: Json): string | undefined {
+  const variables: Record<string, Type> = {};
+  for (const declared of listAt(test, 'typeEnv')) {
+    if (pick(declared, 'ident') === undefined) throw new NotApplicable();
+    variables[String(pick(declared, 'name'))] = typeFrom(pick(declared, 'ident.type'));
+  }
+  const bindings = new Map<string, Value>();
+  for (const [name, binding] of Object.entries(Object(test.bindings ?? {}))) {
+    bindings.set(name, valueFrom(pick(binding, 'value')));
+    variables[name] ??= types.dyn;
+  }
+  const fails = test.evalError !== undefined || test.anyEvalErrors !== undefined;
+  const result = test.value ?? pick(test, 'typedResult.result');
+  const wanted = result === undefined ? true : valueFrom(result);
+  try {
+    const program = new CelEnvironment({ variables, allowsMixed: true }).compile(String(test.expr));
+    if (test.checkOnly === true) return undefined;
+    const value = program.evaluate((name) => bindings.get(name), { limit: 1_000_000 });
+    if (fails) return 'it should fail';
+    const isNan = Number.isNaN(wanted) && Number.isNaN(value);
+    const isSame = isEqual(value, wanted) && typeNameOf(value) === typeNameOf(wanted);
+    return isSame || isNan ? undefined : `another result: ${String(value)}`;
+  } catch (error) {
+    const isExpected = error instanceof Error && ['CompileError', 'EvaluationError'].includes(error.name);
+    return fails && isExpected ? undefined : String(error);
+  }
+}
+
+t.test('the CEL evaluator passes the test data of the language', async (t) => {
+  let passed = 0;
+  const failed: string[] = [];
+  const visit = (suite: Suite, path: readonly string[]): void => {
+    for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
+    for (const { original } of suite.tests ?? []) {
+      const isOther = otherExtensions.has(path[0] ?? '') || messages.test(JSON.stringify(original));
+      // Kubernetes checks all types, and its names are not in a container.
+      if (isOther || original.disableCheck === true || original.container !== undefined) continue;
+      const name = [...path, original.name].join('/');
+      try {
+        const problem = problemOf(original);
+        if (problem === undefined) passed += 1;
+        else failed.push(`${name}: ${original.expr}: ${problem}`);
+      } catch (error) {
+        if (!(error instanceof NotApplicable)) throw error;
+      }
+    }
+  };
+  visit(tests, []);
+  t.same(
+    failed.filter((name) => !formatted.test(name)),
+    [],
+  );
+  t.equal(failed.length, formattedFailures);
+  t.ok(passed > 1_400, `${passed} passed`);
+});

@@ -1,0 +1,291 @@
+import t from 'tap';
+import { eventually, pick, type TestServer } from '../harness.js';
+import { failed, hook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
+
+const atomic =
+  'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
+
+const registration = '/apis/admissionregistration.k8s.io/v1';
+const create = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
+const scalers = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
+const label = (key: string, value: string) =>
+  `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
+/** Appends a letter to the value of `seen`, so that it shows the order and number of calls. */
+const seen = (letter: string) =>
+  `Object{data: {"seen": (has(object.data) && has(object.data.seen) ? object.data.seen : "") + "${letter}"}}`;
+const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
+const target = { type: 'Utilization', averageUtilization: 50 };
+const denied = (binding: string) => `403 policy '${binding}' with binding '${binding}' denied request:`;
+
+interface Row {
+  readonly name: string;
+  /** Specs of the policies by their names. Each policy has one binding of the same name. */
+  readonly policies: Readonly<
+    Record<string, { readonly does: string | readonly string[]; readonly [more: string]: unknown }>
+  >;
+  readonly binding?: object;
+  readonly path?: string;
+  readonly body?: object;
+  /** The value at a path of the created object, or the error. */
+  readonly at?: string;
+  readonly result: unknown;
+}
+
+/** Policies of each row apply only to the object of that row. */
+const rows: readonly Row[] = [
+  {
+    name: 'policies run in the order of their names, and each sees the changes of the earlier ones',
+    policies: { 'order-b': { does: seen('b') }, 'order-a': { does: [seen('a'), seen('A')] } },
+    at: 'data.seen',
+    result: 'aAb',
+  },
+  {
+    name: 'conditions see the changes of earlier policies',
+    policies: {
+      'condition-a': { does: label('env', '"prod"') },
+      'condition-b': {
+        does: seen('b'),
+        matchConditions: [{ name: 'prod', expression: 'object.metadata.labels.?env.orValue("") == "prod"' }],
+      },
+      'condition-c': { does: seen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
+    },
+    at: 'data.seen',
+    result: 'b',
+  },
+  {
+    name: 'a policy with IfNeeded runs again after a later change, one with Never does not',
+    policies: {
+      'again-a': { does: seen('a'), reinvocationPolicy: 'IfNeeded' },
+      'again-b': { does: seen('b') },
+      'again-c': { does: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
+    },
+    at: 'data.seen',
+    result: 'aba',
+  },
+  {
+    name: 'variables, parameters, the namespace and the rights of the user',
+    policies: {
+      values: {
+        does: 'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
+        paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
+        variables: [
+          { name: 'both', expression: 'params.data.x + namespaceObject.metadata.name + request.operation' },
+        ],
+      },
+    },
+    binding: { paramRef: { name: 'params', parameterNotFoundAction: 'Deny' } },
+    at: 'data.all',
+    result: 'pdefaultCREATEtrue',
+  },
+  {
+    name: 'parameters are missing',
+    policies: { unbound: { does: seen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
+    binding: { paramRef: { name: 'nobody', parameterNotFoundAction: 'Deny' } },
+    result: `${denied('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
+  },
+  {
+    name: 'an error rejects the request',
+    policies: { broken: { does: 'Object{data: {"a": object.none}}' } },
+    result: `${denied('broken')} expression 'Object{data: {"a": object.none}}' resulted in error: no such key: none`,
+  },
+  {
+    name: 'an error in a condition rejects the request',
+    policies: { unclear: { does: seen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] } },
+    result: `${denied('unclear')} expression 'object.none' resulted in error: no such key: none`,
+  },
+  {
+    name: 'an ignored error skips one mutation',
+    policies: {
+      ignored: { does: [seen('a'), 'Object{data: {"a": object.none}}', seen('b')], failurePolicy: 'Ignore' },
+    },
+    at: 'data',
+    result: { seen: 'ab' },
+  },
+  {
+    name: 'a policy for another version of the resource',
+    policies: {
+      version: {
+        does: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
+        matchConstraints: {
+          resourceRules: [{ ...create, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] }],
+        },
+      },
+    },
+    path: scalers,
+    body: {
+      spec: {
+        scaleTargetRef,
+        maxReplicas: 3,
+        metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
+      },
+    },
+    at: 'spec.metrics.0.resource.target.averageUtilization',
+    result: 70,
+  },
+  {
+    name: 'the name cannot change',
+    policies: { renames: { does: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' } },
+    at: 'metadata.name',
+    result: 'row-9',
+  },
+  {
+    name: 'webhooks see the changes of policies, and policies with IfNeeded those of webhooks',
+    policies: {
+      'hooked-a': {
+        does: 'Object{data: {"copy": object.data.?hook.orValue("none")}}',
+        reinvocationPolicy: 'IfNeeded',
+      },
+    },
+    body: { data: { a: 'b' } },
+    at: 'data',
+    result: { a: 'b', copy: 'saw none', hook: 'saw none' },
+  },
+];
+
+const maker =
+  ({ call }: TestServer) =>
+  async (path: string, body: object) => {
+    const answer = await call('POST', path, { body });
+    t.equal(answer.code, 201, failed(answer));
+  };
+
+t.test('policies and bindings', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const make = maker(server);
+  hooks.answers.set('/copies', ({ object }) =>
+    patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
+  );
+  await make(maps, { metadata: { name: 'params' }, data: { x: 'p' } });
+  await make(mutating, {
+    metadata: { name: 'test' },
+    webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
+  });
+  for (const [at, { policies, binding }] of rows.entries())
+    for (const [name, { does, ...more }] of Object.entries(policies)) {
+      const mutations = [does].flat().map((expression) => ({
+        patchType: 'ApplyConfiguration',
+        applyConfiguration: { expression },
+      }));
+      const matchConstraints = { resourceRules: [{ ...create, resources: ['configmaps'] }] };
+      const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...more };
+      await make(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
+      const matchResources = { objectSelector: { matchLabels: { row: String(at) } } };
+      await make(`${registration}/mutatingadmissionpolicybindings`, {
+        metadata: { name },
+        spec: { policyName: name, matchResources, ...binding },
+      });
+    }
+  const send = (at: number, { path = maps, body = {} }: Partial<Row>) => {
+    const metadata = { name: `row-${at}`, labels: { row: String(at) } };
+    return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
+  };
+  await eventually('the last policy is known', async () =>
+    (await send(10, { body: { data: {} } })).text.includes('copy'),
+  );
+  for (const [at, row] of rows.entries()) {
+    const answer = await send(at, row);
+    const found = row.at === undefined ? failed(answer) : answer.at(row.at);
+    t.strictSame(found, row.result, `${row.name}: ${answer.text}`);
+  }
+
+  const rejection = await send(5, {});
+  const causes = [{ message: String(rejection.at('message')) }];
+  const details = { name: 'row-5', kind: 'configmaps', causes };
+  t.match(rejection.json, { reason: 'Invalid', code: 403, details });
+});
+
+t.test('invalid policies are rejected', async (t) => {
+  const { server } = await withHooks();
+  const apply = (expression: string) => ({
+    patchType: 'ApplyConfiguration',
+    applyConfiguration: { expression },
+  });
+  const of = (operations: string[]) => ({
+    resourceRules: [{ ...create, operations, resources: ['pods'] }],
+  });
+  const undeclared =
+    "ERROR: <input>:1:7: undeclared reference to 'Object' (in container '')\n | Object{}\n | ......^";
+  const cases: readonly [object, string][] = [
+    [{ mutations: [] }, 'spec.mutations: Required value: mutations must contain at least one item'],
+    [{ matchConstraints: {} }, 'spec.matchConstraints.resourceRules: Required value'],
+    [
+      { matchConstraints: of(['DELETE']) },
+      'spec.matchConstraints.resourceRules.operations: Unsupported value: "DELETE": supported values: "*", "CONNECT", "CREATE", "UPDATE"',
+    ],
+    [
+      { mutations: [{ patchType: 'JSONPatch' }] },
+      'spec.mutations[0].jsonPatch: Required value: must be specified when patchType is JSONPatch',
+    ],
+    [
+      { mutations: [{ ...apply('Object{}'), jsonPatch: { expression: '[]' } }] },
+      'spec.mutations[0].jsonPatch: Invalid value: "{jsonPatch}": must not be specified when patchType is ApplyConfiguration',
+    ],
+    [{ mutations: [apply(' ')] }, 'spec.mutations[0].applyConfiguration.expression: Required value'],
+    [
+      { mutations: [apply('1')] },
+      'spec.mutations[0].applyConfiguration.expression: Invalid value: "1": must evaluate to Object but got int',
+    ],
+    [
+      { variables: [{ name: 'v', expression: 'Object{}' }] },
+      `spec.variables[0].expression: Invalid value: "Object{}": compilation failed: ${undeclared}`,
+    ],
+  ];
+  for (const [more, text] of cases) {
+    const spec = {
+      matchConstraints: of(['CREATE']),
+      reinvocationPolicy: 'Never',
+      mutations: [apply('Object{}')],
+      ...more,
+    };
+    const body = { metadata: { name: 'wrong' }, spec };
+    const answer = await server.call('POST', `${registration}/mutatingadmissionpolicies`, { body });
+    t.equal(
+      failed(answer),
+      `422 MutatingAdmissionPolicy.admissionregistration.k8s.io "wrong" is invalid: ${text}`,
+    );
+  }
+});
+
+t.test('updates of custom resources in another version', async (t) => {
+  const { server } = await withHooks();
+  const { call } = server;
+  const make = maker(server);
+  const tags = { type: 'array', items: { type: 'string' } };
+  const spec = { type: 'object', properties: { size: { type: 'integer' }, tags } };
+  const schema = { openAPIV3Schema: { type: 'object', properties: { spec } } };
+  await make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: 'labs.example.com' },
+    spec: {
+      group: 'example.com',
+      scope: 'Cluster',
+      names: { kind: 'Lab', plural: 'labs' },
+      versions: ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
+    },
+  });
+  const resourceRules = [
+    { apiGroups: ['example.com'], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['labs'] },
+  ];
+  const policy = async (name: string, expression: string) => {
+    const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
+    await make(`${registration}/mutatingadmissionpolicies`, {
+      metadata: { name },
+      spec: { matchConstraints: { resourceRules }, reinvocationPolicy: 'Never', mutations },
+    });
+    const body = { metadata: { name }, spec: { policyName: name } };
+    await make(`${registration}/mutatingadmissionpolicybindings`, body);
+  };
+  const labs = '/apis/example.com/v2/labs';
+  await eventually('the definition is served', async () => (await call('GET', labs)).code === 200);
+  const lab = { apiVersion: 'example.com/v2', kind: 'Lab', metadata: { name: 'a' }, spec: { size: 1 } };
+  await make(labs, lab);
+  await policy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
+  const headers = { 'content-type': 'application/merge-patch+json' };
+  const update = () =>
+    call('PATCH', `${labs}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
+  await eventually('the policy is known', async () => (await update()).at('spec.size') === 6);
+  t.equal((await update()).at('apiVersion'), 'example.com/v2');
+  await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
+  const text = `${denied('tags')} ${atomic}: .spec.tags`;
+  await eventually('atomic lists are refused', async () => failed(await update()) === text);
+});

@@ -1,0 +1,216 @@
+import { ApiError, findKind, type KindInfo, type KubeObject } from '@kubelab/api';
+import { fromJson } from '@kubelab/api/cel';
+import t from 'tap';
+import { ExpressionError } from '../../src/admission/dynamic/expressions.js';
+import { mutated } from '../../src/admission/dynamic/mutations.js';
+import { pick } from '../harness.js';
+
+/** MutatingAdmissionPolicy (KEP-3962). */
+function kindOf(group: string, kind: string): KindInfo {
+  const found = findKind({ group, version: 'v1', kind });
+  if (found === undefined) throw new Error(`no ${kind}`);
+  return found;
+}
+
+const deployment = (): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web', labels: { app: 'web' } },
+  spec: {
+    replicas: 2,
+    selector: { matchLabels: { app: 'web' } },
+    template: {
+      metadata: { labels: { app: 'web' } },
+      spec: {
+        containers: [{ name: 'a', image: 'a:1', env: [{ name: 'X', value: '1' }] }, { name: 'b' }],
+      },
+    },
+  },
+});
+const inPod = (fields: string) =>
+  `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`;
+const container = 'Object.spec.template.spec.containers';
+const containers = 'spec.template.spec.containers';
+const atomic =
+  'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
+const untyped = 'error applying patch: failed to convert patch object to typed object';
+
+const eleven = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
+
+/**
+ * An expression, and either the value at a path of the result or the error. Expressions of
+ * JSON patches begin with a list.
+ */
+const mutations: readonly (readonly [string, string, string, unknown])[] = [
+  ['a calculated field', 'Object{spec: Object.spec{replicas: object.spec.replicas + 1}}', 'spec.replicas', 3],
+  ['no fields', 'Object{}', '', deployment()],
+  [
+    'a map keeps its other keys',
+    'Object{metadata: Object.metadata{labels: {"a/b": "c"}}}',
+    'metadata.labels',
+    { app: 'web', 'a/b': 'c' },
+  ],
+  [
+    'a new item of a list with keys',
+    inPod(`containers: [${container}{name: "c", image: "c:1"}]`),
+    `${containers}.2`,
+    { name: 'c', image: 'c:1' },
+  ],
+  [
+    'a changed item, found by its key',
+    inPod(`containers: [${container}{name: "a", env: [${container}.env{name: "Y", value: "2"}]}]`),
+    `${containers}.0.env.1`,
+    { name: 'Y', value: '2' },
+  ],
+  [
+    'items made by a macro',
+    inPod(`containers: object.${containers}.map(c, ${container}{name: c.name, imagePullPolicy: "Always"})`),
+    `${containers}.1.imagePullPolicy`,
+    'Always',
+  ],
+  [
+    'an optional field that is absent',
+    'Object{?spec: object.?none.optMap(x, Object.spec{replicas: 9})}',
+    'spec.replicas',
+    2,
+  ],
+  [
+    'an atomic object',
+    'Object{spec: Object.spec{selector: Object.spec.selector{matchLabels: {"l": "v"}}}}',
+    'error',
+    `${atomic}: .spec.selector`,
+  ],
+  [
+    'an atomic list',
+    inPod(`containers: [${container}{name: "a", args: ["x"]}]`),
+    'error',
+    `${atomic}: .spec.template.spec.containers[0].args`,
+  ],
+  [
+    'an atomic item',
+    inPod('imagePullSecrets: [Object.spec.template.spec.imagePullSecrets{name: "s"}]'),
+    'error',
+    `${atomic}: .spec.template.spec.imagePullSecrets[0]`,
+  ],
+  [
+    'a type that does not match its field',
+    'Object{spec: Object.specx{replicas: 1}}',
+    'error',
+    'type mismatch: unexpected type name "Object.specx", expected "Object.spec", which matches field name path from root Object type',
+  ],
+  [
+    'an unknown field',
+    'Object{spec: Object.spec{replicasx: 1}}',
+    'error',
+    `${untyped}: .spec.replicasx: field not declared in schema`,
+  ],
+  [
+    'a repeated item',
+    inPod(`containers: [${container}{name: "c"}, ${container}{name: "c"}]`),
+    'error',
+    `${untyped}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
+  ],
+  ['no object', '"text"', 'error', 'must evaluate to Object but got string'],
+  ['a part of an object', 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
+  [
+    'an error of the expression',
+    'Object{spec: Object.spec{replicas: object.spec.none}}',
+    'error',
+    "expression 'Object{spec: Object.spec{replicas: object.spec.none}}' resulted in error: no such key: none",
+  ],
+  [
+    'add, with an escaped key',
+    '[JSONPatch{op: "add", path: "/metadata/labels/" + jsonpatch.escapeKey("a/b~c"), value: "d"}]',
+    'metadata.labels',
+    { app: 'web', 'a/b~c': 'd' },
+  ],
+  [
+    'add an object to the end of a list',
+    `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-",
+      value: ${container}{name: "c", ports: [${container}.ports{containerPort: 80}]}}]`,
+    `${containers}.2`,
+    { name: 'c', ports: [{ containerPort: 80 }] },
+  ],
+  [
+    'several operations',
+    `[JSONPatch{op: "test", path: "/spec/replicas", value: 2},
+      JSONPatch{op: "move", from: "/metadata/labels/app", path: "/metadata/labels/b"},
+      JSONPatch{op: "copy", from: "/metadata/labels/b", path: "/metadata/labels/c"},
+      JSONPatch{op: "remove", path: "/metadata/labels/b"}]`,
+    'metadata.labels',
+    { c: 'web' },
+  ],
+  [
+    'replace adds a missing field',
+    '[JSONPatch{op: "replace", path: "/metadata/annotations", value: {"a": "b"}}]',
+    'metadata.annotations',
+    { a: 'b' },
+  ],
+  [
+    'a failed test: nothing changes',
+    '[JSONPatch{op: "replace", path: "/spec/replicas", value: 3}, JSONPatch{op: "test", path: "/spec/replicas", value: 2}]',
+    'spec.replicas',
+    2,
+  ],
+  [
+    'either no operation or one',
+    'has(object.metadata.annotations) ? [] : [JSONPatch{op: "add", path: "/metadata/annotations", value: {}}]',
+    'metadata.annotations',
+    {},
+  ],
+  [
+    'the parent is missing',
+    '[JSONPatch{op: "add", path: "/metadata/annotations/a", value: "b"}]',
+    'error',
+    'JSON Patch: add operation does not apply: doc is missing path: "/metadata/annotations/a": missing value',
+  ],
+  [
+    'the item is missing',
+    '[JSONPatch{op: "replace", path: "/spec/template/spec/containers/-", value: {"name": "x"}}]',
+    'error',
+    'JSON Patch: replace operation does not apply: doc is missing key: /spec/template/spec/containers/-: missing value',
+  ],
+  [
+    'a missing key',
+    '[JSONPatch{op: "remove", path: "/metadata/labels/x"}]',
+    'error',
+    "JSON Patch: error in remove for path: '/metadata/labels/x': Unable to remove nonexistent key: x: missing value",
+  ],
+  ['an unknown operation', '[JSONPatch{op: "x"}]', 'error', 'JSON Patch: Unexpected kind: x'],
+  [
+    'an object that the schema does not allow',
+    `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${container}{namex: "x"}}]`,
+    'error',
+    'Internal error occurred: strict decoding error: unknown field "spec.template.spec.containers[2].namex"',
+  ],
+  ['no list', 'true ? JSONPatch{} : JSONPatch{}', 'error', 'must evaluate to Object but got JSONPatch'],
+  [
+    'a result that is larger than any object',
+    `Object{data: ${eleven}.map(a, ${eleven}.map(b, ${eleven}.map(c, "${'x'.repeat(5_000)}")))}`,
+    'error',
+    'values with more than 5000000 parts',
+  ],
+];
+
+const isPatch = (text: string) => text.startsWith('[') || text.startsWith('has(');
+
+function outcome(expression: string): unknown {
+  const object = deployment();
+  const mutation = isPatch(expression)
+    ? { patchType: 'JSONPatch', jsonPatch: { expression } }
+    : { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
+  try {
+    return mutated(mutation, kindOf('apps', 'Deployment'), object, () => ({ object: fromJson(object) }));
+  } catch (error) {
+    if (error instanceof ExpressionError || error instanceof ApiError) return { error: error.message };
+    throw error;
+  }
+}
+
+t.test('mutations', async (t) => {
+  for (const [name, expression, path, expected] of mutations) {
+    const found = outcome(expression);
+    const value = path === '' ? found : pick(found, path);
+    t.strictSame(value, expected, `${name}: ${JSON.stringify(found)}`);
+  }
+});

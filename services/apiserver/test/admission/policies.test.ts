@@ -1,0 +1,378 @@
+import type { ValidatingAdmissionPolicy } from '@kubelab/api';
+import { EvaluationError, fromJson, LazyMap } from '@kubelab/api/cel';
+import t from 'tap';
+import { evaluatePolicy } from '../../src/admission/dynamic/policies.js';
+import {
+  policyBudget,
+  policyExpressions,
+  withVariables,
+} from '../../src/admission/dynamic/policy-expressions.js';
+import { type Answer, eventually, pick, readyServer } from '../harness.js';
+
+/** ValidatingAdmissionPolicy (KEP-3488). */
+const failed = (answer: Answer) => `${answer.code} ${answer.at('message')}`;
+const registration = '/apis/admissionregistration.k8s.io/v1';
+const policies = `${registration}/validatingadmissionpolicies`;
+const bindings = `${registration}/validatingadmissionpolicybindings`;
+const maps = '/api/v1/namespaces/default/configmaps';
+const on = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
+  resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
+});
+
+const values = (object: unknown, more: object = {}) => ({
+  object: fromJson(object),
+  oldObject: null,
+  request: fromJson({ operation: 'CREATE' }),
+  namespaceObject: null,
+  params: null,
+  ...more,
+});
+const policy = (spec: object): ValidatingAdmissionPolicy => ({
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingAdmissionPolicy',
+  metadata: { name: 'p' },
+  spec: { matchConstraints: on(['*']), failurePolicy: 'Fail', ...spec },
+});
+
+t.test('validation of admission policies', async (t) => {
+  const object = { metadata: { name: 'x' }, spec: { replicas: 7, image: 'a:1' } };
+  const cases: readonly [string, object, readonly string[]][] = [
+    ['it holds', { validations: [{ expression: 'object.spec.replicas <= 7' }] }, []],
+    [
+      'it does not',
+      { validations: [{ expression: ' object.spec.replicas <= 5 ' }] },
+      ['Invalid failed expression: object.spec.replicas <= 5'],
+    ],
+    [
+      'with words and a reason',
+      { validations: [{ expression: 'false', message: 'never', reason: 'Forbidden' }] },
+      ['Forbidden never'],
+    ],
+    [
+      'with words that are made',
+      {
+        validations: [
+          {
+            expression: 'false',
+            message: 'not this',
+            messageExpression: "'has ' + string(object.spec.replicas)",
+          },
+        ],
+      },
+      ['Invalid has 7'],
+    ],
+    [
+      'words that cannot be made',
+      { validations: [{ expression: 'false', message: 'this', messageExpression: 'object.nope' }] },
+      ['Invalid this'],
+    ],
+    [
+      'an error',
+      { validations: [{ expression: 'object.spec.nope == 1' }] },
+      ["Invalid expression 'object.spec.nope == 1' resulted in error: no such key: nope"],
+    ],
+    [
+      'an error that is passed over',
+      { failurePolicy: 'Ignore', validations: [{ expression: 'object.spec.nope == 1' }] },
+      [],
+    ],
+    [
+      'variables, of variables, made only when wanted',
+      {
+        variables: [
+          { name: 'n', expression: 'object.spec.replicas' },
+          { name: 'twice', expression: 'variables.n * 2' },
+          { name: 'broken', expression: 'object.nope.nope' },
+        ],
+        validations: [
+          { expression: 'variables.twice == 14' },
+          { expression: 'variables.n == 7 || variables.broken' },
+          { expression: 'variables.twice < variables.n' },
+        ],
+      },
+      ['Invalid failed expression: variables.twice < variables.n'],
+    ],
+    [
+      'a variable that is used before it is there',
+      {
+        variables: [
+          { name: 'a', expression: 'variables.b' },
+          { name: 'b', expression: '1' },
+        ],
+        validations: [{ expression: 'variables.a == 1' }],
+      },
+      [
+        `Invalid expression 'variables.a == 1' resulted in error: composited variable "a" fails to evaluate: no such key: b`,
+      ],
+    ],
+    [
+      'a condition that does not match',
+      {
+        matchConditions: [{ name: 'c', expression: 'object.spec.replicas > 100' }],
+        validations: [{ expression: 'false' }],
+      },
+      [],
+    ],
+    [
+      'what would run for ever',
+      {
+        validations: [
+          {
+            expression:
+              '[1,2,3,4,5,6,7,8,9,10].all(a, [1,2,3,4,5,6,7,8,9,10].all(b, [1,2,3,4,5,6,7,8,9,10].all(c, [1,2,3,4,5,6,7,8,9,10].all(d, [1,2,3,4,5,6,7,8,9,10].all(e, [1,2,3,4,5,6,7,8,9,10].all(f, true))))))',
+          },
+        ],
+      },
+      [/operation cancelled: actual cost limit exceeded/.source],
+    ],
+  ];
+  for (const [name, spec, expected] of cases) {
+    const found = evaluatePolicy(policy(spec), values(object)).map(
+      ({ reason, message }) => `${reason} ${message}`,
+    );
+    t.equal(found.length, expected.length, `${name}: ${found.join('; ')}`);
+    for (const [at, text] of expected.entries()) t.ok(found[at]?.includes(text), `${name}: ${found[at]}`);
+  }
+});
+
+t.test('the expressions of a policy share a cost limit', async (t) => {
+  const object = { numbers: Array.from({ length: 300 }, (_, at) => at) };
+  const expression = 'object.numbers.all(a, object.numbers.all(b, a + b >= 0))';
+  const message =
+    'validation failed due to running out of cost budget, no further validation rules will be run';
+  const repeated = <T>(count: number, make: (at: number) => T) =>
+    Array.from({ length: count }, (_, at) => make(at));
+  const variables = repeated(40, (at) => ({ name: `v${at}`, expression }));
+  const uses = variables.map(({ name }) => ({ name, expression: `variables.${name}` }));
+  const validations = [{ expression: 'true' }];
+  const cases = {
+    validations: { validations: repeated(40, () => ({ expression })) },
+    variables: { variables, validations: uses },
+    conditions: { validations, matchConditions: repeated(10, (at) => ({ name: `c${at}`, expression })) },
+    'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
+  };
+  for (const [name, spec] of Object.entries(cases)) {
+    t.same(evaluatePolicy(policy(spec), values(object)), [{ reason: 'Invalid', message }], name);
+    t.same(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), values(object)), [], name);
+  }
+  t.same(evaluatePolicy(policy({ validations: [{ expression }] }), values(object)), [], 'one is allowed');
+});
+
+t.test('a variable is evaluated once, even if it is null or fails', async (t) => {
+  const evaluations: string[] = [];
+  const maker = (name: string) => () => {
+    evaluations.push(name);
+    if (name === 'bad') throw new EvaluationError('bad');
+    return null;
+  };
+  const object = new LazyMap(new Map(['none', 'bad'].map((name) => [name, maker(name)])));
+  const variables = ['none', 'bad'].map((name) => ({ name, expression: `object.${name}` }));
+  const budget = policyBudget();
+  const names = withVariables(variables, { object }, budget);
+  t.equal(policyExpressions.evaluate('variables.none == variables.none', names, budget), true);
+  t.equal(policyExpressions.evaluate('variables.bad || variables.bad || true', names, budget), true);
+  t.throws(() => policyExpressions.evaluate('variables.bad', names, budget), {
+    message: 'composited variable "bad" fails to evaluate: bad',
+  });
+  t.same(evaluations, ['none', 'bad']);
+});
+
+t.test('expressions that do not fit the schemas of the matched kinds', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const rule = (apiGroups: string[], resources: string[]) => ({
+    apiGroups,
+    apiVersions: ['v1'],
+    operations: ['*'],
+    resources,
+  });
+  const expressions = [
+    'object.replicas > 1',
+    'object.spec.replicas > 1 && oldObject == null || "a" in object.metadata.labels',
+    'variables.replicas > 1 && variables.replicas == params.data.replicas',
+    'request.userInfo.groups.exists(g, g == "a") && namespaceObject.metadata.name != request.namespace',
+    'authorizer.requestResource.check("get").allowed() && has(object.spec.template.spec.securityContext)',
+    'object.spec.template.spec.containers.all(c, c.image.startsWith("a/") && c.imagePullPolicy != 1)',
+  ];
+  const spec = {
+    matchConstraints: {
+      resourceRules: [rule(['apps'], ['deployments', 'deployments/scale']), rule(['*'], ['pods'])],
+    },
+    paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
+    variables: [{ name: 'replicas', expression: 'object.spec.replicas' }],
+    validations: expressions.map((expression) => ({ expression, messageExpression: '"a"' })),
+  };
+  const made = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
+  t.equal(made.code, 201, failed(made));
+  const read = async () => (await call('GET', `${policies}/typed`)).at('status');
+  await eventually('it is checked', async () => pick(await read(), 'observedGeneration') === 1);
+  const mark = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
+  const warning = (at: number, column: number, text: string) => ({
+    fieldRef: `spec.validations[${at}].expression`,
+    warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[at]}${mark(column)}`,
+  });
+  t.strictSame(await read(), {
+    observedGeneration: 1,
+    typeChecking: {
+      expressionWarnings: [
+        warning(0, 7, "undefined field 'replicas'"),
+        warning(2, 46, "found no matching overload for '_==_' applied to '(int, string)'"),
+        warning(5, 91, "found no matching overload for '_!=_' applied to '(string, int)'"),
+      ],
+    },
+  });
+  await call('PATCH', `${policies}/typed`, {
+    headers: { 'content-type': 'application/merge-patch+json' },
+    body: { spec: { validations: [{ expression: 'object.spec.replicas > 1' }] } },
+  });
+  await eventually('the new version is checked', async () => {
+    const status = await read();
+    return JSON.stringify(status) === '{"observedGeneration":2,"typeChecking":{}}';
+  });
+});
+
+t.test('policies and bindings', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const make = async (path: string, body: object) => {
+    const answer = await call('POST', path, { body });
+    t.equal(answer.code, 201, failed(answer));
+  };
+  const map = (name: string, data: object = {}, labels: object = {}) => ({
+    metadata: { name, labels },
+    data,
+  });
+  const dry = { dryRun: 'All' };
+
+  t.test('without a binding a policy has no effect; with one, its actions apply', async (t) => {
+    const validations = [
+      { expression: '!has(object.data.bad)', message: 'no bad things', reason: 'Forbidden' },
+    ];
+    await make(policies, {
+      metadata: { name: 'good' },
+      spec: { matchConstraints: on(['configmaps']), validations },
+    });
+    t.equal((await call('POST', maps, { body: map('free', { bad: 'x' }), query: dry })).code, 201);
+    const spec = { policyName: 'good', validationActions: ['Warn'] };
+    await make(bindings, { metadata: { name: 'warns' }, spec });
+    const warned =
+      "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
+    await eventually('it warns', async () => {
+      const answer = await call('POST', maps, { body: map('warned', { bad: 'x' }), query: dry });
+      t.equal(answer.code, 201);
+      return (answer.headers.warning ?? '').includes(warned);
+    });
+    await make(bindings, {
+      metadata: { name: 'denies' },
+      spec: {
+        ...spec,
+        validationActions: ['Deny'],
+        matchResources: { objectSelector: { matchLabels: { strict: 'yes' } } },
+      },
+    });
+    await eventually('it denies', async () => {
+      const body = map('denied', { bad: 'x' }, { strict: 'yes' });
+      const answer = await call('POST', maps, { body, query: dry });
+      if (answer.code === 201) return false;
+      t.equal(
+        failed(answer),
+        `403 configmaps "denied" is forbidden: ValidatingAdmissionPolicy 'good' with binding 'denies' denied request: no bad things`,
+      );
+      t.match(answer.at('details.causes'), [{ message: /no bad things/ }]);
+      return true;
+    });
+    const labelled = await call('POST', maps, { body: map('lax', { bad: 'x' }), query: dry });
+    t.equal(labelled.code, 201, 'the binding narrows what it is about');
+  });
+
+  t.test('parameters by name, and missing parameters', async (t) => {
+    const spec = {
+      matchConstraints: on(['secrets']),
+      paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
+      validations: [
+        {
+          expression: 'size(object.data) <= int(params.data.max)',
+          messageExpression: "'at most ' + params.data.max + ' in ' + namespaceObject.metadata.name",
+        },
+      ],
+    };
+    await make(policies, { metadata: { name: 'few' }, spec });
+    const paramRef = { name: 'limits', parameterNotFoundAction: 'Deny' };
+    await make(bindings, {
+      metadata: { name: 'few' },
+      spec: { policyName: 'few', validationActions: ['Deny'], paramRef },
+    });
+    const secrets = '/api/v1/namespaces/default/secrets';
+    const stringData = { a: '1', b: '2' };
+    const ask = () =>
+      call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dry }).then(failed);
+    await eventually('nothing is found', async () =>
+      (await ask()).includes(
+        'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
+      ),
+    );
+    await make(maps, map('limits', { max: '1' }));
+    await eventually('too many', async () => (await ask()).endsWith('denied request: at most 1 in default'));
+    t.match(await ask(), /^422 /);
+  });
+
+  t.test('permissions of the sender and of a service account', async (t) => {
+    const pods = "group('').resource('pods').namespace('default').check('delete').allowed()";
+    const validations = [
+      { expression: "authorizer.requestResource.check('create').allowed()", message: 'the sender may not' },
+      { expression: "authorizer.path('/healthz').check('get').allowed()", message: 'no health' },
+      { expression: `authorizer.serviceAccount('default', 'x').${pods}`, message: 'the account may not' },
+    ];
+    await make(policies, {
+      metadata: { name: 'rights' },
+      spec: { matchConstraints: on(['endpoints']), validations },
+    });
+    await make(bindings, {
+      metadata: { name: 'rights' },
+      spec: { policyName: 'rights', validationActions: ['Deny'] },
+    });
+    const path = '/api/v1/namespaces/default/endpoints';
+    await eventually('it denies', async () => {
+      const answer = await call('POST', path, { body: { metadata: { name: 'e' } }, query: dry });
+      if (answer.code === 201) return false;
+      t.match(failed(answer), /denied request: the account may not$/);
+      return true;
+    });
+  });
+
+  t.test('rules that do not compile are not stored', async (t) => {
+    const cases: readonly [object, RegExp][] = [
+      [
+        { validations: [{ expression: 'object.' }] },
+        /spec.validations\[0\].expression: .*compilation failed/,
+      ],
+      [{ validations: [{ expression: "'text'" }] }, /must evaluate to bool/],
+      [{ validations: [{ expression: 'nobody == 1' }] }, /undeclared reference to 'nobody'/],
+      [{ validations: [] }, /spec.validations: Required value/],
+      [
+        { validations: [{ expression: 'true', messageExpression: '1' }] },
+        /messageExpression: .*must evaluate to string/,
+      ],
+      [
+        { validations: [{ expression: 'true' }], variables: [{ name: 'v', expression: ')' }] },
+        /spec.variables\[0\].expression/,
+      ],
+      [
+        { validations: [{ expression: 'true' }], matchConstraints: undefined },
+        /spec.matchConstraints: Required value/,
+      ],
+      [
+        { validations: [{ expression: 'true' }], matchConstraints: {} },
+        /spec.matchConstraints.resourceRules: Required value/,
+      ],
+    ];
+    for (const [spec, text] of cases) {
+      const body = { metadata: { name: 'wrong' }, spec: { matchConstraints: on(['pods']), ...spec } };
+      const answer = await call('POST', policies, { body });
+      t.equal(answer.code, 422);
+      t.match(failed(answer), text);
+    }
+  });
+});

@@ -1,0 +1,134 @@
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ensurePki } from '@kubelab/pki';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { callWebhook } from '../../src/webhook/webhook-caller.adapter.js';
+import { eventually, readyServer } from '../harness.js';
+
+/** Calls a real HTTPS server, whose certificate is from its own authority. */
+t.test('a webhook is called over HTTPS, and must have a valid certificate', async (t) => {
+  const world = createRealWorld({ host: 'webhook-test' });
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  const other = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  t.teardown(() => {
+    for (const folder of [directory, other]) rmSync(folder, { recursive: true, force: true });
+  });
+  const subject = { name: 'hook', hosts: ['hook.default.svc'], commonName: 'hook', organizations: [] };
+  await ensurePki(world, directory, [subject]);
+  await ensurePki(world, other, [subject]);
+  const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
+  const seen: {
+    readonly path: string | undefined;
+    readonly host: string | undefined;
+    readonly body: string;
+  }[] = [];
+  const server = createServer(
+    { key: read(directory, 'hook.key'), cert: read(directory, 'hook.crt') },
+    (request, answer) => {
+      let body = '';
+      request.on('data', (piece) => {
+        body += piece;
+      });
+      request.on('end', () => {
+        seen.push({ path: request.url, host: request.headers.host, body });
+        if (request.url === '/slow') return;
+        answer.writeHead(request.url === '/moved' ? 302 : 200, { location: '/' });
+        answer.end('{"a":1}');
+      });
+    },
+  );
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  const address = server.address();
+  const port = typeof address === 'object' && address !== null ? address.port : 0;
+  const caPem = read(directory, 'ca.crt');
+  const target = (path: string, more: object = {}) => ({
+    url: `https://hook.default.svc:443${path}`,
+    connectTo: { host: '127.0.0.1', port },
+    caPem,
+    timeoutMs: 5_000,
+    ...more,
+  });
+  t.same(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
+  t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
+  await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
+  t.equal(seen.at(-1)?.path, '/check', "envtest's form: two slashes, and the webhook's own certificate");
+  await t.rejects(callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'), 'not that of another');
+  t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'nobody is followed elsewhere');
+  await t.rejects(callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'), 'of another authority');
+  await t.rejects(callWebhook(target('/', { caPem: undefined }), '{}'), 'whom the machine does not trust');
+  await t.rejects(
+    callWebhook(target('/', { url: 'https://else.default.svc:443/' }), '{}'),
+    'of another name',
+  );
+  await t.rejects(callWebhook(target('/slow', { timeoutMs: 200 }), '{}'), {
+    message: 'context deadline exceeded',
+  });
+  server.closeAllConnections();
+  await new Promise((resolve) => server.close(resolve));
+  await t.rejects(callWebhook(target('/'), '{}'), { message: /ECONNREFUSED/ });
+});
+
+t.test('webhooks in a separate process', async (t) => {
+  const world = createRealWorld({ host: 'webhook-test' });
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+  const hosts = ['127.0.0.1', 'localhost'];
+  await ensurePki(world, directory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
+  const file = (name: string) => join(directory, name);
+  const main = fileURLToPath(new URL('webhook-main.js', import.meta.url));
+  const child = spawn(process.execPath, [main, file('hook.key'), file('hook.crt')], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  t.teardown(() => void child.kill('SIGKILL'));
+  const port = await new Promise<number>((resolve) => {
+    child.stdout.once('data', (line: Buffer) => resolve(Number(line.toString())));
+  });
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const caBundle = readFileSync(file('ca.crt')).toString('base64');
+  const configure = async (kind: string, path: string) => {
+    const rules = [
+      { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
+    ];
+    const hook = { name: `${path}.example.com`, rules, admissionReviewVersions: ['v1'], sideEffects: 'None' };
+    const clientConfig = { url: `https://localhost:${port}/${path}`, caBundle };
+    const body = { metadata: { name: path }, webhooks: [{ ...hook, clientConfig }] };
+    const made = await call('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, { body });
+    t.equal(made.code, 201, String(made.at('message')));
+  };
+  await configure('mutatingwebhookconfigurations', 'label');
+  await configure('validatingwebhookconfigurations', 'check');
+  const maps = '/api/v1/namespaces/default/configmaps';
+  const make = (name: string, labels: object) =>
+    call('POST', maps, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });
+  await eventually('it is refused', async () => {
+    const answer = await make('bad', { refuse: 'me' });
+    if (answer.code === 201) return false;
+    t.equal(answer.code, 418);
+    t.equal(
+      answer.at('message'),
+      'admission webhook "check.example.com" denied the request: it asked for it',
+    );
+    return true;
+  });
+  const good = await make('good', {});
+  t.equal(good.code, 201, String(good.at('message')));
+  t.same(good.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
+  child.kill('SIGKILL');
+  await eventually('nobody answers', async () => {
+    const answer = await make('good', {});
+    return (
+      answer.code === 500 && /failed calling webhook "label.example.com"/.test(String(answer.at('message')))
+    );
+  });
+});

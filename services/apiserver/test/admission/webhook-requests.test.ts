@@ -1,0 +1,256 @@
+import t from 'tap';
+import { type Answer, eventually, pick, type TestServer } from '../harness.js';
+import {
+  configure,
+  failed,
+  hook,
+  mutating,
+  patchOf,
+  rules,
+  validating,
+  withHooks,
+} from './webhook-support.js';
+
+/** The requests that webhooks and policies see, and the version of their objects. */
+
+const pods = '/api/v1/namespaces/default/pods';
+const registration = '/apis/admissionregistration.k8s.io/v1';
+
+t.test('connections to pods, Services and nodes', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  await configure(server, validating, [
+    hook('connects', {
+      rules: rules(['pods/*', 'nodes/proxy'], ['CONNECT']),
+      matchConditions: [{ name: 'm', expression: 'request.operation == "CONNECT"' }],
+    }),
+    hook('labelled', { rules: rules(['pods/*']), objectSelector: { matchLabels: { app: 'x' } } }),
+  ]);
+  const cases: readonly (readonly [string, Readonly<Record<string, string>>, object])[] = [
+    [
+      `${pods}/web/exec`,
+      { command: 'ls', container: 'c', stdout: 'true', stdin: 'false' },
+      { kind: 'PodExecOptions', apiVersion: 'v1', stdout: true, container: 'c', command: ['ls'] },
+    ],
+    [`${pods}/web/attach`, { tty: '1' }, { kind: 'PodAttachOptions', apiVersion: 'v1', tty: true }],
+    [
+      `${pods}/web/portforward`,
+      { ports: '80,81' },
+      { kind: 'PodPortForwardOptions', apiVersion: 'v1', ports: [80, 81] },
+    ],
+    [`${pods}/web/proxy/a/b`, {}, { kind: 'PodProxyOptions', apiVersion: 'v1', path: '/a/b' }],
+    ['/api/v1/nodes/n1/proxy/pods', {}, { kind: 'NodeProxyOptions', apiVersion: 'v1', path: '/pods' }],
+  ];
+  for (const [path, query, options] of cases) {
+    hooks.calls.length = 0;
+    hooks.answers.set('/connects', () => ({ allowed: true }));
+    t.equal((await call('GET', path, { query })).code, 404, 'allowed, but there is no such target');
+    t.same(hooks.paths(), ['/connects'], 'options have no labels');
+    const { request } = hooks.calls[0] ?? {};
+    t.strictSame(request?.object, options);
+    t.match(request, {
+      operation: 'CONNECT',
+      kind: { group: '', version: 'v1', kind: pick(options, 'kind') },
+      name: path.includes('/nodes/') ? 'n1' : 'web',
+      oldObject: null,
+      options: null,
+    });
+    hooks.answers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
+    const refused = await call('GET', path, { query });
+    t.equal(failed(refused), '403 admission webhook "connects.example.com" denied the request: not now');
+  }
+});
+
+t.test('a policy can forbid exec', async (t) => {
+  const { server } = await withHooks();
+  const { call } = server;
+  const spec = {
+    matchConstraints: { resourceRules: rules(['pods/exec'], ['CONNECT']) },
+    validations: [{ expression: '!("rm" in object.command)', message: 'no rm' }],
+  };
+  await create(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
+  const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
+  await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
+  const run = (command: string) => call('GET', `${pods}/web/exec`, { query: { command, stdout: '1' } });
+  await eventually('it is forbidden', async () => /denied request: no rm$/.test(failed(await run('rm'))));
+  t.equal((await run('ls')).code, 404);
+  await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
+});
+
+t.test('bodies of subresources that are not stored', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const containers = [{ name: 'c', image: 'busybox' }];
+  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const labels = { app: 'web' };
+  const made = [
+    await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n1' } } }),
+    await call('POST', pods, { body: { metadata: { name: 'web' }, spec: { containers } } }),
+    await call('POST', pods, { body: { metadata: { name: 'other' }, spec: { containers } } }),
+    await call('POST', deployments, {
+      body: {
+        metadata: { name: 'web' },
+        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
+      },
+    }),
+  ];
+  for (const answer of made) t.equal(answer.code, 201, failed(answer));
+  const seen = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
+  await configure(server, validating, [hook('sees', seen)]);
+  await call('POST', mutating, { body: { metadata: { name: 'test' }, webhooks: [hook('changes', seen)] } });
+  const target = { kind: 'Node', name: 'n1' };
+  const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
+  hooks.answers.set('/changes', ({ operation }) =>
+    operation === 'UPDATE'
+      ? patchOf([{ op: 'replace', path: '/spec/replicas', value: 4 }])
+      : patchOf([{ op: 'add', path: '/metadata/annotations', value: { seen: 'yes' } }]),
+  );
+  await eventually('both are known', async () => {
+    hooks.calls.length = 0;
+    await call('PUT', `${deployments}/web/scale`, { body: scale, query: { dryRun: 'All' } });
+    return hooks.paths().join() === '/changes,/sees';
+  });
+  const annotations = { seen: 'yes' };
+  const cases: readonly (readonly ['POST' | 'PUT', string, object, object])[] = [
+    [
+      'POST',
+      `${pods}/web/binding`,
+      { target },
+      {
+        kind: { group: '', version: 'v1', kind: 'Binding' },
+        resource: { group: '', version: 'v1', resource: 'pods' },
+        subResource: 'binding',
+        operation: 'CREATE',
+        object: { kind: 'Binding', metadata: { name: 'web', annotations }, target },
+        oldObject: null,
+      },
+    ],
+    [
+      'POST',
+      '/api/v1/namespaces/default/bindings',
+      { metadata: { name: 'other' }, target },
+      { resource: { resource: 'bindings' }, operation: 'CREATE', object: { kind: 'Binding', target } },
+    ],
+    [
+      'PUT',
+      `${deployments}/web/scale`,
+      scale,
+      {
+        kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
+        resource: { group: 'apps', version: 'v1', resource: 'deployments' },
+        operation: 'UPDATE',
+        object: { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 4 } },
+        oldObject: { kind: 'Scale', spec: { replicas: 1 } },
+      },
+    ],
+    [
+      'POST',
+      '/api/v1/namespaces/default/serviceaccounts/default/token',
+      { spec: { expirationSeconds: 700 } },
+      { subResource: 'token', object: { kind: 'TokenRequest', spec: { expirationSeconds: 700 } } },
+    ],
+    [
+      'POST',
+      `${pods}/web/eviction`,
+      { metadata: { name: 'web' } },
+      {
+        kind: { group: 'policy', version: 'v1', kind: 'Eviction' },
+        subResource: 'eviction',
+        name: 'web',
+        namespace: 'default',
+        object: { apiVersion: 'policy/v1', kind: 'Eviction' },
+      },
+    ],
+  ];
+  for (const [method, path, body, request] of cases) {
+    hooks.calls.length = 0;
+    const answer = await call(method, path, { body });
+    t.ok(answer.code < 300, `${path}: ${failed(answer)}`);
+    t.same(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is asked once`);
+    t.match(hooks.calls[1]?.request, request, path);
+  }
+  t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
+  t.match((await call('GET', `${pods}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
+  hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
+  const refused = await call('POST', `${pods}/other/eviction`, { body: {} });
+  t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
+});
+
+t.test('writes use the options of the client', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const maps = '/api/v1/namespaces/default/configmaps';
+  await configure(server, validating, [hook('options')]);
+  await call('POST', maps, {
+    body: { metadata: { name: 'a' } },
+    query: { fieldManager: 'me', fieldValidation: 'Strict' },
+  });
+  await call('PUT', `${maps}/a`, { body: { metadata: { name: 'a' }, data: { a: 'b' } } });
+  const uid = String((await call('GET', `${maps}/a`)).at('metadata.uid'));
+  await call('DELETE', `${maps}/a`, {
+    body: { propagationPolicy: 'Foreground', gracePeriodSeconds: 3, preconditions: { uid } },
+  });
+  const meta = { apiVersion: 'meta.k8s.io/v1' };
+  t.strictSame(
+    hooks.calls.map(({ request }) => request.options),
+    [
+      { kind: 'CreateOptions', ...meta, fieldManager: 'me', fieldValidation: 'Strict' },
+      { kind: 'UpdateOptions', ...meta },
+      {
+        kind: 'DeleteOptions',
+        ...meta,
+        gracePeriodSeconds: 3,
+        propagationPolicy: 'Foreground',
+        preconditions: { uid },
+      },
+    ],
+  );
+});
+
+t.test('matchPolicy Equivalent converts to the version of the rule', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const on = (version: string) => [
+    { apiGroups: ['autoscaling'], apiVersions: [version], operations: ['*'], resources: ['*'] },
+  ];
+  await configure(server, validating, [
+    hook('equivalent', { rules: on('v1'), matchPolicy: 'Equivalent' }),
+    hook('exact', { rules: on('v1'), matchPolicy: 'Exact' }),
+    hook('unknown', { rules: on('v2beta2'), matchPolicy: 'Equivalent' }),
+  ]);
+  await call('POST', mutating, {
+    body: { metadata: { name: 'test' }, webhooks: [hook('mutates', { rules: on('v1') })] },
+  });
+  hooks.answers.set('/mutates', () =>
+    patchOf([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),
+  );
+  const target = { type: 'Utilization', averageUtilization: 50 };
+  const metrics = [{ type: 'Resource', resource: { name: 'cpu', target } }];
+  const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
+  const create = (): Promise<Answer> => {
+    hooks.calls.length = 0;
+    return call('POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
+      body: { metadata: { name: 'web' }, spec: { scaleTargetRef, maxReplicas: 3, metrics } },
+      query: { dryRun: 'All' },
+    });
+  };
+  await eventually('both are known', async () => {
+    await create();
+    return hooks.paths().join() === '/mutates,/equivalent';
+  });
+  const made = await create();
+  t.equal(made.at('apiVersion'), 'autoscaling/v2');
+  t.equal(made.at('spec.metrics.0.resource.target.averageUtilization'), 70, failed(made));
+  t.match(hooks.calls[1]?.request, {
+    kind: { group: 'autoscaling', version: 'v1', kind: 'HorizontalPodAutoscaler' },
+    requestKind: { version: 'v2' },
+    resource: { version: 'v1' },
+    requestResource: { version: 'v2' },
+    object: { apiVersion: 'autoscaling/v1', spec: { targetCPUUtilizationPercentage: 70 } },
+  });
+});
+
+async function create({ call }: TestServer, resource: string, body: object): Promise<void> {
+  const made = await call('POST', `${registration}/${resource}`, { body });
+  if (made.code !== 201) throw new Error(failed(made));
+}

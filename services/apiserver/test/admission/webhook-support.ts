@@ -1,0 +1,103 @@
+import t from 'tap';
+import type { WebhookCaller, WebhookTarget } from '../../src/webhook/webhook-caller.js';
+import { type Answer, eventually, readyServer, type TestServer } from '../harness.js';
+
+/**
+ * For tests of admission webhooks. The test answers their calls itself, and checks who is
+ * called and how the answers are used.
+ */
+export const failed = (answer: Answer) => `${answer.code} ${answer.at('message')}`;
+const configurations = '/apis/admissionregistration.k8s.io/v1';
+export const validating = `${configurations}/validatingwebhookconfigurations`;
+export const mutating = `${configurations}/mutatingwebhookconfigurations`;
+export const maps = '/api/v1/namespaces/default/configmaps';
+
+interface Call {
+  readonly target: WebhookTarget;
+  readonly request: Record<string, unknown>;
+}
+type Reply = { allowed: boolean } & Record<string, unknown>;
+
+export class Hooks {
+  readonly calls: Call[] = [];
+  /** Answers by the path of the webhook's URL. */
+  readonly answers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
+
+  readonly call: WebhookCaller = async (target, body) => {
+    const request = JSON.parse(body).request as Record<string, unknown>;
+    this.calls.push({ target, request });
+    const { pathname } = new URL(target.url);
+    const reply = this.answers.get(pathname)?.(request) ?? { allowed: true };
+    if (reply instanceof Error) throw reply;
+    if (typeof reply === 'string') return { code: 200, text: reply };
+    const response = { uid: request.uid, ...reply };
+    const apiVersion = 'admission.k8s.io/v1';
+    return { code: 200, text: JSON.stringify({ apiVersion, kind: 'AdmissionReview', response }) };
+  };
+
+  paths(): string[] {
+    return this.calls.map(({ target }) => new URL(target.url).pathname);
+  }
+}
+
+export const patchOf = (patch: readonly object[]) => ({
+  allowed: true,
+  patchType: 'JSONPatch',
+  patch: Buffer.from(JSON.stringify(patch)).toString('base64'),
+});
+export const rules = (resources: readonly string[], operations: readonly string[] = ['*']) => [
+  { apiGroups: ['*'], apiVersions: ['*'], operations, resources },
+];
+export const hook = (name: string, more: object = {}) => ({
+  name: `${name}.example.com`,
+  clientConfig: { url: `https://hooks.example.com/${name}` },
+  rules: rules(['configmaps']),
+  admissionReviewVersions: ['v1'],
+  sideEffects: 'None',
+  ...more,
+});
+
+const hooks = new Hooks();
+let shared: TestServer | undefined;
+
+/** Returns the server that all tests of a file share, after removing the webhooks of earlier tests. */
+export async function withHooks(): Promise<{ server: TestServer; hooks: Hooks }> {
+  if (shared === undefined) {
+    const server = await readyServer(undefined, undefined, undefined, { callWebhook: hooks.call });
+    shared = server;
+    t.teardown(async () => {
+      shared = undefined;
+      await server.stop();
+    });
+  }
+  hooks.answers.clear();
+  for (const path of [validating, mutating]) await shared.call('DELETE', path);
+  await heard(shared, (asked) => !asked);
+  return { server: shared, hooks };
+}
+
+/**
+ * A webhook for one special object. Whether it is called shows which configuration the server has received.
+ */
+const watcher = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
+
+async function heard({ call }: TestServer, is: (asked: boolean) => boolean): Promise<void> {
+  const body = { metadata: { name: 'heard', labels: { heard: 'x' } } };
+  await eventually('the server has heard of it', async () => {
+    hooks.calls.length = 0;
+    await call('POST', maps, { body, query: { dryRun: 'All' } });
+    return is(hooks.paths().includes('/heard'));
+  });
+  hooks.calls.length = 0;
+}
+
+export async function configure(
+  server: TestServer,
+  path: string,
+  webhooks: readonly object[],
+): Promise<void> {
+  const body = { metadata: { name: 'test' }, webhooks: [...webhooks, watcher] };
+  const made = await server.call('POST', path, { body });
+  t.equal(made.code, 201, failed(made));
+  await heard(server, (asked) => asked);
+}

@@ -1,0 +1,271 @@
+import t from 'tap';
+import { eventually, pick, readyServer } from '../harness.js';
+import {
+  configure,
+  failed,
+  hook,
+  maps,
+  mutating,
+  patchOf,
+  rules,
+  validating,
+  withHooks,
+} from './webhook-support.js';
+
+t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  await configure(server, validating, [hook('check', { timeoutSeconds: 3 })]);
+  hooks.answers.set('/check', ({ object }) =>
+    pick(object, 'data.bad') === undefined
+      ? { allowed: true, warnings: ['looked at it'] }
+      : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
+  );
+  const good = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
+  t.equal(good.code, 201, failed(good));
+  t.match(good.headers.warning ?? '', /looked at it/);
+  const [first] = hooks.calls;
+  t.equal(first?.target.url, 'https://hooks.example.com/check?timeout=3s');
+  t.equal(first?.target.timeoutMs, 3_000);
+  t.match(first?.request, {
+    kind: { group: '', version: 'v1', kind: 'ConfigMap' },
+    resource: { group: '', version: 'v1', resource: 'configmaps' },
+    name: 'good',
+    namespace: 'default',
+    operation: 'CREATE',
+    userInfo: { username: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] },
+    object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'good' }, data: { a: 'b' } },
+    oldObject: null,
+    dryRun: false,
+    options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
+  });
+  const bad = await call('POST', maps, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
+  t.equal(failed(bad), '403 admission webhook "check.example.com" denied the request: no bad things');
+  t.equal(bad.at('reason'), 'Forbidden');
+  t.equal((await call('GET', `${maps}/bad`)).code, 404);
+  hooks.answers.set('/check', () => ({ allowed: false }));
+  const gone = await call('DELETE', `${maps}/good`);
+  t.equal(failed(gone), '400 admission webhook "check.example.com" denied the request without explanation');
+  t.match(hooks.calls.at(-1)?.request, {
+    operation: 'DELETE',
+    object: null,
+    oldObject: { data: { a: 'b' } },
+  });
+});
+
+t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  for (const name of ['inside', 'outside']) {
+    const labels = { team: name };
+    await call('POST', '/api/v1/namespaces', { body: { metadata: { name, labels } } });
+  }
+  await configure(server, validating, [
+    hook('creates', { rules: rules(['configmaps'], ['CREATE']) }),
+    hook('others', { rules: rules(['secrets', 'configmaps/status']) }),
+    hook('everything', { rules: rules(['*/*']) }),
+    hook('team', { namespaceSelector: { matchLabels: { team: 'inside' } } }),
+    hook('labelled', { objectSelector: { matchLabels: { look: 'yes' } } }),
+    hook('cluster', { rules: [{ ...rules(['*'])[0], scope: 'Cluster' }] }),
+    hook('condition', {
+      matchConditions: [
+        { name: 'not-mine', expression: 'request.userInfo.username != "reader"' },
+        { name: 'size', expression: 'has(object.data) && size(object.data) > 1' },
+      ],
+    }),
+  ]);
+  const asked = async (namespace: string, more: object) => {
+    hooks.calls.length = 0;
+    const answer = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
+      body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...more },
+    });
+    t.equal(answer.code, 201, failed(answer));
+    return hooks.paths().sort();
+  };
+  t.same(await asked('outside', {}), ['/creates', '/everything']);
+  t.same(await asked('inside', {}), ['/creates', '/everything', '/team']);
+  t.same(await asked('outside', { data: { a: '1', b: '2' } }), ['/condition', '/creates', '/everything']);
+  hooks.calls.length = 0;
+  await call('POST', maps, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
+  t.same(hooks.paths().sort(), ['/creates', '/everything', '/labelled']);
+  hooks.calls.length = 0;
+  await call('PATCH', `${maps}/seen`, {
+    body: { metadata: { labels: { look: null } } },
+    headers: { 'content-type': 'application/merge-patch+json' },
+  });
+  t.same(hooks.paths().sort(), ['/everything', '/labelled'], 'also by what it was before');
+  hooks.calls.length = 0;
+  const nothing = { body: { metadata: { name: 'other' }, webhooks: [] } };
+  t.equal((await call('POST', validating, nothing)).code, 201);
+  t.same(hooks.paths(), [], 'configurations themselves are nobody else to decide about');
+});
+
+t.test('failurePolicy applies if a match condition fails', async (t) => {
+  const { server, hooks } = await withHooks();
+  const conditions = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
+  await configure(server, validating, [
+    hook('lenient', { ...conditions('object.none'), failurePolicy: 'Ignore' }),
+    hook('strict', conditions('object.metadata.name == "b" && object.none')),
+  ]);
+  const make = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
+  t.equal((await make('a')).code, 201);
+  t.equal(
+    failed(await make('b')),
+    `403 configmaps "b" is forbidden: expression 'object.metadata.name == "b" && object.none' resulted in error: no such key: none`,
+  );
+  t.same(hooks.paths(), []);
+});
+
+t.test('failurePolicy applies if a webhook does not respond', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  await configure(server, validating, [hook('strict')]);
+  const make = (name: string) => call('POST', maps, { body: { metadata: { name } } });
+  const cases: readonly [string, () => Error | string, RegExp][] = [
+    [
+      'nobody listens',
+      () => new Error('dial tcp: connection refused'),
+      /failed to call webhook: Post "https:\/\/hooks.example.com\/strict\?timeout=10s": dial tcp: connection refused$/,
+    ],
+    ['no JSON', () => 'oops', /JSON/],
+    ['no review', () => '{}', /expected webhook response of admission.k8s.io\/v1, Kind=AdmissionReview/],
+    [
+      'that of somebody else',
+      () =>
+        '{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":"x","allowed":true}}',
+      /expected response.uid="/,
+    ],
+  ];
+  for (const [name, reply, text] of cases) {
+    hooks.answers.set('/strict', reply);
+    const answer = await make('m');
+    t.equal(answer.code, 500, name);
+    t.match(
+      String(answer.at('message')),
+      /^Internal error occurred: failed calling webhook "strict.example.com": /,
+    );
+    t.match(String(answer.at('message')), text, name);
+  }
+  const metadata = (await call('GET', `${validating}/test`)).at('metadata');
+  const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
+  const changed = await call('PUT', `${validating}/test`, { body });
+  t.equal(changed.code, 200, failed(changed));
+  await eventually('passed over', async () => (await make('m')).code === 201);
+});
+
+t.test('dry run, and side effects', async (t) => {
+  const { server, hooks } = await withHooks();
+  await configure(server, validating, [hook('pure')]);
+  const make = () =>
+    server.call('POST', maps, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
+  t.equal((await make()).code, 201);
+  t.match(hooks.calls[0]?.request, { dryRun: true, options: { dryRun: ['All'] } });
+});
+
+t.test('mutating webhooks run in order, and are called again after later changes', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const pods = '/api/v1/namespaces/default/pods';
+  const on = { rules: rules(['pods'], ['CREATE']) };
+  await configure(server, mutating, [
+    hook('first', { ...on, reinvocationPolicy: 'IfNeeded' }),
+    hook('second', on),
+  ]);
+  const label = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
+  hooks.answers.set('/first', () =>
+    patchOf([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, label('first')]),
+  );
+  const sidecar = { name: 'sidecar', image: 'proxy:1' };
+  hooks.answers.set('/second', () =>
+    patchOf([
+      label('second'),
+      { op: 'add', path: '/spec/containers/-', value: sidecar },
+      { op: 'add', path: '/metadata/name', value: 'stolen' },
+    ]),
+  );
+  const made = await call('POST', pods, {
+    body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
+  });
+  t.equal(made.code, 201, failed(made));
+  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first sees what came after it');
+  t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
+  t.equal(made.at('metadata.name'), 'web', 'who it is stays');
+  t.match(made.at('spec.containers.1'), {
+    name: 'sidecar',
+    imagePullPolicy: 'IfNotPresent',
+    volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
+  });
+  hooks.answers.set('/second', () => patchOf([{ op: 'add', path: '/spec/containers/-', value: {} }]));
+  const wrong = await call('POST', pods, {
+    body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
+  });
+  t.equal(wrong.code, 422, 'what they make of it is validated');
+  hooks.answers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
+  const nonsense = await call('POST', pods, {
+    body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
+  });
+  t.equal(nonsense.code, 500, failed(nonsense));
+});
+
+t.test('a webhook with a Service is called by the name of the Service, at its address', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const spec = { ports: [{ port: 443 }], selector: { app: 'hook' } };
+  const made = await call('POST', '/api/v1/namespaces/default/services', {
+    body: { metadata: { name: 'hook' }, spec },
+  });
+  const service = { namespace: 'default', name: 'hook', path: '/check' };
+  const caBundle = Buffer.from('PEM').toString('base64');
+  await configure(server, validating, [hook('x', { clientConfig: { service, caBundle } })]);
+  t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
+  t.match(hooks.calls[0]?.target, {
+    url: 'https://hook.default.svc:443/check?timeout=10s',
+    connectTo: { host: made.at('spec.clusterIP'), port: 443 },
+    caPem: 'PEM',
+  });
+  await call('DELETE', '/api/v1/namespaces/default/services/hook');
+  await eventually('it is told', async () =>
+    failed(await call('POST', maps, { body: { metadata: { name: 'n' } } })).includes(
+      'service "hook" not found',
+    ),
+  );
+});
+
+t.test('a policy with an expression that does not compile is refused', async (t) => {
+  const { server } = await withHooks();
+  const matchConditions = [{ name: 'x', expression: 'object.' }];
+  const body = { metadata: { name: 'x' }, webhooks: [hook('x', { matchConditions })] };
+  t.match(
+    failed(await server.call('POST', validating, { body })),
+    /^422 .*webhooks\[0\].matchConditions\[0\].expression: Invalid value: "object.": compilation failed: /,
+  );
+});
+
+t.test('a server starts, and a definition is deleted, without webhooks that do not answer', async (t) => {
+  const { server, hooks } = await withHooks();
+  const { call } = server;
+  const group = 'hooked.example.com';
+  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  const names = { plural: 'tabs', kind: 'Tab' };
+  const body = { metadata: { name: `tabs.${group}` }, spec: { group, scope: 'Cluster', names, versions } };
+  await call('POST', definitions, { body });
+  const tabs = `/apis/${group}/v1/tabs`;
+  await eventually('served', async () => (await call('GET', tabs)).code === 200);
+  t.equal(
+    (await call('POST', tabs, { body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } } }))
+      .code,
+    201,
+  );
+  const runtime = '/apis/node.k8s.io/v1/runtimeclasses/process';
+  t.equal((await call('DELETE', runtime)).code, 200, 'as if an earlier release had not created it');
+  await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
+  hooks.answers.set('/down', () => new Error('connect ECONNREFUSED'));
+  t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
+  const later = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
+  t.teardown(() => later.stop());
+  t.equal((await later.call('GET', runtime)).code, 200);
+  await call('DELETE', `${definitions}/tabs.${group}`);
+  await eventually('gone', async () => (await call('GET', `${definitions}/tabs.${group}`)).code === 404);
+});

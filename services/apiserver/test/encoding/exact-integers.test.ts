@@ -1,0 +1,114 @@
+import t from 'tap';
+import { type CallOptions, eventually, readyServer } from '../harness.js';
+
+const large = '1234567890123456789';
+const next = '1234567890123456790';
+
+t.test('custom resources keep 64-bit integers', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const integer = { type: 'integer', format: 'int64' };
+  const id = {
+    ...integer,
+    minimum: 5,
+    'x-kubernetes-validations': [{ rule: 'self != 1234567890123456780' }],
+  };
+  const set = { type: 'array', items: integer, 'x-kubernetes-list-type': 'set' };
+  const byDefault = { ...integer, default: 'LARGE', enum: ['LARGE', 7] };
+  const properties = { spec: { type: 'object', properties: { id, set, byDefault } } };
+  const names = { plural: 'things', singular: 'thing', kind: 'Thing' };
+  const columns = [{ name: 'Id', type: 'integer', jsonPath: '.spec.id' }];
+  const schema = { openAPIV3Schema: { type: 'object', properties } };
+  const version = { name: 'v1', served: true, storage: true, schema, additionalPrinterColumns: columns };
+  const body = {
+    metadata: { name: 'things.e.com' },
+    spec: { group: 'e.com', scope: 'Namespaced', names, versions: [version] },
+  };
+  const path = '/apis/e.com/v1/namespaces/default/things';
+  const send = (
+    method: 'POST' | 'PUT' | 'PATCH',
+    to: string,
+    type: string,
+    text: string,
+    more: CallOptions = {},
+  ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...more });
+  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const definition = JSON.stringify(body).replaceAll('"LARGE"', large);
+  const made = await send('POST', definitions, 'application/json', definition);
+  t.equal(made.code, 201, made.text);
+  await eventually('served', async () => (await server.call('GET', path)).code === 200);
+
+  const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${next}]}}`;
+  const created = await send('POST', path, 'application/json', text);
+  t.equal(created.code, 201, created.text);
+  t.match(created.text, `"byDefault":${large}`);
+  for (const document of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', definitions])
+    t.match(
+      (await server.call('GET', document, { headers: { accept: 'application/json' } })).text,
+      `"default":${large}`,
+      document,
+    );
+  const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${large}}\n`;
+  t.equal((await send('POST', path, 'application/yaml', yaml)).code, 201);
+  const forms = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
+  for (const accept of forms)
+    for (const of of [`${path}/a`, path])
+      t.match((await server.call('GET', of, { headers: { accept } })).text, large, `${of} as ${accept}`);
+  const fieldSelector = 'metadata.name=a';
+  const query = { watch: 'true', resourceVersion: '0', timeoutSeconds: '1', fieldSelector };
+  t.match((await server.call('GET', path, { query })).text, `"id":${large}`, 'a watch');
+
+  const [merge, json] = ['application/merge-patch+json', 'application/json-patch+json'];
+  for (const [type, patch, code, expected] of [
+    [merge, '{"metadata":{"labels":{"a":"b"}}}', 200, large],
+    [merge, `{"spec":{"id":${next}}}`, 200, next],
+    [json, `[{"op":"test","path":"/spec/id","value":${large}}]`, 422, next],
+    [
+      json,
+      `[{"op":"test","path":"/spec/id","value":${next}},{"op":"replace","path":"/spec/id","value":${large}}]`,
+      200,
+      large,
+    ],
+    [merge, '{"spec":{"id":1234567890123456780}}', 422, large],
+    [merge, '{"spec":{"id":-1234567890123456780}}', 422, large],
+    [merge, `{"spec":{"set":[${large},${large}]}}`, 422, large],
+  ] as const) {
+    const answer = await send('PATCH', `${path}/a`, type, patch);
+    t.equal(answer.code, code, `${patch} ${answer.text}`);
+    t.match((await server.call('GET', `${path}/a`)).text, `"id":${expected}`, patch);
+  }
+  const apply = { query: { fieldManager: 'm', force: 'true' } };
+  const applied = await send(
+    'PATCH',
+    `${path}/b`,
+    'application/apply-patch+yaml',
+    yaml.replace(large, next),
+    apply,
+  );
+  t.match(applied.text, `"id":${next}`);
+  const revision = applied.at('metadata.resourceVersion');
+  const again = await send(
+    'PATCH',
+    `${path}/b`,
+    'application/apply-patch+yaml',
+    yaml.replace(large, next),
+    apply,
+  );
+  t.equal(again.at('metadata.resourceVersion'), revision, 'the same again is no change');
+
+  const other = await readyServer(server.store, 'apiserver-1', server.tokens);
+  t.teardown(() => other.stop());
+  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'as it is stored');
+});
+
+t.test('kinds with integer fields accept such numbers as before', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const text = `{"metadata":{"name":"c","generation":${large}},"data":{"a":"${large}"}}`;
+  const made = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
+    body: Buffer.from(text),
+    headers: { 'content-type': 'application/json' },
+  });
+  t.equal(made.code, 201, made.text);
+  t.equal(made.at('data.a'), large);
+});

@@ -1,0 +1,83 @@
+import t from 'tap';
+import { type Answer, readyServer } from '../harness.js';
+
+const failed = (answer: Answer) => `${answer.code} ${answer.at('message')}`;
+
+t.test('the health of the control plane as far as the apiserver knows it; and bindings', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call, world } = server;
+  const statuses = '/api/v1/componentstatuses';
+  const of = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
+
+  t.test('component statuses show who leads, and whether the store responds', async (t) => {
+    t.match(await of('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
+    t.match(await of('scheduler'), { status: 'Unknown', error: 'nobody leads' });
+    const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
+    const lease = (name: string, more: object) => ({
+      metadata: { name },
+      spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...more },
+    });
+    const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+    const late = { renewTime: '2020-01-01T00:00:00.000000Z' };
+    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', late)]) {
+      const made = await call('POST', leases, { body });
+      t.equal(made.code, 201, failed(made));
+    }
+    t.match(await of('scheduler'), { status: 'True', message: 'ok' });
+    t.match(await of('controller-manager'), {
+      status: 'Unknown',
+      error: /^the lease of kube-controller-manager-0 ran out \d+ s ago$/,
+    });
+    const list = await call('GET', statuses);
+    t.equal(list.at('kind'), 'ComponentStatusList');
+    t.match(list.headers.warning, /v1 ComponentStatus is deprecated in v1.19\+/);
+    const endpoints = await call('GET', '/api/v1/endpoints');
+    t.match(
+      endpoints.headers.warning,
+      /v1 Endpoints is deprecated in v1.33\+; use/,
+      'who only reads is warned',
+    );
+    t.match(list.json, {
+      items: [
+        { metadata: { name: 'controller-manager' } },
+        { metadata: { name: 'scheduler' } },
+        { metadata: { name: 'etcd-0' } },
+      ],
+    });
+    const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
+    const table = await call('GET', statuses, { headers: { accept } });
+    t.match(table.json, {
+      kind: 'Table',
+      rows: [
+        { cells: ['controller-manager', 'Unhealthy'] },
+        { cells: ['scheduler', 'Healthy', 'ok', ''] },
+        {},
+      ],
+    });
+    t.equal((await call('GET', `${statuses}/nobody`)).code, 404);
+    t.equal((await call('POST', statuses, { body: { metadata: { name: 'x' } } })).code, 405);
+    t.equal((await call('GET', statuses, { user: { name: 'reader', groups: [] } })).code, 403);
+  });
+
+  t.test('a Binding names its pod in its body', async (t) => {
+    const pods = '/api/v1/namespaces/default/pods';
+    const containers = [{ name: 'c', image: 'i:1' }];
+    t.equal(
+      (await call('POST', pods, { body: { metadata: { name: 'p' }, spec: { containers } } })).code,
+      201,
+    );
+    const bindings = '/api/v1/namespaces/default/bindings';
+    const target = { kind: 'Node', name: 'node-1' };
+    const nameless = await call('POST', bindings, { body: { target } });
+    t.equal(nameless.code, 400, failed(nameless));
+    const bound = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
+    t.equal(bound.code, 201, failed(bound));
+    t.equal((await call('GET', `${pods}/p`)).at('spec.nodeName'), 'node-1');
+    const again = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
+    t.match(failed(again), /^409 .*pod p is already assigned to node "node-1"/);
+    const other = await call('POST', `${pods}/p/binding`, { body: { metadata: { name: 'q' }, target } });
+    t.match(failed(other), /^400 .*name in URL does not match name in Binding object/);
+    t.equal((await call('GET', bindings)).code, 405);
+  });
+});

@@ -1,0 +1,191 @@
+import { serviceKind } from '@kubelab/api';
+import t, { type Test } from 'tap';
+import { objectKey } from '../../src/storage/keys.js';
+import { type Answer, eventually, readyServer, type TestServer } from '../harness.js';
+
+const services = '/api/v1/namespaces/default/services';
+const merge = { 'content-type': 'application/merge-patch+json' };
+const selector = { app: 'a' };
+const none = { clusterIP: 'None' };
+const external = { type: 'ExternalName', externalName: 'a.b' };
+
+/** A Service as it was created, and its policy, families and number of addresses. An error is a text. */
+type Row = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
+
+const singleStack: readonly Row[] = [
+  [{ selector }, ['SingleStack', ['IPv4'], 1]],
+  [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4'], 1]],
+  [
+    { selector, ipFamilyPolicy: 'RequireDualStack' },
+    'spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not configured for dual-stack services',
+  ],
+  [
+    { selector, ipFamilies: ['IPv6'] },
+    'spec.ipFamilies[0]: Invalid value: "IPv6": not configured on this cluster',
+  ],
+  [
+    { selector, clusterIP: 'fd00::5' },
+    'spec.clusterIPs[0]: Invalid value: ["fd00::5"]: IPv6 is not configured on this cluster',
+  ],
+  [{ selector, ...none }, ['SingleStack', ['IPv4'], 1]],
+  // Its endpoints come from the user, who may have both families.
+  [none, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
+  [{ ...none, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
+  [{ ...none, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
+];
+
+const dualStack: readonly Row[] = [
+  [{ selector }, ['SingleStack', ['IPv4'], 1]],
+  [{ selector, ipFamilies: ['IPv6'] }, ['SingleStack', ['IPv6'], 1]],
+  [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 2]],
+  [{ selector, ipFamilyPolicy: 'RequireDualStack' }, ['RequireDualStack', ['IPv4', 'IPv6'], 2]],
+  [
+    { selector, ipFamilyPolicy: 'RequireDualStack', ipFamilies: ['IPv6'] },
+    ['RequireDualStack', ['IPv6', 'IPv4'], 2],
+  ],
+  [
+    { selector, ipFamilyPolicy: 'PreferDualStack', clusterIP: 'fd00:96::5' },
+    ['PreferDualStack', ['IPv6', 'IPv4'], 2],
+  ],
+  [{ selector, ...none, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
+  [
+    { selector, ipFamilies: ['IPv4', 'IPv6'] },
+    `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified`,
+  ],
+  [
+    { selector, clusterIP: '127.96.0.7', clusterIPs: ['127.96.0.7', 'fd00:96::7'] },
+    `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple cluster IPs are specified`,
+  ],
+  [
+    { selector, clusterIP: 'fd00:97::5' },
+    'spec.clusterIPs: Invalid value: ["fd00:97::5"]: failed to allocate IP fd00:97::5: the provided network does not match the current range',
+  ],
+  // The address of the Service that is created above, written differently.
+  [
+    { selector, clusterIP: 'fd00:96:0:0::5' },
+    'spec.clusterIPs: Invalid value: ["fd00:96:0:0::5"]: failed to allocate IP fd00:96:0:0::5: provided IP is already allocated',
+  ],
+];
+
+const familiesOf = (answer: Answer) => {
+  const addresses = answer.at('spec.clusterIPs');
+  return [
+    answer.at('spec.ipFamilyPolicy'),
+    answer.at('spec.ipFamilies'),
+    Array.isArray(addresses) ? addresses.length : 0,
+  ];
+};
+
+const messageOf = (answer: Answer) =>
+  String(answer.at('message')).replace(/^Service "[^"]*" is invalid: /, '');
+
+async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promise<void> {
+  for (const [at, [spec, expected]] of rows.entries()) {
+    const body = { metadata: { name: `s${at}` }, spec: { ports: [{ port: 80 }], ...spec } };
+    const answer = await call('POST', services, { body });
+    const found = answer.code === 201 ? familiesOf(answer) : messageOf(answer);
+    t.same(found, expected, JSON.stringify(spec));
+    if (answer.code !== 201) continue;
+    t.equal(answer.at('spec.clusterIPs.0'), answer.at('spec.clusterIP'));
+    // One family instead of two would release the second one.
+    if ('ipFamilies' in spec) continue;
+    const again = await call('PUT', `${services}/s${at}`, { body });
+    t.same(again.at('spec'), answer.at('spec'), 'the same manifest again changes nothing');
+  }
+}
+
+t.test('with one service range, Services have the IP families of a single-stack cluster', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  await check(t, server, singleStack);
+
+  await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
+    const { call, store } = server;
+    const made = await call('POST', services, {
+      body: { metadata: { name: 'old' }, spec: { ports: [{ port: 80 }] } },
+    });
+    const key = objectKey(serviceKind, 'default', 'old');
+    const { kvs } = await store.range({ key });
+    const stored = JSON.parse(Buffer.from(kvs[0]?.value ?? []).toString());
+    for (const name of ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy']) delete stored.spec[name];
+    const value = Buffer.from(JSON.stringify(stored));
+    await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
+    const body = { metadata: { labels: { a: 'b' } } };
+    const changed = await call('PATCH', `${services}/old`, { body, headers: merge });
+    t.equal(changed.at('spec.clusterIP'), made.at('spec.clusterIP'), changed.text);
+  });
+});
+
+t.test('with two service ranges, Services', async (t) => {
+  const serviceCidr = '127.96.0.0/16,fd00:96::/112';
+  const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const patch = (name: string, spec: object) =>
+    call('PATCH', `${services}/${name}`, { body: { spec }, headers: merge });
+  const create = (name: string, spec: object) =>
+    call('POST', services, {
+      body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
+    });
+
+  await t.test('get the families that they ask for', (t) => check(t, server, dualStack));
+
+  await t.test('get and release the second address with their policy', async (t) => {
+    const made = await create('one', {});
+    const first = made.at('spec.clusterIP');
+    const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
+    t.same(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
+    t.equal(dual.at('spec.clusterIP'), first);
+    const second = dual.at('spec.clusterIPs.1');
+    t.match(second, /^fd00:96::/);
+    const taken = await create('two', { clusterIP: second });
+    t.match(messageOf(taken), /provided IP is already allocated$/);
+
+    const shorter = await patch('one', { clusterIPs: [first] });
+    t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
+    const swapped = await patch('one', {
+      clusterIP: second,
+      clusterIPs: [second, first],
+      ipFamilies: ['IPv6', 'IPv4'],
+    });
+    t.equal(swapped.code, 422);
+    t.match(messageOf(swapped), /may not change once set/);
+
+    const single = await patch('one', { ipFamilyPolicy: 'SingleStack' });
+    t.same([...familiesOf(single), single.at('spec.clusterIPs.0')], ['SingleStack', ['IPv4'], 1, first]);
+    t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
+  });
+
+  await t.test('lose their addresses with the type ExternalName, and get new ones afterwards', async (t) => {
+    await create('named', { ipFamilyPolicy: 'RequireDualStack' });
+    const named = await patch('named', external);
+    t.same(familiesOf(named), [undefined, undefined, 0], named.text);
+    const back = await patch('named', { type: 'ClusterIP', externalName: null });
+    t.same(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
+  });
+
+  await t.test('keep their families when the cluster gets or loses a range', async (t) => {
+    const prefers = await create('prefers', { ipFamilyPolicy: 'PreferDualStack' });
+    const later = await readyServer(server.store, 'apiserver-1', server.tokens);
+    t.teardown(() => later.stop());
+    const path = `${services}/prefers`;
+    const body = { spec: { selector: { app: 'b' } } };
+    const changed = await later.call('PATCH', path, { body, headers: merge });
+    t.same(changed.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), changed.text);
+  });
+});
+
+t.test('the default ServiceCIDR describes the ranges', async (t) => {
+  const serviceCidr = '10.96.0.0/16,fd00::/112';
+  const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
+  t.teardown(() => server.stop());
+  const read = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
+  await eventually('it has a condition', async () => (await read()).at('status.conditions') !== undefined);
+  const { json } = await read();
+  t.match(json, {
+    spec: { cidrs: serviceCidr.split(',') },
+    status: {
+      conditions: [{ type: 'Ready', status: 'True', message: 'Kubernetes default Service CIDR is ready' }],
+    },
+  });
+});

@@ -1,0 +1,383 @@
+import t from 'tap';
+import { statusText } from '../../src/printers/pod-status.js';
+import { type Answer, readyServer } from '../harness.js';
+
+const pods = '/api/v1/namespaces/default/pods';
+const configMaps = '/api/v1/namespaces/default/configmaps';
+const services = '/api/v1/namespaces/default/services';
+const deployments = '/apis/apps/v1/namespaces/default/deployments';
+
+const pod = (name: string, more: object = {}) => ({
+  metadata: { name, ...more },
+  spec: { containers: [{ name: 'c', image: 'nginx:1' }] },
+});
+const deployment = (name: string) => ({
+  metadata: { name },
+  spec: {
+    replicas: 1,
+    selector: { matchLabels: { app: name } },
+    template: { metadata: { labels: { app: name } }, spec: pod(name).spec },
+  },
+});
+const service = (name: string, spec: object = {}) => ({
+  metadata: { name },
+  spec: { ports: [{ port: 80 }], ...spec },
+});
+const failed = (answer: Answer) => ({
+  code: answer.code,
+  reason: answer.at('reason'),
+  message: answer.at('message'),
+});
+
+t.test('objects', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const merge = { 'content-type': 'application/merge-patch+json' };
+
+  t.test('create sets the fields of the server, and refuses an existing name', async (t) => {
+    const made = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
+    t.equal(made.code, 201);
+    t.match(made.json, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace: 'default', name: 'a' },
+    });
+    t.match(made.at('metadata.uid'), /^[0-9a-f-]{36}$/);
+    t.match(made.at('metadata.creationTimestamp'), /Z$/);
+    t.match(made.at('metadata.resourceVersion'), /^\d+$/);
+    const again = await call('POST', configMaps, { body: { metadata: { name: 'a' } } });
+    t.match(failed(again), { code: 409, reason: 'AlreadyExists', message: 'configmaps "a" already exists' });
+    const generated = await call('POST', configMaps, { body: { metadata: { generateName: 'gen-' } } });
+    t.match(generated.at('metadata.name'), /^gen-[a-z0-9]{5}$/);
+  });
+
+  t.test('identical writes write nothing', async (t) => {
+    const before = await call('GET', `${configMaps}/a`);
+    const put = await call('PUT', `${configMaps}/a`, { body: before.json });
+    const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
+    const wanted = before.at('metadata.resourceVersion');
+    t.same(
+      [put, patched].map((answer) => answer.at('metadata.resourceVersion')),
+      [wanted, wanted],
+    );
+  });
+
+  t.test('a write with an old resourceVersion is a conflict; without one it always succeeds', async (t) => {
+    const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
+    const old = await call('PUT', `${configMaps}/a`, { body });
+    t.match(failed(old), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
+    const free = await call('PUT', `${configMaps}/a`, {
+      body: { metadata: { name: 'a' }, data: { x: '2' } },
+    });
+    t.equal(free.at('data.x'), '2');
+  });
+
+  t.test('a patch that conflicts with another write is applied again to its result', async (t) => {
+    let raced = false;
+    server.store.beforeTxn = async (request) => {
+      const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
+      if (raced || key !== '/registry/core/configmaps/default/a') return;
+      raced = true;
+      await call('PATCH', `${configMaps}/a`, { body: { data: { other: '1' } }, headers: merge });
+    };
+    const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { mine: '1' } }, headers: merge });
+    server.store.beforeTxn = () => undefined;
+    t.ok(raced);
+    t.match(patched.at('data'), { mine: '1', other: '1' });
+  });
+
+  t.test('dryRun does everything except the write', async (t) => {
+    const query = { dryRun: 'All' };
+    const made = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
+    t.equal(made.code, 201);
+    t.match(made.at('metadata.uid'), /./);
+    t.equal((await call('GET', `${configMaps}/dry`)).code, 404);
+  });
+
+  t.test('generation counts changes of the spec; the status changes only through /status', async (t) => {
+    await call('POST', deployments, { body: deployment('web') });
+    const patch = (path: string, body: object) =>
+      call('PATCH', `${deployments}/web${path}`, { body, headers: merge });
+    t.equal((await patch('', { metadata: { labels: { a: 'b' } } })).at('metadata.generation'), 1);
+    t.equal((await patch('', { spec: { replicas: 2 } })).at('metadata.generation'), 2);
+    t.equal((await patch('', { status: { replicas: 7 } })).at('status.replicas'), undefined);
+    const status = await patch('/status', { spec: { replicas: 9 }, status: { replicas: 7 } });
+    t.match(status.json, { metadata: { generation: 2 }, spec: { replicas: 2 }, status: { replicas: 7 } });
+    const scaled = await call('PATCH', `${deployments}/web/scale`, {
+      body: { spec: { replicas: 5 } },
+      headers: merge,
+    });
+    t.match(scaled.json, { kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 5 } });
+  });
+
+  t.test('an object stays until its last finalizer is removed', async (t) => {
+    const body = { metadata: { name: 'held', finalizers: ['example.com/wait'] } };
+    await call('POST', configMaps, { body });
+    const deleted = await call('DELETE', `${configMaps}/held`);
+    t.match(deleted.at('metadata.deletionTimestamp'), /Z$/);
+    t.equal((await call('GET', `${configMaps}/held`)).code, 200);
+    const added = await call('PATCH', `${configMaps}/held`, {
+      body: { metadata: { finalizers: ['example.com/wait', 'example.com/more'] } },
+      headers: merge,
+    });
+    t.equal(added.code, 422);
+    await call('PATCH', `${configMaps}/held`, { body: { metadata: { finalizers: null } }, headers: merge });
+    t.equal((await call('GET', `${configMaps}/held`)).code, 404);
+  });
+
+  t.test('propagation policies become finalizers, and preconditions are kept', async (t) => {
+    await call('POST', configMaps, { body: { metadata: { name: 'owner' } } });
+    const wrong = await call('DELETE', `${configMaps}/owner`, { body: { preconditions: { uid: 'other' } } });
+    t.match(failed(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
+    const deleted = await call('DELETE', `${configMaps}/owner`, {
+      body: { propagationPolicy: 'Foreground' },
+    });
+    t.same(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
+  });
+
+  t.test('a pod on a node is deleted with its grace period, one without a node at once', async (t) => {
+    await call('POST', pods, { body: pod('unbound') });
+    await call('DELETE', `${pods}/unbound`);
+    t.equal((await call('GET', `${pods}/unbound`)).code, 404);
+    await call('POST', pods, { body: pod('bound') });
+    const target = {
+      metadata: { annotations: { why: 'it fits' } },
+      target: { kind: 'Node', name: 'node-1' },
+    };
+    t.equal((await call('POST', `${pods}/bound/binding`, { body: target })).code, 201);
+    t.match((await call('GET', `${pods}/bound`)).at('metadata.annotations'), { why: 'it fits' });
+    t.equal((await call('POST', `${pods}/bound/binding`, { body: target })).code, 409);
+    const deleted = await call('DELETE', `${pods}/bound`);
+    t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 30);
+    await call('DELETE', `${pods}/bound`, { body: { gracePeriodSeconds: 0 } });
+    t.equal((await call('GET', `${pods}/bound`)).code, 404);
+  });
+
+  t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
+    const made = await call('POST', pods, { body: pod('admitted') });
+    t.match(made.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
+    t.match(made.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
+    const own = { key: 'x', operator: 'Exists' };
+    for (const code of [201, 200]) {
+      const applied = await call('PATCH', `${pods}/applied`, {
+        body: {
+          apiVersion: 'v1',
+          kind: 'Pod',
+          ...pod('applied'),
+          spec: { tolerations: [own], containers: [{ name: 'c', image: 'i' }] },
+        },
+        query: { fieldManager: 'm' },
+        headers: { 'content-type': 'application/apply-patch+yaml' },
+      });
+      t.equal(applied.code, code, 'an applied list of tolerations may be applied again');
+      t.match(applied.at('spec.tolerations'), [own, {}, { key: 'node.kubernetes.io/unreachable' }]);
+    }
+    const absent = await call('POST', '/api/v1/namespaces/absent/pods', { body: pod('x') });
+    t.match(failed(absent), { code: 404, message: 'namespaces "absent" not found' });
+    t.equal((await call('DELETE', '/api/v1/namespaces/default')).code, 403);
+  });
+
+  t.test('addresses and node ports are unique, kept by updates and released by deletions', async (t) => {
+    const made = await call('POST', services, { body: service('one', { type: 'NodePort' }) });
+    const [ip, port] = [made.at('spec.clusterIP'), made.at('spec.ports.0.nodePort')];
+    t.match(ip, /^127\.96\./);
+    const same = await call('POST', services, { body: service('two', { clusterIP: ip }) });
+    t.match(failed(same), { code: 422, message: /provided IP is already allocated/ });
+    const put = await call('PUT', `${services}/one`, {
+      body: service('one', { type: 'NodePort', selector: { a: 'b' } }),
+    });
+    t.same([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
+    await call('DELETE', `${services}/one`);
+    const freed = await call('POST', services, { body: service('two', { clusterIP: ip }) });
+    t.equal(freed.code, 201);
+  });
+
+  t.test('fields that a Service keeps or loses with its type', async (t) => {
+    const ports = [
+      { name: 'a', port: 53, protocol: 'UDP' },
+      { name: 'b', port: 53 },
+    ];
+    const body = service('dns', { type: 'NodePort', ports });
+    const made = await call('POST', services, { body });
+    const number = made.at('spec.ports.0.nodePort');
+    t.equal(made.code, 201, made.text);
+    t.equal(made.at('spec.ports.1.nodePort'), number, 'one number for both protocols');
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    const inner = await call('PATCH', `${services}/dns`, {
+      body: { spec: { type: 'ClusterIP' } },
+      headers: merge,
+    });
+    t.equal(inner.code, 200, inner.text);
+    t.same(
+      [inner.at('spec.ports.0.nodePort'), inner.at('spec.externalTrafficPolicy')],
+      [undefined, undefined],
+    );
+    const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false };
+    const balanced = await call('POST', services, { body: service('balanced', spec) });
+    t.equal(balanced.at('spec.ports.0.nodePort'), undefined);
+    const policy = (externalTrafficPolicy: string, more = {}) => ({
+      body: { spec: { externalTrafficPolicy, ...more } },
+      headers: merge,
+    });
+    const local = await call('PATCH', `${services}/balanced`, policy('Local'));
+    const health = Number(local.at('spec.healthCheckNodePort'));
+    t.ok(health >= 30_000 && health <= 32_767, 'load balancers ask at this port for local endpoints');
+    t.match(
+      failed(await call('PATCH', `${services}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
+      { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
+    );
+    const taken = service('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: health }] });
+    t.match(failed(await call('POST', services, { body: taken })), { message: /already allocated/ });
+    const everywhere = await call('PATCH', `${services}/balanced`, policy('Cluster'));
+    t.equal(everywhere.at('spec.healthCheckNodePort'), undefined);
+    t.equal((await call('POST', services, { body: taken })).code, 201, 'the port is free again');
+    const external = { spec: { type: 'ExternalName', externalName: 'a.b' } };
+    const named = await call('PATCH', `${services}/balanced`, { body: external, headers: merge });
+    t.equal(named.code, 200, named.text);
+    t.match(
+      failed(await call('POST', services, { body: service('dual', { ipFamilyPolicy: 'RequireDualStack' }) })),
+      { code: 422, message: /spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not/ },
+    );
+  });
+
+  t.test('a node has its initial status, and an object only one controller', async (t) => {
+    const node = { metadata: { name: 'n' }, status: { capacity: { memory: '1.1Gi' } } };
+    const made = await call('POST', '/api/v1/nodes', { body: node });
+    t.equal(made.at('status.capacity.memory'), '1181116006400m');
+    await call('DELETE', '/api/v1/nodes/n');
+    const owner = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
+    const metadata = { name: 'owned', ownerReferences: [owner('a'), owner('b')] };
+    t.match(failed(await call('POST', configMaps, { body: { metadata } })), {
+      code: 422,
+      message: /Found "true" in references for K\/a and K\/b$/,
+    });
+    const headers = { 'content-type': 'application/json' };
+    const text = await call('POST', configMaps, { body: new TextEncoder().encode('hi'), headers });
+    t.match(failed(text), {
+      code: 400,
+      message: /^the object provided is unrecognized \(must be of type ConfigMap\): .* \(6869\)$/,
+    });
+    const menu = Buffer.from(
+      JSON.stringify({ metadata: { name: 'menu' }, data: { a: 'Crème brûlée' } }),
+      'latin1',
+    );
+    for (const type of ['application/json', 'application/yaml'])
+      t.match(failed(await call('POST', configMaps, { body: menu, headers: { 'content-type': type } })), {
+        code: 400,
+        message: /the text is not valid UTF-8: it may be saved as Windows-1252 or Latin-1; save it as UTF-8/,
+      });
+  });
+
+  t.test('an apply that changes nothing is not written', async (t) => {
+    const headers = { 'content-type': 'application/apply-patch+yaml' };
+    const query = { fieldManager: 'm', force: 'True' };
+    const rows = [
+      [services, { apiVersion: 'v1', kind: 'Service', ...service('same', { sessionAffinity: '' }) }],
+      ['/api/v1/namespaces/default/configmaps', { kind: 'ConfigMap', data: {}, binaryData: {} }],
+      [
+        '/api/v1/namespaces/default/serviceaccounts',
+        { kind: 'ServiceAccount', secrets: [], imagePullSecrets: [] },
+      ],
+    ] as const;
+    for (const [path, intent] of rows) {
+      const body = { apiVersion: 'v1', metadata: { name: 'same', labels: {} }, ...intent };
+      const apply = () => call('PATCH', `${path}/same`, { body, headers, query });
+      const first = await apply();
+      t.equal(first.code, 201, first.text);
+      await server.world.timers.sleep(1_050); // Times in managedFields have a resolution of one second.
+      const second = await apply();
+      t.equal(second.at('metadata.resourceVersion'), first.at('metadata.resourceVersion'), path);
+    }
+  });
+
+  t.test('verbs that a resource does not support, and unknown paths', async (t) => {
+    t.equal((await call('POST', `${pods}/x`, { body: pod('x') })).code, 405);
+    t.equal((await call('DELETE', '/api/v1/pods')).code, 405);
+    t.equal((await call('GET', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews')).code, 405);
+    t.equal((await call('GET', '/api/v1/namespaces/default/nodes')).code, 404);
+    t.match(failed(await call('GET', '/apis/apps/v2/deployments')), { code: 404, reason: 'NotFound' });
+    t.match(await call('GET', '/apis/none.example/v1/things'), { code: 404, text: '404 page not found\n' });
+    t.equal((await call('GET', '/none')).text, '404 page not found\n');
+    t.equal((await call('GET', pods, { headers: { accept: 'text/html' } })).code, 406);
+    t.equal(
+      (await call('POST', pods, { body: pod('x'), headers: { 'content-type': 'text/plain' } })).code,
+      415,
+    );
+    t.equal((await call('POST', pods, { body: new Uint8Array(3 * 2 ** 20 + 1) })).code, 413);
+  });
+
+  t.test('options of logs are checked before the kubelet gets the request', async (t) => {
+    const log = '/api/v1/namespaces/default/pods/none/log';
+    const refusal = async (query: Record<string, string>) => {
+      const answer = await call('GET', log, { query });
+      return [answer.code, answer.at('message')];
+    };
+    const invalid = (text: string) => [422, `PodLogOptions "none" is invalid: ${text}`];
+    t.same(
+      await refusal({ limitBytes: '0' }),
+      invalid('limitBytes: Invalid value: 0: must be greater than 0'),
+    );
+    const tail = await refusal({ tailLines: '-1' });
+    t.same(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
+    const both = await refusal({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
+    t.equal(both[0], 422);
+    t.match(both[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
+    t.equal((await refusal({ sinceTime: 'x' }))[0], 400);
+    t.equal((await refusal({ tailLines: '1' }))[0], 404);
+  });
+
+  t.test('a namespace keeps its finalizers until finalize removes them, and is then deleted', async (t) => {
+    const path = '/api/v1/namespaces/passing';
+    await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'passing' } } });
+    const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: merge });
+    t.same(updated.at('spec.finalizers'), ['kubernetes']);
+    t.equal((await call('DELETE', path)).at('status.phase'), 'Terminating');
+    const finalize = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };
+    t.equal((await call('PUT', `${path}/finalize`, finalize)).code, 200);
+    t.equal((await call('GET', path)).code, 404);
+  });
+
+  t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
+    const body = { ...pod('strict'), spec: { ...pod('').spec, foo: 1 } };
+    const strict = await call('POST', pods, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
+    t.match(failed(strict), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
+    const warned = await call('POST', pods, { body, query: { dryRun: 'All' } });
+    t.match(warned.headers.warning, '299 - "unknown field \\"spec.foo\\""');
+  });
+});
+
+t.test('two apiservers with the same store never assign an address twice', async (t) => {
+  const first = await readyServer();
+  const second = await readyServer(first.store, 'apiserver-1');
+  t.teardown(() => Promise.all([first.stop(), second.stop()]));
+  const body = (name: string) => service(name, { clusterIP: '127.96.0.77' });
+  const answers = await Promise.all([
+    first.call('POST', services, { body: body('a') }),
+    second.call('POST', services, { body: body('b') }),
+  ]);
+  t.same(answers.map((answer) => answer.code).sort(), [201, 422]);
+});
+
+t.test('a pod whose sidecar ended after its containers has succeeded', async (t) => {
+  const sidecar = { name: 's', restartPolicy: 'Always' };
+  const ended = (name: string, exitCode: number, reason: string) => ({
+    name,
+    image: '',
+    imageID: '',
+    ready: false,
+    restartCount: 0,
+    started: false,
+    state: { terminated: { exitCode, reason } },
+  });
+  const status = {
+    phase: 'Succeeded',
+    conditions: [{ type: 'Initialized', status: 'True' }],
+    initContainerStatuses: [ended('s', 143, 'Error')],
+    containerStatuses: [ended('c', 0, 'Completed')],
+  };
+  const spec = { initContainers: [sidecar], containers: [{ name: 'c' }] };
+  const done = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec, status };
+  t.equal(statusText(done), 'Completed');
+  t.equal(statusText({ ...done, status: { ...status, conditions: [] } }), 'Init:Error');
+});

@@ -1,0 +1,315 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { request } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { WebSocket } from 'ws';
+import { createInProcessTransport } from '../../src/index.js';
+import { admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { startExtension, type TestExtension } from './extension-server.js';
+
+const services = '/apis/apiregistration.k8s.io/v1/apiservices';
+const name = 'v1alpha1.wardle.example.com';
+const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
+const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+
+function list(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+async function available({ call }: TestServer, which = name): Promise<string> {
+  const conditions = list((await call('GET', `${services}/${which}`)).at('status.conditions'));
+  const [available] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
+  return `${pick(available, 'status')} ${pick(available, 'reason')}`;
+}
+
+async function post({ call }: TestServer, path: string, body: object): Promise<void> {
+  const answer = await call('POST', path, { body });
+  if (answer.code !== 201) throw new Error(answer.text);
+}
+
+const service = {
+  metadata: { name: 'wardle' },
+  spec: { ports: [{ name: 'https', port: 443, protocol: 'TCP' }] },
+};
+const slice = (port: number) => ({
+  metadata: { name: 'wardle', labels: { 'kubernetes.io/service-name': 'wardle' } },
+  addressType: 'IPv4',
+  endpoints: [{ addresses: ['127.0.0.1'] }],
+  ports: [{ name: 'https', port, protocol: 'TCP' }],
+});
+
+t.test('an extension apiserver', async (t) => {
+  const server = await readyServer();
+  const { call, world } = server;
+  const folder = mkdtempSync(join(tmpdir(), 'kubelab-extension-'));
+  const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
+  await eventually('trust is published', async () => (await call('GET', trust)).code === 200);
+  const published = await call('GET', trust);
+  const caOf = (key: string) => String(Reflect.get(Object(published.at('data')), key));
+  const extension: TestExtension = await startExtension(world, folder, caOf('requestheader-client-ca-file'));
+  t.teardown(async () => {
+    await extension.close();
+    await server.stop();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  t.equal(caOf('client-ca-file'), server.caPem);
+  t.equal(caOf('requestheader-username-headers'), '["X-Remote-User"]');
+  t.equal(caOf('requestheader-allowed-names'), '["apiserver-0"]');
+
+  t.test('conditions explain why an API service is unavailable, until it is available', async (t) => {
+    const reference = { name: 'wardle', namespace: 'default' };
+    const spec = {
+      group: 'wardle.example.com',
+      version: 'v1alpha1',
+      service: reference,
+      groupPriorityMinimum: 2000,
+      versionPriority: 200,
+      caBundle: extension.caBundle,
+    };
+    await post(server, services, { metadata: { name }, spec });
+    await eventually('no Service', async () => (await available(server)) === 'False ServiceNotFound');
+    const refused = await call('GET', flunders);
+    t.same([refused.code, refused.text], [503, 'service unavailable\n']);
+    await post(server, '/api/v1/namespaces/default/services', service);
+    await eventually('no slices', async () => (await available(server)) === 'False EndpointsNotFound');
+    extension.discoveryCode = 500;
+    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+    await post(server, slices, { ...slice(extension.port), endpoints: [] });
+    await eventually('no endpoints', async () => (await available(server)) === 'False MissingEndpoints');
+    await call('PUT', `${slices}/wardle`, { body: slice(extension.port) });
+    await eventually('bad answer', async () => (await available(server)) === 'False FailedDiscoveryCheck');
+    extension.discoveryCode = 200;
+    await eventually('it is available', async () => (await available(server)) === 'True Passed');
+    const table = await call('GET', `${services}/${name}`, {
+      headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
+    });
+    t.same(list(pick(list(table.at('rows'))[0], 'cells')).slice(0, 3), [name, 'default/wardle', 'True']);
+  });
+
+  t.test('an extension API gets requests with the identity of the user', async (t) => {
+    const user = {
+      name: 'jané',
+      groups: ['system:masters', 'a,b'],
+      extra: { 'example.com/Team': ['one', 'two'] },
+    };
+    const answer = await call('POST', flunders, {
+      user,
+      body: { kind: 'Flunder' },
+      query: { fieldManager: 'a b' },
+      headers: { 'x-remote-user': 'somebody-else', 'x-remote-extra-scopes': 'all' },
+    });
+    t.same([answer.code, answer.at('kind'), answer.headers['x-flunder']], [201, 'Flunder', 'yes']);
+    const seen = extension.seen.at(-1);
+    t.match(seen, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
+    t.equal(seen?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
+    const header = (key: string) =>
+      seen?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
+    t.same(header('x-remote-user'), ['jané']);
+    t.same(header('x-remote-group'), ['system:masters', 'a,b']);
+    t.same(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
+    t.equal(header('x-remote-extra-scopes'), undefined, 'claims of the client are dropped');
+  });
+
+  t.test('the user must have the permission', async (t) => {
+    const count = extension.seen.length;
+    const nobody = { name: 'nobody', groups: ['system:authenticated'] };
+    t.equal((await call('GET', flunders, { user: nobody })).code, 403);
+    const root = '/apis/wardle.example.com/v1alpha1/namespaces';
+    for (const path of [
+      'default/flunders?/a',
+      'default/flunders/a%2Fb',
+      '/flunders',
+      'a/../b/flunders',
+      'a/%2e%2E/b/flunders',
+    ])
+      t.equal(
+        (await call('GET', `${root}/${path}`)).code,
+        400,
+        `the server would read another name in ${path}`,
+      );
+    const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
+    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a group would lose its space');
+    t.equal(extension.seen.length, count);
+  });
+
+  t.test('a redirect is not passed to the client, which would follow it with its credentials', async (t) => {
+    const { code, headers, text } = await call('GET', `${flunders}/moved`);
+    t.match([code, text], [502, /^the backend attempted to redirect this request/]);
+    t.equal(headers.location, undefined);
+  });
+
+  t.test('a response after the timeout leaves no connection open', async (t) => {
+    t.equal((await call('GET', `${flunders}/late`, { query: { timeout: '50ms' } })).code, 504);
+    await eventually('the connection is closed', async () => extension.lateClosed() === 1);
+  });
+
+  t.test('a watch is streamed', async (t) => {
+    const transport = createInProcessTransport(world, server.apiserver.handler, admin);
+    const stream = await transport.stream({ method: 'GET', path: flunders, query: { watch: '1' } });
+    const events: string[] = [];
+    for await (const { bytes } of stream) {
+      events.push(Buffer.from(bytes).toString().trim());
+      if (events.length === 2) break;
+    }
+    t.same(events, ['{"type":"ADDED"}', '{"type":"DELETED"}']);
+  });
+
+  t.test('a body of unknown length is forwarded over HTTPS', async (t) => {
+    const { identities, apiserver } = server;
+    const { certPem: cert, keyPem: key } = identities.admin ?? {};
+    const { port } = apiserver.secureAddress;
+    const headers = { 'content-type': 'application/json' };
+    const pair = { cert, key, ca: server.caPem, agent: false as const };
+    const target = { host: 'localhost', port, method: 'POST', path: flunders, headers };
+    const code = await new Promise((resolve, reject) => {
+      const sent = request({ ...pair, ...target }, (answer) => {
+        answer.resume();
+        answer.on('end', () => resolve(answer.statusCode));
+      });
+      sent.on('error', reject);
+      sent.write('{"kind":');
+      setTimeout(() => sent.end('"Flunder"}'), 50);
+    });
+    t.equal(code, 201);
+    t.match(extension.seen.at(-1), { body: '{"kind":"Flunder"}' });
+    t.same(extension.seen.at(-1)?.headers['x-remote-user'], ['kubernetes-admin']);
+  });
+
+  t.test('an upgraded connection is forwarded', async (t) => {
+    const { certPem: cert, keyPem: key } = server.identities.admin ?? {};
+    const url = `wss://localhost:${server.apiserver.secureAddress.port}${flunders}/one/connect`;
+    const socket = new WebSocket(url, { cert, key, ca: server.caPem });
+    const heard = await new Promise((resolve, reject) => {
+      socket.on('error', reject);
+      socket.on('open', () => socket.send('hello'));
+      socket.on('message', (data) => resolve(String(data)));
+    });
+    socket.terminate();
+    t.equal(heard, 'kubernetes-admin: hello');
+  });
+
+  t.test('discovery and OpenAPI include an extension API', async (t) => {
+    const groups = list((await call('GET', '/apis')).at('groups')).map((group) => pick(group, 'name'));
+    t.ok(groups.includes('wardle.example.com'));
+    t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
+    t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
+    const all = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const found = list(all.at('items')).find(
+      (group) => pick(group, 'metadata.name') === 'wardle.example.com',
+    );
+    t.match(pick(found, 'versions.0'), {
+      version: 'v1alpha1',
+      freshness: 'Current',
+      resources: [
+        {
+          resource: 'flunders',
+          responseKind: { group: 'wardle.example.com', version: 'v1alpha1', kind: 'Flunder' },
+          scope: 'Namespaced',
+          shortNames: ['fl'],
+          subresources: [{ subresource: 'status', verbs: ['get'] }],
+        },
+      ],
+    });
+    const v2 = await call('GET', '/openapi/v2');
+    const definitions = Object(v2.at('definitions'));
+    t.ok('com.example.wardle.v1alpha1.Flunder' in definitions);
+    t.notOk('unused' in definitions);
+    t.ok('io.k8s.api.core.v1.Pod' in definitions);
+    t.ok('/apis/wardle.example.com/v1alpha1/flunders' in Object(v2.at('paths')));
+    const index = Object((await call('GET', '/openapi/v3')).at('paths'));
+    const url = String(pick(index['apis/wardle.example.com/v1alpha1'], 'serverRelativeURL'));
+    t.match(url, /^\/openapi\/v3\/apis\/wardle.example.com\/v1alpha1\?hash=/);
+    const [path = '', hash = ''] = url.split('?hash=');
+    t.equal((await call('GET', path, { query: { hash } })).at('openapi'), '3.0.0');
+  });
+
+  t.test('discovery marks a server that no longer responds as stale', async (t) => {
+    await extension.close();
+    await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
+    await eventually('it is noticed', async () => (await available(server)) === 'False EndpointsNotFound');
+    const all = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const found = list(all.at('items')).find(
+      (group) => pick(group, 'metadata.name') === 'wardle.example.com',
+    );
+    t.equal(pick(found, 'versions.0.freshness'), 'Stale');
+    t.equal((await call('DELETE', `${services}/${name}`)).code, 200);
+    await eventually('it is gone', async () => (await call('GET', flunders)).code === 404);
+  });
+
+  t.test('the service account may review tokens and permissions at this server', async (t) => {
+    const account = 'system:serviceaccount:default:wardle';
+    const user = { name: account, groups: ['system:serviceaccounts', 'system:authenticated'] };
+    const rbac = '/apis/rbac.authorization.k8s.io/v1';
+    const subjects = [{ kind: 'ServiceAccount', name: 'wardle', namespace: 'default' }];
+    const bind = (kind: string, role: string) => ({
+      metadata: { name: 'wardle' },
+      subjects,
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
+    });
+    t.equal((await call('GET', trust, { user })).code, 403);
+    await post(server, `${rbac}/clusterrolebindings`, bind('ClusterRole', 'system:auth-delegator'));
+    const reader = bind('Role', 'extension-apiserver-authentication-reader');
+    await post(server, `${rbac}/namespaces/kube-system/rolebindings`, reader);
+    await eventually('it may read', async () => (await call('GET', trust, { user })).code === 200);
+    await post(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
+    const token = await call('POST', '/api/v1/namespaces/default/serviceaccounts/caller/token', { body: {} });
+    const review = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
+      user,
+      body: { spec: { token: token.at('status.token') } },
+    });
+    t.equal(review.at('status.user.username'), 'system:serviceaccount:default:caller');
+    const resourceAttributes = { verb: 'get', group: 'wardle.example.com', resource: 'flunders' };
+    const access = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
+      user,
+      body: { spec: { user: 'jane', resourceAttributes } },
+    });
+    t.same([access.code, access.at('status.allowed')], [201, false]);
+  });
+});
+
+t.test('API groups of the server itself', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  await eventually('they are registered', async () => (await available(server, 'v1.apps')) === 'True Local');
+  t.equal((await call('GET', `${services}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
+  t.equal((await call('DELETE', `${services}/v1.apps`)).code, 200);
+  await eventually('again', async () => (await available(server, 'v1.apps')) === 'True Local');
+
+  const plural = 'lamps';
+  const schema = { openAPIV3Schema: { type: 'object' } };
+  await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: `${plural}.example.com` },
+    spec: {
+      group: 'example.com',
+      names: { plural, kind: 'Lamp' },
+      scope: 'Cluster',
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    },
+  });
+  await eventually(
+    'of a definition',
+    async () => (await available(server, 'v1.example.com')) === 'True Local',
+  );
+  await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
+  await eventually('removed', async () => (await call('GET', `${services}/v1.example.com`)).code === 404);
+
+  const metrics = { name: 'v1beta1.metrics.k8s.io' };
+  const nodes = '/apis/metrics.k8s.io/v1beta1/nodes';
+  t.equal((await call('GET', nodes)).at('kind'), 'NodeMetricsList');
+  await post(server, services, {
+    metadata: metrics,
+    spec: {
+      group: 'metrics.k8s.io',
+      version: 'v1beta1',
+      groupPriorityMinimum: 100,
+      versionPriority: 100,
+      insecureSkipTLSVerify: true,
+      service: { name: 'metrics-server', namespace: 'kube-system' },
+    },
+  });
+  await eventually('metrics-server is asked', async () => (await call('GET', nodes)).code === 503);
+  await call('DELETE', `${services}/${metrics.name}`);
+  await eventually('the own API is back', async () => (await call('GET', nodes)).code === 200);
+});

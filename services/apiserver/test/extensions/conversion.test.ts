@@ -1,0 +1,390 @@
+import t from 'tap';
+import { createInProcessTransport } from '../../src/index.js';
+import { startWebhook } from '../admission/webhook-server.js';
+import { type Answer, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+
+/**
+ * A definition whose version v1beta1 has `hostPort: "a:1"` and whose version v1
+ * has `host: a` and `port: "1"`.
+ */
+const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const group = 'stable.example.com';
+const v1 = `/apis/${group}/v1/namespaces/default/crontabs`;
+const beta = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
+const merge = { 'content-type': 'application/merge-patch+json' };
+
+interface Item {
+  apiVersion: string;
+  kind: string;
+  metadata: Record<string, unknown>;
+  spec: Record<string, string>;
+}
+interface Request {
+  readonly uid: string;
+  readonly desiredAPIVersion: string;
+  readonly objects: Item[];
+}
+
+const text = { type: 'string' };
+const versionOf = (name: string, storage: boolean, properties: object) => ({
+  name,
+  served: true,
+  storage,
+  schema: {
+    openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
+  },
+});
+const versions = (stored: 'v1' | 'v1beta1') => [
+  versionOf('v1', stored === 'v1', { host: text, port: { ...text, default: '80' }, note: text }),
+  versionOf('v1beta1', stored === 'v1beta1', { hostPort: text, note: text }),
+];
+
+function converted(object: Item, apiVersion: string): Item {
+  const { hostPort = '', host = '', port = '', ...others } = object.spec;
+  const [first = '', second = ''] = hostPort.split(':');
+  const spec: Record<string, string> = apiVersion.endsWith('/v1')
+    ? { host: first, port: second }
+    : { hostPort: `${host}:${port}` };
+  return { ...object, apiVersion, spec: { ...others, ...spec, extra: 'x' } };
+}
+
+/** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
+async function begin(test: { teardown(work: () => Promise<void>): void }) {
+  const requests: Request[] = [];
+  const well = ({ objects, desiredAPIVersion }: Request): object => ({
+    result: { status: 'Success' },
+    convertedObjects: objects.map((object) => converted(object, desiredAPIVersion)),
+  });
+  const state = { well, respond: well, code: 200 };
+  const hook = await startWebhook((body) => {
+    const { request, ...head } = body as { request: Request };
+    requests.push(request);
+    return {
+      code: state.code,
+      body: { ...head, response: { uid: request.uid, ...state.respond(request) } },
+    };
+  });
+  const server = await readyServer();
+  test.teardown(async () => {
+    await server.stop();
+    await hook.remove();
+  });
+  const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
+  const names = { plural: 'crontabs', kind: 'CronTab' };
+  const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
+  const made = await server.call('POST', definitions, {
+    body: {
+      metadata: { name: `crontabs.${group}` },
+      spec: { group, scope: 'Namespaced', names, versions: versions('v1'), conversion },
+    },
+  });
+  if (made.code !== 201) throw new Error(made.text);
+  await eventually('served', async () => (await server.call('GET', v1)).code === 200);
+  return { server, hook, state, requests, call: server.call };
+}
+
+const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
+const v1Type = { apiVersion: `${group}/v1`, kind: 'CronTab' };
+const cronTab = (name: string, hostPort: string) => ({
+  apiVersion: `${group}/v1beta1`,
+  kind: 'CronTab',
+  metadata: { name },
+  spec: { hostPort },
+});
+
+async function storedSpec({ store }: TestServer, name: string): Promise<unknown> {
+  const { kvs } = await store.range({ key: Buffer.from(`/registry/${group}/crontabs/default/${name}`) });
+  const object: unknown = JSON.parse(Buffer.from(kvs[0]?.value ?? []).toString());
+  return { apiVersion: pick(object, 'apiVersion'), spec: pick(object, 'spec') };
+}
+
+t.test('objects are converted for writes, reads and lists', async (t) => {
+  const { server, call, requests } = await begin(t);
+  const made = await call('POST', beta, { body: cronTab('a', 'x:1') });
+  t.equal(made.code, 201, outcome(made));
+  t.match(made.json, { apiVersion: `${group}/v1beta1`, metadata: { name: 'a' }, spec: { hostPort: 'x:1' } });
+  t.match(made.at('metadata.resourceVersion'), /^\d+$/);
+  t.same(made.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
+  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.same(
+    requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),
+    [
+      [`${group}/v1`, 1],
+      [`${group}/v1beta1`, 1],
+    ],
+    'the stored object is converted back for the response',
+  );
+  t.equal(requests[0]?.objects[0]?.metadata.resourceVersion, undefined);
+
+  requests.length = 0;
+  t.same((await call('GET', `${v1}/a`)).at('spec'), { host: 'x', port: '1' });
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y' } } });
+  t.same((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
+  t.same(requests, [], 'the stored version needs no conversion');
+
+  const list = await call('GET', beta);
+  t.equal(list.at('apiVersion'), `${group}/v1beta1`);
+  t.same(
+    [0, 1].map((at) => [list.at(`items.${at}.apiVersion`), list.at(`items.${at}.spec.hostPort`)]),
+    [
+      [`${group}/v1beta1`, 'x:1'],
+      [`${group}/v1beta1`, 'y:80'],
+    ],
+  );
+  t.same(
+    requests.map(({ objects }) => objects.length),
+    [2],
+    'one review for all objects',
+  );
+
+  const patched = await call('PATCH', `${beta}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
+  t.same(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
+  t.same((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
+  const page = await call('GET', beta, { query: { limit: '1', resourceVersion: '' } });
+  t.equal(page.at('items.0.spec.hostPort'), 'x:1');
+  t.equal((await call('DELETE', `${beta}/b`)).code, 200);
+});
+
+t.test('watches deliver converted objects in order', async (t) => {
+  const { server, call } = await begin(t);
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
+  const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
+  const stop = new AbortController();
+  const stream = await transport.stream({
+    method: 'GET',
+    path: beta,
+    query: { watch: '1' },
+    headers: {},
+    signal: stop.signal,
+  });
+  const seen: string[] = [];
+  const ended = (async () => {
+    for await (const { bytes } of stream)
+      for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
+        const event: unknown = JSON.parse(line);
+        seen.push(`${pick(event, 'type')} ${pick(event, 'object.spec.hostPort')}`);
+      }
+  })();
+  for (const port of ['1', '2', '3'])
+    await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: merge });
+  await call('DELETE', `${v1}/a`);
+  await eventually('all events', () => seen.length === 5);
+  t.same(seen, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
+  stop.abort();
+  await ended;
+});
+
+t.test(
+  'a conversion webhook that does not respond affects only objects that need a conversion',
+  async (t) => {
+    const { server, hook, call } = await begin(t);
+    await call('POST', beta, { body: cronTab('a', 'x:1') });
+    t.equal((await call('GET', beta)).code, 200);
+    const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
+    const stream = await transport.stream({
+      method: 'GET',
+      path: beta,
+      query: { watch: '1' },
+      headers: {},
+      signal: new AbortController().signal,
+    });
+    const ended = (async () => {
+      let events = 0;
+      for await (const _chunk of stream) events += 1;
+      return events;
+    })();
+    await hook.close();
+    const why =
+      /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
+    t.match(outcome(await call('POST', beta, { body: cronTab('b', 'x:1') })), why);
+    t.match(
+      outcome(await call('GET', `${beta}/a`)),
+      /^500 conversion webhook for stable.example.com\/v1, Kind/,
+    );
+    t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
+    t.equal(await ended, 1, 'the watch ends, because it cannot deliver the new object');
+    t.match(
+      outcome(await call('GET', beta)),
+      /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
+    );
+    t.equal((await call('GET', v1)).code, 200);
+    await hook.open();
+    const again = await call('GET', beta);
+    t.same([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], outcome(again));
+  },
+);
+
+t.test('without its conversion webhook, an object can be changed in its stored version', async (t) => {
+  const { hook, call } = await begin(t);
+  await call('POST', beta, { body: cronTab('a', 'x:1'), query: { fieldManager: 'old' } });
+  await hook.close();
+  const query = { fieldManager: 'new' };
+  const changed = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
+  t.same([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
+  const owners = changed.at('metadata.managedFields') as { manager: string }[];
+  t.same(owners.map(({ manager }) => manager).sort(), ['new', 'old']);
+});
+
+t.test('objects that cannot be converted do not matter to other namespaces', async (t) => {
+  const { hook, call } = await begin(t);
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
+  await hook.close();
+  const body = { spec: { versions: versions('v1beta1') } };
+  t.equal((await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge })).code, 200);
+  await eventually('it cannot be converted', async () => (await call('GET', beta)).code === 500);
+  const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
+  t.same([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
+  t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
+  await hook.open();
+  await eventually('all are listed', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
+});
+
+t.test('only labels, annotations and the spec of a webhook conversion are used', async (t) => {
+  const { state, call } = await begin(t);
+  await call('POST', v1, {
+    body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
+  });
+  const change = (edit: (object: Item) => unknown) => {
+    state.respond = ({ objects, desiredAPIVersion }) => ({
+      result: { status: 'Success' },
+      convertedObjects: objects.map((object) => edit(converted(object, desiredAPIVersion))),
+    });
+  };
+  const get = () => call('GET', `${beta}/a`);
+  const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
+  change((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
+  const read = await get();
+  t.match(read.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
+  t.equal(read.at('metadata.finalizers'), undefined);
+
+  const about = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
+  const wrong: [(object: Item) => unknown, string][] = [
+    [
+      (object) => ({ ...object, metadata: { ...object.metadata, name: 'b' } }),
+      'returned invalid object: must have the same name: a != b',
+    ],
+    [
+      (object) => ({ ...object, apiVersion: 'v1' }),
+      'returned invalid object at index 0: invalid groupVersion (expected stable.example.com/v1beta1, received v1)',
+    ],
+    [
+      (object) => ({ ...object, kind: 'Tab' }),
+      'returned invalid object at index 0: invalid kind (expected CronTab, received Tab)',
+    ],
+    [
+      (object) => ({ ...object, metadata: { ...object.metadata, labels: { a: 1 } } }),
+      'returned invalid metadata: metadata.labels[a] must be a string, but is int64 in converted object',
+    ],
+  ];
+  for (const [edit, message] of wrong) {
+    change(edit);
+    t.equal(outcome(await get()), `${about} ${message}`);
+  }
+  const responses: [object, string][] = [
+    [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
+    [{ result: { status: 'Failure', message: 'no such port' } }, 'failed: no such port'],
+    [{ result: {} }, "failed: response.result.status was '', not 'Success'"],
+  ];
+  for (const [response, message] of responses) {
+    state.respond = () => response;
+    t.equal(outcome(await get()), `${about} ${message}`);
+  }
+  state.code = 404;
+  t.equal(outcome(await get()), `${about} failed: the server could not find the requested resource`);
+});
+
+t.test('objects stay readable after the storage version has changed', async (t) => {
+  const { server, call } = await begin(t);
+  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
+  const changed = await call('PATCH', `${definitions}/crontabs.${group}`, {
+    body: { spec: { versions: versions('v1beta1') } },
+    headers: merge,
+  });
+  t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
+  await eventually('new objects are stored in it', async () => {
+    await call('DELETE', `${v1}/b`);
+    await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
+    return pick(await storedSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;
+  });
+  const specs = async (path: string) => {
+    const list = await call('GET', path);
+    return [list.at('items.0.spec'), list.at('items.1.spec')];
+  };
+  t.same(await specs(beta), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
+  t.same(await specs(v1), [
+    { host: 'x', port: '1' },
+    { host: 'y', port: '2' },
+  ]);
+  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  await call('PATCH', `${v1}/a`, { body: { spec: { port: '3' } }, headers: merge });
+  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
+});
+
+t.test('fields keep their owners in each version', async (t) => {
+  const { call } = await begin(t);
+  const apply = (version: string, manager: string, spec: object, more: object = {}, force = false) =>
+    call('PATCH', `/apis/${group}/${version}/namespaces/default/crontabs/a`, {
+      body: { apiVersion: `${group}/${version}`, kind: 'CronTab', metadata: { name: 'a', ...more }, spec },
+      query: { fieldManager: manager, ...(force ? { force: 'true' } : {}) },
+      headers: { 'content-type': 'application/apply-patch+yaml' },
+    });
+  const owners = (answer: Answer) => {
+    const entries = answer.at('metadata.managedFields') as object[];
+    const shown = entries.map((entry) => {
+      const spec = pick(entry, 'fieldsV1.f:spec') as object | undefined;
+      const version = String(pick(entry, 'apiVersion')).replace(`${group}/`, '');
+      return [pick(entry, 'manager'), `${version} ${Object.keys(spec ?? {}).join(' ')}`];
+    });
+    return Object.fromEntries(shown);
+  };
+  const first = await apply('v1', 'new', { host: 'x', port: '1' });
+  t.same(owners(first), { new: 'v1 f:host f:port' }, outcome(first));
+  const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
+  t.same(owners(shared), { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' }, outcome(shared));
+  const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
+  t.equal(outcome(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
+  const same = await apply('v1', 'new', { host: 'x', port: '1' });
+  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), outcome(same));
+
+  const moved = await apply('v1', 'old', { host: 'x' });
+  t.same(owners(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
+  t.same(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
+
+  await apply('v1beta1', 'old', { hostPort: 'x:1' });
+  const forced = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
+  t.same(owners(forced), { new: 'v1 f:host f:port' }, outcome(forced));
+  await apply('v1beta1', 'old', { hostPort: 'y:1' });
+  const query = { fieldManager: 'editor' };
+  const edited = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
+  t.same(owners(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
+});
+
+t.test('a definition with an invalid caBundle is not served until it is corrected', async (t) => {
+  const { call, hook } = await begin(t);
+  const other = 'other.example.com';
+  const clientConfig = { url: `${hook.url}/convert`, caBundle: Buffer.from('later').toString('base64') };
+  const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
+  const names = { plural: 'crontabs', kind: 'CronTab' };
+  const spec = { group: other, scope: 'Namespaced', names, versions: versions('v1'), conversion };
+  const path = `${definitions}/crontabs.${other}`;
+  t.equal(
+    (await call('POST', definitions, { body: { metadata: { name: `crontabs.${other}` }, spec } })).code,
+    201,
+  );
+  await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
+  t.match((await call('GET', path)).at('status.conditions'), [
+    { type: 'NamesAccepted', status: 'True' },
+    {
+      type: 'Established',
+      status: 'False',
+      reason: 'InvalidCABundle',
+      message: 'The conversion webhook CABundle is invalid',
+    },
+  ]);
+  const served = async () => (await call('GET', `/apis/${other}/v1/crontabs`)).code;
+  t.equal(await served(), 404);
+  const corrected = { conversion: { webhook: { clientConfig: { caBundle: hook.caBundle } } } };
+  const headers = { 'content-type': 'application/merge-patch+json' };
+  t.equal((await call('PATCH', path, { body: { spec: corrected }, headers })).code, 200);
+  await eventually('served', async () => (await served()) === 200);
+});

@@ -1,0 +1,426 @@
+import t from 'tap';
+import { createInProcessTransport } from '../../src/index.js';
+import { type Answer, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { collection, cronTab, cronTabs, definition, schema, text, version } from './cron-tabs.js';
+
+const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const merge = { 'content-type': 'application/merge-patch+json' };
+const apply = { 'content-type': 'application/apply-patch+yaml' };
+const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+
+async function establish(server: TestServer, made: ReturnType<typeof definition>): Promise<void> {
+  const answer = await server.call('POST', definitions, { body: made });
+  if (answer.code !== 201) throw new Error(answer.text);
+  const path = `${definitions}/${made.metadata.name}`;
+  await eventually('established', async () => {
+    const { json } = await server.call('GET', path);
+    return JSON.stringify(json).includes('"type":"Established","status":"True"');
+  });
+}
+
+async function twoServers(test: {
+  teardown(work: () => Promise<void>): void;
+}): Promise<readonly [TestServer, TestServer]> {
+  const first = await readyServer();
+  const second = await readyServer(first.store, 'apiserver-1');
+  test.teardown(async () => {
+    await second.stop();
+    await first.stop();
+  });
+  return [first, second];
+}
+
+const outcome = (answer: Answer) => `${answer.code} ${String(answer.at('message') ?? '')}`;
+
+t.test('every apiserver serves the objects of a new definition at once', async (t) => {
+  const [first, second] = await twoServers(t);
+  t.equal((await first.call('GET', collection)).code, 404);
+  await establish(first, definition(cronTabs));
+
+  const made = await second.call('POST', collection, {
+    body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
+  });
+  t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
+  t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
+  t.same(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
+  t.same((await first.call('GET', `${collection}/a`)).json, made.json);
+
+  const strict = { fieldValidation: 'Strict' };
+  t.equal(
+    outcome(
+      await first.call('POST', collection, {
+        body: cronTab('b', { cronSpec: '* * * * *', nope: 1 }),
+        query: strict,
+      }),
+    ),
+    '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
+  );
+  const ignored = await first.call('POST', collection, {
+    body: cronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
+    query: { fieldValidation: 'Ignore' },
+  });
+  t.match(ignored, { code: 201, headers: { warning: undefined } });
+
+  for (const server of [first, second]) {
+    const plain = await server.call('GET', '/apis/stable.example.com/v1');
+    t.match(plain.at('resources'), [
+      {
+        name: 'crontabs',
+        singularName: 'crontab',
+        namespaced: true,
+        kind: 'CronTab',
+        shortNames: ['ct'],
+        categories: ['all'],
+      },
+      { name: 'crontabs/status' },
+      { name: 'crontabs/scale', group: 'autoscaling', version: 'v1', kind: 'Scale' },
+    ]);
+    const groups = await server.call('GET', '/apis');
+    t.match(groups.text, '"preferredVersion":{"groupVersion":"stable.example.com/v1","version":"v1"}');
+    const aggregated = await server.call('GET', '/apis', {
+      headers: { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' },
+    });
+    t.match(aggregated.text, '"responseKind":{"group":"stable.example.com","version":"v1","kind":"CronTab"}');
+    t.match((await server.call('GET', '/openapi/v3')).text, '"apis/stable.example.com/v1"');
+    const document = await server.call('GET', '/openapi/v3/apis/stable.example.com/v1');
+    t.match(document.text, '"com.example.stable.v1.CronTab":');
+  }
+});
+
+t.test('errors have the texts of Kubernetes, with their paths', async (t) => {
+  const [server] = await twoServers(t);
+  await establish(server, definition(cronTabs));
+  const notAsked =
+    '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
+  const cases: readonly (readonly [object, string])[] = [
+    [
+      { cronSpec: '* * * * *', replicas: '5' },
+      `[spec.replicas: Invalid value: "string": spec.replicas in body must be of type integer: "string", ${notAsked}]`,
+    ],
+    [{}, `[spec.cronSpec: Required value, ${notAsked}]`],
+    [
+      { cronSpec: 'x' },
+      'spec.cronSpec: Invalid value: "x": spec.cronSpec in body should match \'^(\\d+|\\*)(/\\d+)?(\\s+(\\d+|\\*)(/\\d+)?){4}$\'',
+    ],
+    [
+      { cronSpec: '* * * * *', replicas: 11 },
+      '[spec.replicas: Invalid value: 11: spec.replicas in body should be less than or equal to 10, spec: Invalid value: "object": many replicas need an image]',
+    ],
+    [{ cronSpec: '* * * * *', replicas: 9 }, 'spec: Invalid value: "object": many replicas need an image'],
+    [
+      { cronSpec: '* * * * *', color: 'green' },
+      `[spec.color: Unsupported value: "green": supported values: "red", "blue", ${notAsked}]`,
+    ],
+    [{ cronSpec: '* * * * *', tags: ['a', 'a'] }, 'spec.tags[1]: Duplicate value: "a"'],
+    [
+      { cronSpec: '* * * * *', ports: [{ name: 'a' }, { name: 'a' }] },
+      'spec.ports[1]: Duplicate value: {"name":"a"}',
+    ],
+  ];
+  for (const [spec, message] of cases)
+    t.equal(
+      outcome(await server.call('POST', collection, { body: cronTab('x', spec) })),
+      `422 CronTab.stable.example.com "x" is invalid: ${message}`,
+    );
+  t.equal(
+    (await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *', image: 'i' }) }))
+      .code,
+    201,
+  );
+  t.equal(
+    outcome(
+      await server.call('PATCH', `${collection}/x`, { body: { spec: { image: 'j' } }, headers: merge }),
+    ),
+    '422 CronTab.stable.example.com "x" is invalid: spec: Invalid value: "object": image is immutable',
+  );
+});
+
+t.test('status, scale and generation', async (t) => {
+  const [server] = await twoServers(t);
+  await establish(server, definition(cronTabs));
+  const path = `${collection}/x`;
+  const body = { ...cronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
+  const made = await server.call('POST', collection, { body });
+  t.equal(made.at('status'), undefined, 'status is written through /status alone');
+  const status = { replicas: 3, labelSelector: 'a=b' };
+  const blind = { ...cronTab('x', {}), status };
+  t.equal(
+    outcome(await server.call('PUT', `${path}/status`, { body: blind })),
+    '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
+  );
+  const metadata = { name: 'x', resourceVersion: made.at('metadata.resourceVersion') };
+  const put = await server.call('PUT', `${path}/status`, { body: { ...blind, metadata } });
+  t.match(put.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
+  t.match((await server.call('GET', `${path}/scale`)).json, {
+    kind: 'Scale',
+    apiVersion: 'autoscaling/v1',
+    spec: { replicas: 1 },
+    status: { replicas: 3, selector: 'a=b' },
+  });
+  const scaled = await server.call('PATCH', `${path}/scale`, {
+    body: { spec: { replicas: 4 } },
+    headers: merge,
+  });
+  t.match(scaled.json, { spec: { replicas: 4 } });
+  t.match((await server.call('GET', path)).json, { spec: { replicas: 4 }, metadata: { generation: 2 } });
+  t.equal(
+    (await server.call('PATCH', `${path}/scale`, { body: { spec: { replicas: 40 } }, headers: merge })).code,
+    422,
+  );
+  const labelled = await server.call('PATCH', path, {
+    body: { metadata: { labels: { a: 'b' } } },
+    headers: merge,
+  });
+  t.match(labelled.json, { metadata: { generation: 2 } }, 'labels are no new generation');
+});
+
+t.test('patches, server-side apply and lists', async (t) => {
+  const [server, other] = await twoServers(t);
+  await establish(server, definition(cronTabs));
+  const path = `${collection}/x`;
+  const as = (fieldManager: string, spec: object, force = 'false') =>
+    server.call('PATCH', path, { body: cronTab('x', spec), headers: apply, query: { fieldManager, force } });
+  t.equal(
+    (await as('one', { cronSpec: '* * * * *', color: 'red', ports: [{ name: 'a', port: 1 }] })).code,
+    201,
+  );
+  const both = await as('two', { ports: [{ name: 'b', port: 2 }] });
+  t.same(both.at('spec.ports'), [
+    { name: 'a', port: 1 },
+    { name: 'b', port: 2 },
+  ]);
+  t.equal(
+    outcome(await as('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
+    '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
+  );
+  t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'what is left out goes');
+  t.notMatch(both.text, '"f:replicas"', 'a default is nobody’s');
+  const routed = await as('three', { routes: [{ port: 1 }, { port: 2 }] });
+  t.equal((await as('three', { routes: [{ port: 1 }, { port: 2 }] })).text, routed.text, 'keys by default');
+  t.same((await as('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
+  const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
+  t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
+
+  await other.call('POST', collection, { body: cronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
+  const selected = (await server.call('GET', collection, { query: { fieldSelector: 'spec.color=blue' } }))
+    .json;
+  t.match(selected, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
+  t.equal((await server.call('GET', collection, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
+  const printed = await server.call('GET', collection, { headers: table });
+  t.match(printed.at('columnDefinitions'), [
+    { name: 'Name', format: 'name' },
+    { name: 'Spec', description: 'when' },
+    { name: 'Replicas', type: 'integer', priority: 1 },
+    { name: 'First' },
+    { name: 'Age', type: 'date' },
+  ]);
+  t.match(printed.at('rows.0.cells'), ['x', '* * * * *', 1, '1', /s$/]);
+  t.match(printed.at('rows.1.cells'), ['y', '1 * * * *', 1, null, /s$/]);
+});
+
+t.test('the metadata of an embedded object may only have fields of ObjectMeta', async (t) => {
+  const [server] = await twoServers(t);
+  const template = {
+    type: 'object',
+    'x-kubernetes-embedded-resource': true,
+    'x-kubernetes-preserve-unknown-fields': true,
+  };
+  const openAPIV3Schema = {
+    type: 'object',
+    properties: { spec: { type: 'object', properties: { template } } },
+  };
+  const open = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } };
+  await establish(server, definition(cronTabs, [open]));
+  const spec = {
+    template: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner', bogus: 1 }, free: 1 },
+  };
+  const body = cronTab('x', spec);
+  const query = { fieldManager: 'one', fieldValidation: 'Strict' };
+  t.match(
+    outcome(await server.call('PATCH', `${collection}/x`, { body, headers: apply, query })),
+    /^500 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
+  );
+  t.match(
+    outcome(await server.call('POST', collection, { body, query })),
+    /"spec\.template\.metadata\.bogus"$/,
+  );
+  const made = await server.call('POST', collection, { body });
+  t.match(String(made.headers.warning), 'spec.template.metadata.bogus');
+  t.same(made.at('spec.template'), { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner' }, free: 1 });
+});
+
+t.test('after a change of the schema, stored objects follow it, and watches restart', async (t) => {
+  const [server, other] = await twoServers(t);
+  const simple = (name: string, more: object, properties: object) => ({
+    name,
+    served: true,
+    storage: false,
+    schema: { openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } },
+    ...more,
+  });
+  const names = { plural: 'crontabs', kind: 'CronTab' };
+  await establish(server, definition(names, [simple('v1', { storage: true }, { a: text, b: text })]));
+  await server.call('POST', collection, { body: cronTab('x', { a: 'a', b: 'b' }) });
+  const path = `${definitions}/crontabs.stable.example.com`;
+  const versions = [
+    simple('v1', {}, { a: text, c: { type: 'string', default: 'd' } }),
+    simple('v2', { storage: true }, { a: text }),
+    simple('v1beta1', { deprecated: true }, { a: text }),
+  ];
+  t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: merge })).code, 200);
+  await eventually(
+    'served anew',
+    async () => (await other.call('GET', '/apis/stable.example.com/v2')).code === 200,
+  );
+  t.match((await other.call('GET', `${collection}/x`)).json, {
+    apiVersion: 'stable.example.com/v1',
+    spec: { a: 'a', b: undefined, c: 'd' },
+  });
+  const second = await other.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
+  t.match(second.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
+  const beta = await other.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
+  t.equal(
+    beta.headers.warning,
+    '299 - "stable.example.com/v1beta1 CronTab is deprecated; use stable.example.com/v2 CronTab"',
+  );
+  t.same((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
+  const groups = (await other.call('GET', '/apis/stable.example.com')).json;
+  t.match(groups, { versions: [{ version: 'v2' }, { version: 'v1' }, { version: 'v1beta1' }] });
+});
+
+t.test('names that are in use are refused', async (t) => {
+  const [server] = await twoServers(t);
+  await establish(server, definition(cronTabs));
+  const made = definition({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
+  t.equal((await server.call('POST', definitions, { body: made })).code, 201);
+  const path = `${definitions}/others.stable.example.com`;
+  await eventually('decided', async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
+  t.match((await server.call('GET', path)).at('status.conditions'), [
+    {
+      type: 'NamesAccepted',
+      status: 'False',
+      reason: 'ListKindConflict',
+      message: '"CronTabList" is already in use',
+    },
+    { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' },
+  ]);
+  t.equal((await server.call('GET', '/apis/stable.example.com/v1/others')).code, 404);
+  await server.call('DELETE', `${definitions}/crontabs.stable.example.com`);
+  await eventually(
+    'served when the names are free',
+    async () => (await server.call('GET', '/apis/stable.example.com/v1/others')).code === 200,
+  );
+});
+
+/** Returns the types of all events until the server ends the watch. */
+async function watchToEnd(server: TestServer): Promise<string[]> {
+  const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
+  const stream = await transport.stream({
+    method: 'GET',
+    path: collection,
+    query: { watch: 'true' },
+    signal: new AbortController().signal,
+  });
+  const types: string[] = [];
+  for await (const { bytes } of stream)
+    for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean))
+      types.push(String(pick(JSON.parse(line), 'type')));
+  return types;
+}
+
+t.test('objects are deleted before their definition', async (t) => {
+  const [server, other] = await twoServers(t);
+  await establish(server, definition(cronTabs));
+  await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *' }) });
+  const held = {
+    ...cronTab('held', { cronSpec: '* * * * *' }),
+    metadata: { name: 'held', finalizers: ['e.com/f'] },
+  };
+  await server.call('POST', collection, { body: held });
+  const path = `${definitions}/crontabs.stable.example.com`;
+  const watched = [watchToEnd(server), watchToEnd(other)];
+  const gone = await other.call('DELETE', path);
+  t.match(gone.json, {
+    metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
+    status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
+  });
+  await eventually('emptied', async () => (await server.call('GET', `${collection}/x`)).code === 404);
+  t.equal(
+    (await server.call('GET', path)).code,
+    200,
+    'a finalizer holds the object, and that the definition',
+  );
+  t.equal(
+    outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),
+    '403 crontabs.stable.example.com "new" is forbidden: create not allowed while custom resource definition is terminating',
+  );
+  await server.call('PATCH', `${collection}/held`, {
+    body: { metadata: { finalizers: null } },
+    headers: merge,
+  });
+  await eventually('gone', async () => (await server.call('GET', path)).code === 404);
+  for (const types of await Promise.all(watched))
+    t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches tell of it, and end');
+  for (const instance of [server, other]) {
+    await eventually('not served', async () => (await instance.call('GET', collection)).code === 404);
+    await eventually(
+      'not in discovery',
+      async () => !(await instance.call('GET', '/apis')).text.includes('stable.example.com'),
+    );
+  }
+});
+
+t.test('custom kinds with the name of a built-in one are not confused with it', async (t) => {
+  const [server] = await twoServers(t);
+  const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+  const any = {
+    name: 'v1',
+    served: true,
+    storage: true,
+    schema: { openAPIV3Schema: { type: 'object', properties: { spec: open } } },
+  };
+  for (const kind of ['Node', 'Namespace']) {
+    const plural = `${kind.toLowerCase()}s`;
+    await establish(server, definition({ plural, kind }, [any]));
+    const path = `/apis/stable.example.com/v1/namespaces/default/${plural}`;
+    const body = {
+      apiVersion: 'stable.example.com/v1',
+      kind,
+      metadata: { name: 'x' },
+      spec: { finalizers: ['f'] },
+    };
+    const made = await server.call('POST', path, { body });
+    t.same(made.at('spec'), body.spec, kind);
+    t.match((await server.call('DELETE', `${path}/x`)).json, { kind: 'Status', status: 'Success' });
+    t.equal((await server.call('GET', `${path}/x`)).code, 404);
+  }
+});
+
+t.test('a definition whose rules do not compile is refused', async (t) => {
+  const [server] = await twoServers(t);
+  const rules = [{ rule: 'self.nothing > 1' }];
+  const broken = {
+    ...version,
+    schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
+  };
+  t.equal(
+    outcome(await server.call('POST', definitions, { body: definition(cronTabs, [broken]) })),
+    '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: "self.nothing > 1": compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
+  );
+});
+
+t.test('a definition that is deleted while its status is being written disappears', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const made = definition({ plural: 'crontabs', kind: 'CronTab' });
+  const path = `${definitions}/${made.metadata.name}`;
+  server.store.afterTxn = async ({ success: [first] }) => {
+    if (first?.type !== 'put' || !Buffer.from(first.value).includes('InitialNamesAccepted')) return;
+    server.store.afterTxn = () => undefined;
+    await server.call('DELETE', path);
+    // A list waits until the cache has the deletion.
+    await server.call('GET', definitions);
+  };
+  t.equal((await server.call('POST', definitions, { body: made })).code, 201);
+  await eventually('gone', async () => (await server.call('GET', path)).code === 404);
+});

@@ -1,0 +1,137 @@
+import { newTraceparent } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { openApi } from '../../src/endpoints/openapi.js';
+import type { ApiCall } from '../../src/request/contract.js';
+import { admin, eventually, pick, readyServer } from '../harness.js';
+
+/** Custom resources in OpenAPI v2, which kubectl uses up to version 1.28. */
+t.test('a definition appears in the v2 document, as JSON and protobuf, and disappears with it', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const protobuf = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
+  const json = async () =>
+    (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
+  const binary = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
+  const before = await binary();
+  const schema = {
+    type: 'object',
+    properties: {
+      spec: {
+        type: 'object',
+        required: ['cronSpec'],
+        properties: {
+          cronSpec: { type: 'string', description: 'when', anyOf: [{ pattern: 'x' }, { pattern: 'y' }] },
+          port: { 'x-kubernetes-int-or-string': true },
+          maybe: { type: 'string', nullable: true },
+          free: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+          list: { type: 'array', items: { type: 'object', properties: { deep: { type: 'integer' } } } },
+        },
+      },
+    },
+  };
+  const names = { plural: 'crontabs', singular: 'crontab', kind: 'CronTab' };
+  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const name = 'crontabs.stable.example.com';
+  const openAPIV3Schema = { ...schema, 'x-kubernetes-preserve-unknown-fields': true };
+  const versions = [
+    { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema } },
+    { name: 'v1alpha1', served: true, storage: false, schema: { openAPIV3Schema } },
+  ];
+  const spec = { group: 'stable.example.com', scope: 'Namespaced', names, versions };
+  const made = await call('POST', definitions, { body: { metadata: { name }, spec } });
+  t.equal(made.code, 201, String(made.at('message')));
+  const own = 'com.example.stable.v1.CronTab';
+  const definitionOf = async (of: string): Promise<unknown> => {
+    const all = pick(await json(), 'definitions');
+    return typeof all === 'object' && all !== null ? Reflect.get(all, of) : undefined;
+  };
+  await eventually('it is there', async () => (await definitionOf(own)) !== undefined);
+  t.match(await definitionOf(own), {
+    type: 'object',
+    'x-kubernetes-group-version-kind': [{ group: 'stable.example.com', version: 'v1', kind: 'CronTab' }],
+    properties: {
+      apiVersion: { description: /^APIVersion defines / },
+      metadata: {
+        $ref: '#/definitions/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta',
+        description: /^Standard object's metadata/,
+      },
+      spec: {
+        required: ['cronSpec'],
+        properties: { list: { items: { properties: { deep: { type: 'integer' } } } } },
+      },
+    },
+  });
+  t.match(
+    await definitionOf('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'),
+    { properties: { creationTimestamp: { description: /CreationTimestamp is a timestamp/ } } },
+    'programs look for these words in the output of kubectl explain',
+  );
+  const group = 'stable.example.com';
+  t.same(
+    await definitionOf('com.example.stable.v1alpha1.CronTab'),
+    {
+      type: 'object',
+      'x-kubernetes-group-version-kind': [{ group, version: 'v1alpha1', kind: 'CronTab' }],
+    },
+    'clients reject fields that are not listed, so none are if the root preserves unknown fields',
+  );
+  const inside = pick(await definitionOf(own), 'properties.spec.properties');
+  t.same(pick(inside, 'cronSpec'), { type: 'string', description: 'when' }, 'no alternatives');
+  t.same(pick(inside, 'port'), { 'x-kubernetes-int-or-string': true });
+  t.same(pick(inside, 'maybe'), {}, 'null cannot be expressed');
+  t.same(pick(inside, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
+  t.match(await definitionOf(`${own}List`), {
+    properties: { items: { items: { $ref: `#/definitions/${own}` } } },
+  });
+  t.ok(
+    JSON.stringify(pick(await json(), 'paths')).includes(
+      '/apis/stable.example.com/v1/namespaces/{namespace}/crontabs',
+    ),
+  );
+  t.ok(
+    JSON.stringify(pick(await json(), 'paths')).includes('/api/v1/namespaces/{namespace}/pods'),
+    'the others stay',
+  );
+
+  const after = await binary();
+  t.ok(Buffer.from(after.bytes).subarray(0, before.bytes.length).equals(Buffer.from(before.bytes)));
+  t.ok(Buffer.from(after.bytes).subarray(before.bytes.length).includes(own));
+  t.not(after.headers.etag, before.headers.etag);
+  t.equal((await binary()).headers.etag, after.headers.etag, 'made once');
+
+  await call('DELETE', `${definitions}/${name}`);
+  await eventually('it is gone', async () => (await definitionOf(own)) === undefined);
+  t.equal((await binary()).headers.etag, before.headers.etag);
+});
+
+t.test('defaults in the schema of a definition may have any type, also for kubectl', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const found = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });
+  const definitions = Object(pick(found.json, 'definitions'));
+  const package_ = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1';
+  const $ref = `#/definitions/${package_}.JSON`;
+  t.match(definitions[`${package_}.JSONSchemaProps`], {
+    properties: { default: { $ref }, enum: { items: { $ref } } },
+  });
+  t.same(definitions[`${package_}.JSON`], {});
+});
+
+t.test('requests for other paths do not build the OpenAPI documents', async (t) => {
+  const call: ApiCall = {
+    method: 'GET',
+    path: '/metrics',
+    query: {},
+    headers: {},
+    body: new Uint8Array(0),
+    user: admin,
+    trace: newTraceparent(createRealWorld({ host: 'client' }).random),
+    signal: new AbortController().signal,
+  };
+  const documentsOf = () => t.fail('the documents were built') as never;
+  const turn = () => Promise.resolve();
+  for (const path of ['/', '/metrics', '/version', '/openid/v1/jwks'])
+    t.equal(await openApi(call, path, turn, documentsOf), undefined);
+});

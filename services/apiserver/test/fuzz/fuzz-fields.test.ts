@@ -1,0 +1,139 @@
+import {
+  applyLateRules,
+  decodeObject,
+  groupVersionOf,
+  isObject,
+  kinds,
+  normalize,
+  objectPath,
+} from '@kubelab/api';
+import fc from 'fast-check';
+import t from 'tap';
+import { decodeProtobuf } from '../../src/protobuf/decode.js';
+import { encodeProtobuf } from '../../src/protobuf/encode.js';
+import { readyServer } from '../harness.js';
+import { samples } from '../samples.js';
+import { holds, send } from './fuzz-support.js';
+import { object } from './random-objects.js';
+
+const runs = 12;
+const server = await readyServer();
+t.teardown(() => server.stop());
+
+/** Fields that the server sets itself or converts. */
+const served: ReadonlySet<string> = new Set(['status', 'metadata', 'stringData']);
+/** More fields that the server sets when an object is created, by kind. */
+const decided: Readonly<Record<string, readonly string[]>> = {
+  CertificateSigningRequest: ['spec.username', 'spec.uid', 'spec.groups', 'spec.extra'],
+  PersistentVolumeClaim: ['spec.dataSource'],
+  ServiceAccount: ['secrets'],
+};
+
+/** Lists values that are missing or different in the answer. Null and empty lists and maps may be omitted. */
+function lost(sent: unknown, found: unknown, path: string): string[] {
+  if (sent === null || sent === undefined) return [];
+  if (Array.isArray(sent)) {
+    if (sent.length === 0 && (found ?? undefined) === undefined) return [];
+    if (!Array.isArray(found) || found.length !== sent.length) return [`${path}: ${JSON.stringify(found)}`];
+    return sent.flatMap((item, at) => lost(item, found[at], `${path}[${at}]`));
+  }
+  if (isObject(sent)) {
+    if (Object.keys(sent).length === 0 && found === undefined) return [];
+    if (!isObject(found)) return [`${path}: ${JSON.stringify(found)}`];
+    return Object.entries(sent).flatMap(([key, value]) =>
+      lost(value, found[key], path === '' ? key : `${path}.${key}`),
+    );
+  }
+  return Object.is(sent, found) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(found)}`];
+}
+
+function bodyOf(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {
+  return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
+}
+
+/** Replaces parts of a valid sample with random values, so that most of the object stays valid. */
+const sampleOf = (kind: (typeof kinds)[number]) => {
+  const {
+    name = 'sample',
+    status: _status,
+    cells: _cells,
+    ...fields
+  } = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
+  return bodyOf(kind, fields, name);
+};
+
+let kept = 0;
+for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) {
+  t.test(`${groupVersionOf(kind)} ${kind.kind}: create, get and update keep every field`, async (t) => {
+    const path = objectPath(kind, kind.namespaced ? 'default' : undefined);
+    const sample = sampleOf(kind);
+    const own = `${path}/${sample.metadata.name}`;
+    const property = fc.asyncProperty(fc.gen(), async (draw) => {
+      const random = object(draw, kind.schema, 0);
+      const name = draw(fc.constantFrom, ...Object.keys(random), '');
+      const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
+      const { object: decoded } = decodeQuietly(kind, body);
+      const made = await send(server, { method: 'POST', path, body });
+      if (made.code !== 201 || decoded === undefined) return;
+      kept += 1;
+      applyLateRules(kind, decoded);
+      const update = async () => {
+        const got = await send(server, { method: 'GET', path: own });
+        const body = isObject(got.json) ? got.json : {};
+        return [got, await send(server, { method: 'PUT', path: own, body })] as const;
+      };
+      let [got, put] = await update();
+      // The server writes the status of some new objects, such as CustomResourceDefinitions.
+      for (let attempt = 0; put.code === 409 && attempt < 10; attempt += 1) [got, put] = await update();
+      const again = await send(server, { method: 'GET', path: own });
+      await send(server, { method: 'DELETE', path: own, body: { gracePeriodSeconds: 0 } });
+      // Defaults replace zero values.
+      const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
+      const stored = Object.entries(decoded);
+      const fields = Object.fromEntries(stored.filter(([field]) => !served.has(field)));
+      // The stringData of a Secret replaces its data with the same keys.
+      const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
+      const ignored = [...(decided[kind.kind] ?? []), ...replaced];
+      for (const answer of [made, got, put, again]) {
+        const gone = lost(fields, answer.json, '').filter(
+          (loss) => !isDefaulted(loss) && !ignored.some((field) => loss.startsWith(field)),
+        );
+        if (gone.length > 0) throw new Error(gone.join('\n'));
+      }
+    });
+    await holds(t, 'a field', property, runs);
+  });
+
+  t.test(`${groupVersionOf(kind)} ${kind.kind}: through protobuf, too`, async (t) => {
+    const same = (body: Record<string, unknown>) => {
+      const { object: wanted } = decodeQuietly(kind, body);
+      if (wanted === undefined) return;
+      const through = decodeObject(kind, decodeProtobuf(encodeProtobuf(wanted))).object;
+      const gone = lost(wanted, through, '').filter((loss) => !/: (""|0|false) became undefined$/.test(loss));
+      if (gone.length > 0) throw new Error(gone.join('\n'));
+    };
+    same(sampleOf(kind));
+    const property = fc.asyncProperty(fc.gen(), async (draw) => {
+      same(bodyOf(kind, object(draw, kind.schema, 0)));
+    });
+    await holds(t, 'a field', property, runs);
+  });
+}
+
+t.test('there were enough', async (t) => {
+  t.ok(kept > 100, `${kept} objects were kept`);
+});
+
+/** Returns no object if the body cannot be decoded as this kind. */
+function decodeQuietly(
+  kind: (typeof kinds)[number],
+  body: unknown,
+): { readonly object?: ReturnType<typeof decodeObject>['object'] } {
+  try {
+    const { object } = decodeObject(kind, body);
+    normalize(kind.schema, object);
+    return { object };
+  } catch {
+    return {};
+  }
+}

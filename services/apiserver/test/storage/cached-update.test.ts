@@ -1,0 +1,82 @@
+import type { RangeRequest } from '@kubelab/store';
+import t from 'tap';
+import { readyServer, type TestServer } from '../harness.js';
+
+// Updates use the object in the watch cache, which may be older than the one in the store.
+
+const path = '/api/v1/namespaces/default/configmaps';
+const merge = { 'content-type': 'application/merge-patch+json' };
+
+async function create(server: TestServer, name: string): Promise<string> {
+  const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } };
+  return String((await server.call('POST', path, { body })).at('metadata.resourceVersion'));
+}
+
+t.test('an update of a cached object reads nothing from the store', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  await create(server, 'known');
+  await server.call('GET', path); // The list waits until the cache contains the object.
+  const { store } = server;
+  const read: string[] = [];
+  const range = store.range.bind(store);
+  store.range = (request: RangeRequest, options) => {
+    read.push(Buffer.from(request.key).toString());
+    return range(request, options);
+  };
+  const patched = await server.call('PATCH', `${path}/known`, { body: { data: { b: '2' } }, headers: merge });
+  t.same(patched.at('data'), { a: '1', b: '2' });
+  t.same(
+    read.filter((key) => key.includes('known')),
+    [],
+  );
+});
+
+t.test('servers with an outdated cache neither lose nor invent changes', async (t) => {
+  const deaf = await readyServer();
+  t.teardown(() => deaf.stop());
+  const other = await readyServer(deaf.store, 'apiserver-1');
+  t.teardown(() => other.stop());
+  const first = await create(deaf, 'shared');
+  await deaf.call('GET', path);
+  deaf.store.watchDelayMs = 4_000;
+  const change = (server: TestServer, data: object) =>
+    server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
+  const second = (await change(other, { b: '2' })).at('metadata.resourceVersion');
+  t.same((await change(deaf, { a: '1' })).at('data'), { a: '1', b: '2' }, 'nothing to change, as it is now');
+  t.same((await change(deaf, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
+  const put = (resourceVersion: unknown) => {
+    const metadata = { name: 'shared', resourceVersion };
+    return deaf.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
+  };
+  t.equal((await put(first)).code, 409, 'the version that its cache has');
+  t.equal((await put(second)).code, 409);
+  const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
+  t.equal((await put(now)).code, 200, 'the latest one, which its cache has not heard of');
+  await other.call('DELETE', `${path}/shared`);
+  t.equal((await change(deaf, { d: '4' })).code, 404);
+});
+
+t.test('an apply that starts again owns only the fields that it sent', async (t) => {
+  const deaf = await readyServer();
+  t.teardown(() => deaf.stop());
+  const other = await readyServer(deaf.store, 'apiserver-1');
+  t.teardown(() => other.stop());
+  const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
+  const services = '/api/v1/namespaces/default/services';
+  await deaf.call('POST', services, { body: { metadata: { name: 'web' }, spec } });
+  await deaf.call('GET', services);
+  deaf.store.watchDelayMs = 4_000;
+  const labels = { changed: 'yes' };
+  await other.call('PATCH', `${services}/web`, { body: { metadata: { labels } }, headers: merge });
+  const applied = await deaf.call('PATCH', `${services}/web`, {
+    body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
+    headers: { 'content-type': 'application/apply-patch+yaml' },
+    query: { fieldManager: 'applier' },
+  });
+  t.equal(applied.code, 200);
+  const entries = applied.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
+  const own = entries.find(({ manager }) => manager === 'applier');
+  const item = { '.': {}, 'f:name': {}, 'f:port': {} };
+  t.same(own?.fieldsV1, { 'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': item } } });
+});

@@ -1,0 +1,167 @@
+import type { ChangeRecord } from '@kubelab/history/changes';
+import { createTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { createInProcessTransport } from '../../src/index.js';
+import { admin, eventually, readyServer } from '../harness.js';
+
+const world = createRealWorld({ host: 'apiserver-0' });
+const telemetry = createTelemetry({
+  component: 'apiserver',
+  instance: 'apiserver-0',
+  world,
+  destination: { write: () => undefined },
+  keepsJournal: true,
+});
+const server = await readyServer(undefined, undefined, undefined, { telemetry });
+t.teardown(() => server.stop());
+const { call } = server;
+const core = '/api/v1/namespaces/default';
+const merge = (path: string, body: object) =>
+  call('PATCH', path, { body, headers: { 'content-type': 'application/merge-patch+json' } });
+const podSpec = { containers: [{ name: 'web', image: 'web' }] };
+
+function recordsOf(name: string): ChangeRecord[] {
+  const lines = telemetry.journal.read('changes', 0, Number.POSITIVE_INFINITY)?.lines ?? [];
+  return lines.map((line): ChangeRecord => JSON.parse(line)).filter((record) => record.name === name);
+}
+
+t.test('each write is reported with its time, its author and the revision that it replaced', async (t) => {
+  const startMs = telemetry.tracer.nowMs();
+  const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
+  await call('POST', `${core}/configmaps`, { body, query: { dryRun: 'All' } });
+  const created = await call('POST', `${core}/configmaps`, { body, query: { fieldManager: 'painter' } });
+  await call('POST', `${core}/configmaps`, { body });
+  await merge(`${core}/configmaps/colours`, { data: { sky: 'grey' } });
+  await call('DELETE', `${core}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
+  const records = recordsOf('colours');
+  const revision = Number(created.at('metadata.resourceVersion'));
+  t.equal(records.length, 3, 'a dry run and a refused write are no changes');
+  t.has(records, [
+    {
+      revision,
+      previous: 0,
+      type: 'created',
+      verb: 'create',
+      manager: 'painter',
+      object: { data: body.data },
+    },
+    { previous: revision, type: 'updated', verb: 'patch', user: 'kubernetes-admin', instance: 'apiserver-0' },
+    { previous: records[1]?.revision, type: 'deleted', user: 'ada', object: { data: { sky: 'grey' } } },
+  ]);
+  const times = [startMs - 1, ...records.map(({ timeMs }) => timeMs), telemetry.tracer.nowMs()];
+  t.same(
+    times,
+    times.toSorted((a, b) => a - b),
+  );
+});
+
+t.test('values of Secrets and other credentials stay in the apiserver', async (t) => {
+  const applied = 'kubectl.kubernetes.io/last-applied-configuration';
+  const stringData = { password: 'hunter2', user: 'hunter3' };
+  const annotations = { [applied]: JSON.stringify({ stringData }), checksum: 'hunter4' };
+  await call('POST', `${core}/secrets`, { body: { metadata: { name: 'login', annotations }, stringData } });
+  await merge(`${core}/secrets/login`, { stringData: { password: 'hunter5' } });
+  await call('DELETE', `${core}/secrets/login`);
+  const env = [
+    { value: 'hunter6', name: 'DB_PASSWORD' },
+    { name: 'TOKEN_PATH', value: '/run/token' },
+  ];
+  const metadata = { name: 'login', annotations: { [applied]: JSON.stringify({ env }) } };
+  const spec = { containers: [{ name: 'web', image: 'web', env }] };
+  await call('POST', `${core}/pods`, { body: { metadata, spec } });
+  const data = { key: '-----BEGIN EC PRIVATE KEY-----\nhunter7' };
+  await call('POST', `${core}/configmaps`, { body: { metadata: { name: 'login' }, data } });
+  const records = recordsOf('login');
+  t.equal(records.length, 5);
+  t.notMatch(JSON.stringify(records), /hunter|aHVudGVy/);
+  t.has(records[1], { changedKeys: ['password'], object: { data: { password: '(not kept)' } } });
+  t.match(JSON.stringify(records[3]), '/run/token');
+});
+
+t.test('a span does not say why a Secret was refused', async (t) => {
+  const traceId = 'de'.repeat(16);
+  await createInProcessTransport(world, server.apiserver.handler, admin).request({
+    method: 'POST',
+    path: '/api/v1/namespaces/absent/secrets',
+    body: Buffer.from(JSON.stringify({ metadata: { name: 'refused' } })),
+    trace: `00-${traceId}-${'c'.repeat(16)}-01`,
+  });
+  t.same(
+    telemetry.tracer.spans(traceId).flatMap(({ error }) => error || []),
+    ['the Secret was not admitted'],
+  );
+});
+
+t.test('renewals of Leases are left out, and heartbeats of Nodes have no object', async (t) => {
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+  await call('POST', leases, { body: { metadata: { name: 'beat' }, spec: { holderIdentity: 'a' } } });
+  await merge(`${leases}/beat`, { spec: { renewTime: '2026-01-01T00:00:00.000000Z' } });
+  await merge(`${leases}/beat`, { spec: { holderIdentity: 'b' } });
+  await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'beat' } } });
+  for (const [second, status] of ['True', 'True', 'Unknown'].entries()) {
+    const conditions = [{ type: 'Ready', status, lastHeartbeatTime: `2026-01-01T00:00:0${second}Z` }];
+    await merge('/api/v1/nodes/beat/status', { status: { conditions } });
+  }
+  t.same(
+    recordsOf('beat').map(({ kind, type, object }) => `${kind} ${object === undefined ? 'heartbeat' : type}`),
+    ['Lease created', 'Lease updated', 'Node created', 'Node updated', 'Node heartbeat', 'Node updated'],
+  );
+});
+
+t.test('only a new template is a rollout', async (t) => {
+  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const labels = { app: 'shop' };
+  const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
+  await call('POST', deployments, { body: { metadata: { name: 'shop' }, spec } });
+  await merge(`${deployments}/shop/scale`, { spec: { replicas: 3 } });
+  await merge(`${deployments}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
+  await call('DELETE', `${deployments}/shop`);
+  t.same(
+    recordsOf('shop').map(({ subresource, isRollout }) => [subresource, isRollout === true]),
+    [
+      ['', true],
+      ['scale', false],
+      ['', true],
+      ['', false],
+    ],
+  );
+});
+
+t.test('custom resources are reported', async (t) => {
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const spec = {
+    group: 'example.com',
+    scope: 'Cluster',
+    names: { plural: 'ships', kind: 'Ship' },
+    versions: [{ name: 'v1', served: true, storage: true, schema }],
+  };
+  const body = { metadata: { name: 'ships.example.com' }, spec };
+  await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
+  const ship = { apiVersion: 'example.com/v1', kind: 'Ship', metadata: { name: 'argo' }, masts: 1 };
+  const create = () => call('POST', '/apis/example.com/v1/ships', { body: ship });
+  await eventually('the kind is served', async () => (await create()).code === 201);
+  t.has(recordsOf('argo'), [{ group: 'example.com', resource: 'ships', namespace: '', object: ship }]);
+});
+
+if (process.env.KUBELAB_TEST_STORE !== 'etcd')
+  t.test("a binding without a trace context continues the pod's trace", async (t) => {
+    const traceId = 'ab'.repeat(16);
+    await createInProcessTransport(world, server.apiserver.handler, admin).request({
+      method: 'POST',
+      path: `${core}/pods`,
+      body: Buffer.from(JSON.stringify({ metadata: { name: 'own' }, spec: podSpec })),
+      trace: `00-${traceId}-${'c'.repeat(16)}-01`,
+    });
+    const body = { metadata: { name: 'own' }, target: { name: 'node-1' } };
+    await call('POST', `${core}/bindings`, { body, user: { ...admin, name: 'my-scheduler' } });
+    const spans = telemetry.tracer.spans(traceId);
+    t.has(
+      spans.find(({ name }) => name === 'POST pods/binding'),
+      {
+        parentSpanId: spans.find(({ name }) => name === 'store txn')?.spanId,
+        attributes: { 'enduser.id': 'my-scheduler' },
+      },
+    );
+    t.match(recordsOf('own')[1], { user: 'my-scheduler', subresource: 'binding', trace: traceId });
+  });

@@ -1,0 +1,85 @@
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { createInProcessTransport } from '../../src/index.js';
+import { Compactor, readCompactionInterval } from '../../src/objects/compactor.js';
+import { admin, eventually, readyServer } from '../harness.js';
+import { openMemoryStore } from '../test-store.js';
+
+const configMaps = '/api/v1/namespaces/default/configmaps';
+const secrets = '/api/v1/namespaces/default/secrets';
+const mebibyte = 2 ** 20;
+
+t.test(
+  'compaction frees what caches keep of large objects, and leaves quiet kinds their events',
+  async (t) => {
+    const server = await readyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
+    t.teardown(() => server.stop());
+    const { call, world, apiserver } = server;
+    await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
+    const begin = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
+    await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
+    const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
+    for (let round = 0; round < 3; round += 1) {
+      t.equal((await call('POST', configMaps, { body })).code, 201);
+      t.equal((await call('DELETE', `${configMaps}/large`)).code, 200);
+    }
+    /** Returns the first message of a watch that starts at the beginning of the test. */
+    const first = async (path: string) => {
+      const stop = new AbortController();
+      const query = { watch: 'true', resourceVersion: begin };
+      const transport = createInProcessTransport(world, apiserver.handler, admin);
+      const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
+      for await (const { bytes } of stream) {
+        stop.abort();
+        return Buffer.from(bytes).toString();
+      }
+      return '';
+    };
+    t.match(await first(configMaps), /"type":"ADDED"/, 'the window still reaches back');
+    await eventually('old events are dropped', async () => (await first(configMaps)).includes('"code":410'));
+    t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a small window stays');
+    t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
+  },
+);
+
+t.test('history is compacted each interval, and earlier after many writes', async (t) => {
+  const store = openMemoryStore(createRealWorld({ host: 'test' }));
+  t.teardown(() => store.close());
+  const write = () =>
+    store.txn({
+      compare: [],
+      success: [{ type: 'put', key: Buffer.from('/a'), value: Buffer.from('1') }],
+      failure: [],
+    });
+  const compacted: number[] = [];
+  let nowMs = 0;
+  const storage = { store, writtenBytes: 0, forgetHistory: (revision: number) => compacted.push(revision) };
+  const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
+  const compactor = new Compactor({ clock }, storage, 300_000);
+  const passMinutes = async (minutes: number) => {
+    for (let minute = 0; minute < minutes; minute += 1) {
+      nowMs += compactor.checkEveryMs;
+      await compactor.check();
+    }
+  };
+  await write();
+  await passMinutes(9);
+  t.same(compacted, [], 'the first turn only notes the revision');
+  await passMinutes(1);
+  t.equal(compacted.length, 1, 'the second compacts to it');
+  storage.writtenBytes += 100 * mebibyte;
+  await passMinutes(2);
+  t.equal(compacted.length, 3, 'a burst goes after two minutes');
+  await passMinutes(4);
+  t.equal(compacted.length, 3, 'then the interval counts again');
+  const revision = compacted.at(-1) ?? 0;
+  await t.rejects(store.range({ key: Buffer.from('/a'), revision: revision - 1 }), { code: 'compacted' });
+  await t.resolves(store.range({ key: Buffer.from('/a'), revision }));
+});
+
+t.test('--etcd-compaction-interval accepts the same values as in kube-apiserver', async (t) => {
+  t.equal(readCompactionInterval('5m0s'), 300_000);
+  t.equal(readCompactionInterval('0'), 0);
+  t.throws(() => readCompactionInterval('5'), { message: /--etcd-compaction-interval must be a duration/ });
+  t.throws(() => readCompactionInterval('-5m'), { message: /must be a duration/ });
+});

@@ -1,0 +1,67 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type ConfigMap, knownKind } from '@kubelab/api';
+import { Client, connectApiserver } from '@kubelab/client';
+import { signRequest } from '@kubelab/pki';
+import { type RangeRequest, StoreError } from '@kubelab/store';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import t from 'tap';
+import { commonName, organization, requestFor, tlv } from '../auth/certificate-requests.js';
+import { readyServer } from '../harness.js';
+
+const path = '/api/v1/namespaces/default/configmaps';
+
+t.test('a kind is loaded although one message of the store cannot hold its objects', async (t) => {
+  const first = await readyServer();
+  t.teardown(() => first.stop());
+  const names = ['a', 'b', 'c', 'd', 'e'];
+  for (const name of names) await first.call('POST', path, { body: { metadata: { name } } });
+  const { store } = first;
+  const range = store.range.bind(store);
+  store.range = async (request: RangeRequest, options) => {
+    const response = await range(request, options);
+    if (response.kvs.length > 2 && Buffer.from(request.key).includes('configmaps'))
+      throw new StoreError('answerTooLarge', 'done, but the answer is too large');
+    return response;
+  };
+  const second = await readyServer(store, 'apiserver-1');
+  t.teardown(() => second.stop());
+  const items = names.map((name) => ({ metadata: { name } }));
+  const list = await second.call('GET', path);
+  t.match(list.at('items'), items);
+  const revision = Number(list.at('metadata.resourceVersion')) - 1;
+  const query = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' };
+  const past = await second.call('GET', path, { query });
+  t.match(past.at('items'), items.slice(0, 4), 'and listed at a revision that only the store has');
+});
+
+t.test('a component gets a list that is larger than one message', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { world, caPem, apiserver } = server;
+  const texts = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
+  for (const text of texts)
+    await server.call('POST', path, { body: { metadata: { name: text[0] }, data: { text } } });
+  const { pem, keyPem } = requestFor([
+    [commonName('ann')],
+    [organization(tlv(0x0c, Buffer.from('system:masters')))],
+  ]);
+  const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
+  const times = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
+  const certPem = await signRequest(authority, pem, {
+    usages: ['digital signature', 'client auth'],
+    ...times,
+  });
+  const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
+  const tls = { caPem, certPem, keyPem, identity: { commonName: 'ann', organizations: [] } };
+  const transport = connectApiserver(context, { addresses: [apiserver.address], tls });
+  t.teardown(() => transport.close());
+  const { items } = await new Client(transport)
+    .for<ConfigMap>(knownKind('', 'v1', 'ConfigMap'))
+    .list({ namespace: 'default' });
+  t.same(
+    items.map(({ data }) => texts.indexOf(data?.text ?? '')),
+    [...texts.keys()],
+  );
+});

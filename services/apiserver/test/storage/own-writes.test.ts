@@ -1,0 +1,48 @@
+import { configMapKind } from '@kubelab/api';
+import t from 'tap';
+import { selection } from '../../src/endpoints/list.js';
+import { OwnWrites } from '../../src/storage/own-writes.js';
+import { WrittenValue } from '../../src/storage/stored-json.js';
+import { StoredObject } from '../../src/storage/stored-object.js';
+
+const key = '/registry/core/configmaps/default/a';
+const text = (data: string) =>
+  `${JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } })}\n`;
+const event = (value: string) => ({
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  createRevision: 7,
+  modRevision: 7,
+  version: 1,
+  lease: 0n,
+});
+
+t.test('an object from an own write equals the decoded one, also after it left the window', async (t) => {
+  const own = new OwnWrites();
+  const kv = event(text('ü\n"resourceVersion"'));
+  own.add(key, new WrittenValue(kv.value.toString()));
+  const json = own.take(key, kv);
+  t.ok(json);
+  const stored = new StoredObject(configMapKind, kv, json);
+  stored.forgetEncoded();
+  stored.copy().metadata.name = 'changed';
+  t.strictSame(stored.object, new StoredObject(configMapKind, kv).object);
+  stored.copy().metadata.name = 'changed';
+  t.strictSame(JSON.parse(Buffer.from(stored.json).toString()), stored.object);
+});
+
+t.test('the value of a write that failed is not taken for that of another writer', async (t) => {
+  const own = new OwnWrites();
+  own.add(key, new WrittenValue(text('mine')));
+  t.equal(own.take(key, event(text('ours'))), undefined);
+});
+
+t.test('namespace and name are selected by the key, without decoding the object', async (t) => {
+  const call = { query: {} } as Parameters<typeof selection>[3];
+  const { selects } = selection(configMapKind, 'a', 'b', call);
+  const selected = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {
+    const kv = { ...event(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
+    return selects(new StoredObject(configMapKind, kv, Buffer.from('no JSON')));
+  });
+  t.same(selected, ['a/b']);
+});

@@ -1,0 +1,61 @@
+import type { RangeRequest } from '@kubelab/store';
+import t from 'tap';
+import { type Answer, readyServer, type TestServer } from '../harness.js';
+
+// Lists at an earlier revision come from the watch cache, which undoes the events after it.
+
+const path = '/api/v1/namespaces/default/configmaps';
+
+function shown(answer: Answer): string[] {
+  const items = answer.at('items');
+  if (!Array.isArray(items)) throw new Error(answer.text);
+  return items.map(({ metadata, data }) => `${metadata.name}=${data?.v}@${metadata.resourceVersion}`);
+}
+
+/** Creates, changes and deletes objects. Returns the whole list after each of these steps. */
+async function history(server: TestServer): Promise<{ revision: string; items: string[] }[]> {
+  const states: { revision: string; items: string[] }[] = [];
+  for (const [step, name] of ['b', 'd', 'a', 'b', 'c', '-d', 'd', '-a', 'b', '-b', 'e'].entries()) {
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { v: String(step) } };
+    if (name.startsWith('-')) await server.call('DELETE', `${path}/${name.slice(1)}`);
+    else if ((await server.call('PUT', `${path}/${name}`, { body })).code === 404)
+      await server.call('POST', path, { body });
+    const list = await server.call('GET', path);
+    states.push({ revision: String(list.at('metadata.resourceVersion')), items: shown(list) });
+  }
+  return states;
+}
+
+t.test('a list at a past revision has the objects of that time, without reading the store', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const states = await history(server);
+  const read: string[] = [];
+  const range = server.store.range.bind(server.store);
+  server.store.range = (request: RangeRequest, options) => {
+    read.push(Buffer.from(request.key).toString());
+    return range(request, options);
+  };
+  for (const { revision, items } of states) {
+    const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
+    t.same(shown(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
+    const first = await server.call('GET', path, { query: { ...exact, limit: '1' } });
+    const token = first.at('metadata.continue');
+    const rest =
+      token === undefined ? [] : await server.call('GET', path, { query: { continue: `${token}` } });
+    t.same([...shown(first), ...(Array.isArray(rest) ? rest : shown(rest))], items, `pages at ${revision}`);
+  }
+  t.same(
+    read.filter((key) => key.includes('configmaps')),
+    [],
+  );
+});
+
+t.test('a revision that the store has compacted is refused', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const [{ revision } = { revision: '' }, , , { revision: later } = { revision: '' }] = await history(server);
+  await server.store.compact(Number(later));
+  const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
+  t.equal((await server.call('GET', path, { query: exact })).code, 410);
+});

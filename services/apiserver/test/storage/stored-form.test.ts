@@ -1,0 +1,342 @@
+import t from 'tap';
+import { readyServer } from '../harness.js';
+
+const v1 = '/api/v1/namespaces/default';
+const deployments = '/apis/apps/v1/namespaces/default/deployments';
+const merge = { 'content-type': 'application/merge-patch+json' };
+const container = { name: 'c', image: 'i:1' };
+const labels = { a: 'b' };
+
+t.test('what is stored and answered agrees with kube-apiserver 1.33', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const make = async (path: string, body: object) => {
+    const answer = await server.call('POST', path, { body });
+    t.equal(answer.code, 201, String(answer.at('message')));
+    return answer;
+  };
+  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: merge });
+
+  t.test('only pods get requests from their limits, and host ports', async (t) => {
+    const limited = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
+    const spec = { hostNetwork: true, containers: [limited] };
+    const pod = await make(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
+    t.match(pod.at('spec.containers'), [
+      { resources: { requests: { cpu: '1' } }, ports: [{ hostPort: 80 }] },
+    ]);
+    const deployment = await make(deployments, {
+      metadata: { name: 'web' },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+    });
+    t.same(deployment.at('spec.template.spec.containers.0.resources'), { limits: { cpu: '1' } });
+    t.same(deployment.at('spec.template.spec.containers.0.ports'), [{ containerPort: 80, protocol: 'TCP' }]);
+    t.same(deployment.at('status'), {});
+  });
+
+  t.test('an empty list does not change an immutable field', async (t) => {
+    const selector = await patch(`${deployments}/web`, { spec: { selector: { matchExpressions: [] } } });
+    t.same([selector.code, selector.at('metadata.generation')], [200, 1]);
+    t.equal((await patch(`${v1}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
+  });
+
+  t.test("a pod's generation counts changes of its spec, but not its binding", async (t) => {
+    const zero = { ...container, resources: { requests: { cpu: '0' } } };
+    const spec = { containers: [zero], terminationGracePeriodSeconds: -5 };
+    const made = await make(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
+    t.match(made.json, {
+      metadata: { generation: 1 },
+      spec: { terminationGracePeriodSeconds: 1 },
+      status: { qosClass: 'BestEffort' },
+    });
+    await make(`${v1}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
+    const changed = await patch(`${v1}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
+    t.equal(changed.at('metadata.generation'), 2);
+  });
+
+  t.test('a Job without labels gets all those of its pods', async (t) => {
+    const jobs = '/apis/batch/v1/namespaces/default/jobs';
+    const spec = {
+      template: { metadata: { labels }, spec: { containers: [container], restartPolicy: 'Never' } },
+    };
+    t.match((await make(jobs, { metadata: { name: 'j' }, spec })).at('metadata.labels'), {
+      a: 'b',
+      'job-name': 'j',
+    });
+    t.same((await make(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'), labels);
+  });
+
+  t.test('further defaults', async (t) => {
+    const namespace = await make('/api/v1/namespaces', { metadata: { name: 'n' }, spec: { finalizers: [] } });
+    t.same(namespace.at('spec.finalizers'), ['kubernetes']);
+    const node = await make('/api/v1/nodes', { metadata: { name: 'm' }, spec: { podCIDR: '10.1.0.0/24' } });
+    t.same(node.at('spec.podCIDRs'), ['10.1.0.0/24']);
+    const spec = { ports: [{ port: 80 }], externalIPs: ['10.9.8.7'] };
+    const service = await make(`${v1}/services`, { metadata: { name: 's' }, spec });
+    t.equal(service.at('spec.externalTrafficPolicy'), 'Cluster');
+  });
+
+  t.test('a client that sends no fields owns none', async (t) => {
+    t.equal(
+      (await make(`${v1}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
+      undefined,
+    );
+    const applied = await server.call('PATCH', `${v1}/secrets/s`, {
+      body: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' } },
+      query: { fieldManager: 'm' },
+      headers: { 'content-type': 'application/apply-patch+yaml' },
+    });
+    t.same([applied.code, applied.at('metadata.managedFields') ?? []], [201, []]);
+  });
+
+  t.test('some kinds are only replaced with a resourceVersion', async (t) => {
+    const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+    const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'a' } };
+    const made = await server.call('PUT', `${leases}/l`, { body });
+    t.equal(made.code, 201);
+    t.match(
+      (await server.call('PUT', `${leases}/l`, { body })).at('message'),
+      /must be specified for an update/,
+    );
+    t.equal((await server.call('PUT', `${leases}/l`, { body: made.json })).code, 200);
+  });
+
+  t.test('a budget with an empty selector protects all pods', async (t) => {
+    const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
+    t.same((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [{ ip: '10.0.0.1' }]);
+    const spec = { minAvailable: 1, selector: {} };
+    await make('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+      metadata: { name: 'all' },
+      spec,
+    });
+    const body = { metadata: { name: 'counted' } };
+    t.equal((await server.call('POST', `${v1}/pods/counted/eviction`, { body })).code, 429);
+  });
+
+  t.test('a negative grace period is one second', async (t) => {
+    const deleted = await server.call('DELETE', `${v1}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
+    t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 1);
+  });
+
+  t.test('deletions', async (t) => {
+    await make(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
+    const body = { propagationPolicy: 'Orphan', orphanDependents: true };
+    const both = await server.call('DELETE', `${v1}/resourcequotas/q`, { body });
+    t.match(both.json, { code: 422, details: { kind: 'DeleteOptions' } });
+    t.equal((await server.call('DELETE', `${v1}/resourcequotas/q`)).at('kind'), 'ResourceQuota');
+  });
+});
+
+t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const post = (path: string, body: object, query = {}) => server.call('POST', path, { body, query });
+  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: merge });
+  const headers = { 'content-type': 'application/apply-patch+yaml' };
+  const apply = (path: string, fieldManager: string, body: object) =>
+    server.call('PATCH', path, { body, headers, query: { fieldManager } });
+  const deployment = (name: string, more = {}) => ({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name },
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ ...container, ...more }] } },
+    },
+  });
+  const setEntry = (path: string, operation: string, fieldsV1: object) => {
+    const entry = { manager: 'old', operation, apiVersion: 'apps/v1', fieldsType: 'FieldsV1', fieldsV1 };
+    return patch(path, { metadata: { managedFields: [entry] } });
+  };
+
+  t.test('only the storage refuses a new object with a resourceVersion', async (t) => {
+    const maps = `${v1}/configmaps`;
+    const metadata = { name: 'versioned', resourceVersion: '5' };
+    t.match(await post(maps, { metadata }, { dryRun: 'All' }), { code: 201, json: { metadata } });
+    t.equal((await post(maps, { metadata, data: { '.': '' } })).code, 422);
+    t.equal((await post(maps, { metadata })).code, 500);
+    t.equal((await post(maps, { metadata: { name: 'zero', resourceVersion: '0' } })).code, 201);
+    t.equal(
+      (await apply(`${maps}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata })).code,
+      201,
+    );
+  });
+
+  t.test('an apply ignores the part that its endpoint cannot change', async (t) => {
+    const path = `${deployments}/reset`;
+    const body = { ...deployment('reset'), status: { replicas: 0 } };
+    t.notMatch((await apply(path, 'helm', body)).text, 'f:status');
+    const status = { replicas: 3 };
+    const reported = { ...deployment('reset', { image: 'i:2' }), status };
+    t.equal((await apply(`${path}/status`, 'operator', reported)).code, 200);
+    t.match(await apply(path, 'helm', body), { code: 200, json: { status } });
+  });
+
+  t.test('empty lists cause no conflict with their creator', async (t) => {
+    const path = `${deployments}/empty`;
+    const body = deployment('empty', { args: [], env: [] });
+    t.notMatch((await post(deployments, body)).text, /f:args|f:env/);
+    const spec = { 'f:containers': { 'k:{"name":"c"}': { 'f:args': {}, 'f:env': { '.': {} } } } };
+    t.match(
+      (await setEntry(path, 'Update', { 'f:spec': { 'f:template': { 'f:spec': spec } } })).text,
+      'f:args',
+    );
+    t.equal((await apply(path, 'first', body)).at('metadata.generation'), 1);
+    t.match((await apply(path, 'second', body)).at('message'), /1 conflict: .*"first".*args$/);
+  });
+
+  t.test('an ownerReference is owned as a whole, also in entries that list its fields', async (t) => {
+    const path = `${deployments}/owned`;
+    const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
+    const ownedBy = (...ownerReferences: object[]) => ({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'owned', ownerReferences },
+    });
+    const controlled = ownedBy({ ...owner, controller: true });
+    const fields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
+    await post(deployments, { ...deployment('owned'), ...controlled });
+    await setEntry(path, 'Apply', { 'f:metadata': fields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
+    const applied = await apply(path, 'old', ownedBy(owner));
+    t.same(applied.at('metadata.ownerReferences'), [owner]);
+    t.same(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': fields({}) });
+    t.match((await apply(path, 'other', controlled)).at('message'), /ownerReferences\[uid="u"\]$/);
+    t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
+  });
+
+  t.test("a Deployment's generation counts its annotations, except at /status", async (t) => {
+    await post(deployments, deployment('noted'));
+    const annotate = async (path: string, a: string) =>
+      (await patch(`${deployments}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
+    t.same([await annotate('noted', '1'), await annotate('noted/status', '2')], [2, 2]);
+  });
+
+  t.test('a name is generated after mutating admission', async (t) => {
+    const metadata = { generateName: 'g-' };
+    const spec = { containers: [container], serviceAccountName: 'missing' };
+    t.match((await post(`${v1}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
+    const made = await post('/api/v1/namespaces', { metadata });
+    t.same(made.at('metadata.labels'), { 'kubernetes.io/metadata.name': made.at('metadata.name') });
+  });
+
+  t.test('a resize may lower a memory limit, and is rounded', async (t) => {
+    const limited = (memory: string, cpu: string) => ({
+      containers: [{ ...container, resources: { limits: { memory, cpu } } }],
+    });
+    await post(`${v1}/pods`, { metadata: { name: 'sized' }, spec: limited('2Gi', '1') });
+    const resized = await patch(`${v1}/pods/sized/resize`, { spec: limited('1Gi', '0.0001') });
+    t.same(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
+  });
+
+  t.test('a quota counts the resources of the whole pod, which must cover its containers', async (t) => {
+    const hard = { 'requests.cpu': '1' };
+    await post(`${v1}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
+    await patch(`${v1}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
+    await server.call('GET', `${v1}/resourcequotas`); // A list waits for the cache that admission reads.
+    const create = (resources: object, own = {}) =>
+      post(`${v1}/pods`, {
+        metadata: { generateName: 'p-' },
+        spec: { resources, containers: [{ ...container, resources: own }] },
+      });
+    const limits = { cpu: '600m', memory: '1Gi' };
+    t.match((await create({ limits })).json, {
+      spec: { resources: { requests: limits } },
+      status: { qosClass: 'Guaranteed' },
+    });
+    t.match((await create({ requests: limits })).at('message'), 'used: requests.cpu=600m');
+    t.match(
+      (await create({ requests: { cpu: '1m' } }, { limits })).at('message'),
+      'container requests of 600m',
+    );
+  });
+
+  const batch = '/apis/batch/v1/namespaces/default';
+  const template = { spec: { containers: [container], restartPolicy: 'Never' } };
+
+  t.test('an Event owns nothing, and the case of a time zone matters', async (t) => {
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Event', name: 'e', uid: 'u' }];
+    t.match((await post(`${v1}/secrets`, { metadata: { name: 'o', ownerReferences } })).text, 'disallowed');
+    const zones = { 'AMERICA/new_york': 422, 'US/pacific': 422, PST: 422, 'US/Pacific': 201, 'Etc/UTC': 201 };
+    for (const [timeZone, code] of Object.entries(zones)) {
+      const spec = { schedule: '@daily', timeZone, jobTemplate: { spec: { template } } };
+      t.equal(
+        (await post(`${batch}/cronjobs`, { metadata: { generateName: 'z' }, spec })).code,
+        code,
+        timeZone,
+      );
+    }
+  });
+
+  t.test("a Job's status must be consistent, and cannot go back", async (t) => {
+    const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
+    await post(`${batch}/jobs`, { metadata: { name: 'j' }, spec });
+    const holding = (...types: string[]) => ({ conditions: types.map((type) => ({ type, status: 'True' })) });
+    const [earlier, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
+    const done = { ...holding('SuccessCriteriaMet', 'Complete'), completionTime: later };
+    const steps: [status: object, answer: RegExp][] = [
+      [holding('Complete'), /completionTime is required.*SuccessCriteriaMet=true.*startTime is required/],
+      [holding('Failed'), /without the FailureTarget/],
+      [{ ready: 1 }, /more ready pods than active/],
+      [{ completedIndexes: '7' }, /too large index/],
+      [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
+      [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
+      [{ startTime: earlier, failed: 1, active: 1 }, /^accepted$/],
+      [{ startTime: later, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
+      [done, /active>0 is invalid/],
+      [{ ...done, active: 0 }, /^accepted$/],
+      [{ completionTime: earlier }, /immutable/],
+      [holding(), /cannot disable the terminal Complete/],
+    ];
+    for (const [status, answer] of steps)
+      t.match((await patch(`${batch}/jobs/j/status`, { status })).at('message') ?? 'accepted', answer);
+  });
+
+  t.test('`constructor` is a name like any other', async (t) => {
+    const name = 'constructor';
+    const metadata = { name, labels: { 'pod-security.kubernetes.io/enforce': name } };
+    t.equal((await post('/api/v1/namespaces', { metadata })).code, 422);
+    t.equal((await post(`${v1}/secrets`, { metadata, type: name })).code, 201);
+    t.same((await server.call('GET', `${v1}/secrets`, { query: { labelSelector: name } })).at('items'), []);
+  });
+
+  t.test('Pod Security warns at the enforced level, unless `warn` has its own', async (t) => {
+    const prefix = 'pod-security.kubernetes.io';
+    const warningIn = async (name: string, more = {}) => {
+      const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...more };
+      await post('/api/v1/namespaces', { metadata: { name, labels: levels } });
+      return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, deployment('d'))).headers.warning;
+    };
+    t.match(await warningIn('strict'), /would violate PodSecurity .*restricted:v1.25/);
+    t.equal(await warningIn('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);
+  });
+});
+
+t.test('an apply or update that creates an object needs the right to create', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+  const metadata = { name: 'a' };
+  const rules = [{ apiGroups: [''], resources: ['*'], verbs: ['update', 'patch'] }];
+  const binding = {
+    metadata,
+    roleRef: { kind: 'Role', name: 'a' },
+    subjects: [{ kind: 'User', name: 'ada' }],
+  };
+  await server.call('POST', `${rbac}/roles`, { body: { metadata, rules } });
+  await server.call('POST', `${rbac}/rolebindings`, { body: binding });
+  // A list waits for the caches.
+  await server.call('GET', `${rbac}/rolebindings`);
+  const path = `${v1}/limitranges/a`;
+  const request = {
+    user: { name: 'ada', groups: [] },
+    body: { apiVersion: 'v1', kind: 'LimitRange', metadata },
+  };
+  const apply = {
+    ...request,
+    headers: { 'content-type': 'application/apply-patch+yaml' },
+    query: { fieldManager: 'm' },
+  };
+  t.match((await server.call('PUT', path, request)).at('message'), 'cannot create');
+  t.match((await server.call('PATCH', path, apply)).at('message'), 'cannot create');
+  await server.call('PUT', path, { body: request.body });
+  t.equal((await server.call('PATCH', path, apply)).code, 200);
+});

@@ -1,0 +1,43 @@
+import t from 'tap';
+import { jsonOfValue } from '../../src/storage/stored-json.js';
+import { readyServer } from '../harness.js';
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+t.test('the JSON of a stored value contains the resourceVersion of the object', async (t) => {
+  const cases: readonly (readonly [value: string, json: string | undefined])[] = [
+    [
+      '{"kind":"A","apiVersion":"v1","metadata":{"name":"ä"},"data":{}}',
+      '{"kind":"A","apiVersion":"v1","metadata":{"resourceVersion":"7","name":"ä"},"data":{}}',
+    ],
+    ['{"metadata":{"name":"a"},"kind":"A"}', undefined],
+    ['{"spec":{"metadata":{"name":"b"}},"metadata":{"name":"a"}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{"name":"a","resourceVersion":"1"}}', undefined],
+    ['{"kind":"A","apiVersion":"v1","metadata":{"name":"a"},\n"data":{}}', undefined],
+    ['{ "kind": "A", "metadata": {"name": "a"}}', undefined],
+  ];
+  for (const [value, json] of cases) {
+    const found = jsonOfValue(bytes(`${value}\n`), 7);
+    t.equal(jsonOfValue(bytes(value), 7), undefined, 'values of earlier releases are decoded');
+    t.equal(found && Buffer.from(found).toString(), json, value);
+  }
+});
+
+t.test('the response to a write has the object that others read', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { call } = server;
+  const maps = '/api/v1/namespaces/default/configmaps';
+  const body = { data: { b: 'ü\n"' }, metadata: { labels: { a: 'b' }, name: 'a' } };
+  const made = await call('POST', maps, { body });
+  const read = await call('GET', `${maps}/a`);
+  t.strictSame(made.json, read.json);
+  t.match(made.text, /\}\n$/);
+  const changed = await call('PATCH', `${maps}/a`, {
+    body: { data: { c: 'd' } },
+    headers: { 'content-type': 'application/merge-patch+json' },
+  });
+  t.not(changed.at('metadata.resourceVersion'), made.at('metadata.resourceVersion'));
+  t.strictSame(changed.json, (await call('GET', `${maps}/a`)).json);
+});

@@ -1,0 +1,21 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { TurnQueue } from '../../src/storage/turn-queue.js';
+
+t.test('long tasks run one piece at a time, the oldest first', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const { timers } = simulation.world('a');
+  const queue = new TurnQueue({ timers });
+  const done: string[] = [];
+  const work = async (name: string) => {
+    const turn = queue.begin();
+    for (let piece = 1; piece <= 3; piece += 1) {
+      await turn();
+      done.push(`${name}${piece}`);
+    }
+  };
+  const all = Promise.all([work('a'), work('b')]);
+  await simulation.run({ untilMs: 1_000 });
+  await all;
+  t.same(done, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
+});

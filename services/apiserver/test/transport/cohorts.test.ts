@@ -1,0 +1,24 @@
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { Cohorts } from '../../src/transport/cohorts.js';
+
+const { timers } = createRealWorld({ host: 'test' });
+
+t.test('the requests of a turn pass their steps in groups of eight, all in that turn', async (t) => {
+  const cohorts = new Cohorts(timers);
+  const steps: string[] = [];
+  const request = async () => {
+    await cohorts.join();
+    steps.push('a');
+    await Promise.resolve();
+    steps.push('b');
+  };
+  for (let n = 0; n < 10; n += 1) void request();
+  await new Promise((resolve) => setImmediate(resolve));
+  t.equal(steps.join(''), `${'a'.repeat(8)}${'b'.repeat(8)}aabb`);
+  const later = request();
+  await Promise.resolve();
+  t.equal(steps.length, 20, 'a later request does not join a group that has begun');
+  await later;
+  t.equal(steps.length, 22);
+});

@@ -1,0 +1,96 @@
+import { once } from 'node:events';
+import type { RequestListener } from 'node:http';
+import { createServer } from 'node:https';
+import { TLSSocket } from 'node:tls';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import t, { type Test } from 'tap';
+import { httpsLink } from '../../src/kubelets/https-link.js';
+import { readyServer } from '../harness.js';
+
+const server = await readyServer();
+t.teardown(() => server.stop());
+const validity = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16) };
+const subject = { commonName: 'real@1', organizations: [], hosts: ['real'] };
+const ownCertificate = await issueCertificate(await createAuthority('real-ca', validity), subject, validity);
+const pods = '/api/v1/namespaces/default/pods';
+
+/** Registers a node whose kubelet is this listener, with a pod of the same name. Returns its port. */
+async function node(
+  t: Test,
+  name: string,
+  listener: RequestListener,
+  pair = ownCertificate,
+): Promise<number> {
+  const tls = { cert: pair.certPem, key: pair.keyPem, ca: server.caPem, requestCert: true };
+  const kubelet = createServer(tls, listener).listen(0, '127.0.0.1');
+  await once(kubelet, 'listening');
+  t.teardown(async () => {
+    await server.call('DELETE', `/api/v1/nodes/${name}`);
+    kubelet.close().closeAllConnections();
+  });
+  const Port: number = Reflect.get(Object(kubelet.address()), 'port');
+  const status = {
+    addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+    daemonEndpoints: { kubeletEndpoint: { Port } },
+    nodeInfo: { kubeletVersion: 'v1.34.3' },
+  };
+  await server.call('POST', '/api/v1/nodes', { body: { metadata: { name }, status } });
+  const spec = { nodeName: name, containers: [{ name: 'main', image: 'busybox' }] };
+  await server.call('POST', pods, { body: { metadata: { name }, spec } });
+  return Port;
+}
+
+t.test('pages and usage are read with the certificate of the apiserver', async (t) => {
+  const cpu = { time: '2026-01-01T00:00:00Z', usageNanoCores: 5 };
+  await node(t, 'real', ({ url = '', socket }, response) => {
+    const caller = socket instanceof TLSSocket && socket.getPeerCertificate().subject.CN;
+    const summary = { node: { nodeName: 'another', cpu, memory: { workingSetBytes: 2_048 } } };
+    response.end(JSON.stringify(url.startsWith('/stats/summary') ? summary : { url, caller }));
+  });
+  const page = await server.call('GET', '/api/v1/nodes/real/proxy/configz', { query: { a: 'b' } });
+  t.same(JSON.parse(page.text), { url: '/configz?a=b', caller: 'apiserver-0' });
+  const usage = await server.call('GET', '/apis/metrics.k8s.io/v1beta1/nodes/real');
+  t.match(usage.json, { timestamp: cpu.time, usage: { cpu: '5n', memory: '2Ki' } });
+});
+
+t.test('refusals name their cause, and redirects are not followed', async (t) => {
+  let code = 403;
+  const urls: unknown[] = [];
+  await node(t, 'strict', ({ url }, response) => {
+    urls.push(url);
+    response.writeHead(code, { location: '/elsewhere' }).end('no');
+  });
+  const log = () => server.call('GET', `${pods}/strict/log`, { query: { tailLines: '3' } });
+  t.match((await log()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
+  code = 302;
+  t.match((await log()).json, { code: 500, message: /status 302/ });
+  t.same(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
+});
+
+t.test('another component at the address of a node gets no request', async (t) => {
+  let requests = 0;
+  const count: RequestListener = (_request, response) => void response.end(String(++requests));
+  await node(t, 'mistaken', count, server.identities.reader);
+  const page = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
+  t.match(page.json, { code: 503, message: /belongs to another component/ });
+  t.equal(requests, 0);
+});
+
+t.test('a kubelet that does not answer causes an error', async (t) => {
+  const address = { host: '127.0.0.1', port: await node(t, 'frozen', () => undefined) };
+  const { world, identities } = server;
+  const tls = identities['apiserver-0'];
+  if (tls === undefined) throw new Error('no certificate');
+  const context = {
+    world,
+    telemetry: silentTelemetry(world, 'apiserver', 'apiserver-0'),
+    links: createLinks(),
+  };
+  const link = httpsLink({ context, tls, nodeName: 'frozen', address });
+  await t.rejects(link.usage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
+  const stream = link.port({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
+  link.close();
+  await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
+});

@@ -1,0 +1,242 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2';
+import { Agent, type RequestOptions, request } from 'node:https';
+import type { AddressInfo, Socket } from 'node:net';
+import { Readable } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
+import { gunzipSync } from 'node:zlib';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { BodyMemory } from '../../src/request/body-memory.js';
+import { readBody } from '../../src/transport/exchange.adapter.js';
+import { OpenStreams } from '../../src/transport/open-streams.js';
+import { readyServer } from '../harness.js';
+
+/** HTTP/2, as Go's clients speak it: all requests and watches of a client share one connection. */
+async function ask(
+  client: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+  body?: string,
+): Promise<{ readonly head: Record<string, unknown>; readonly bytes: Buffer }> {
+  const stream = client.request(headers, { endStream: body === undefined });
+  if (body !== undefined) stream.end(body);
+  const [head] = await once(stream, 'response');
+  const chunks: Buffer[] = [];
+  for await (const chunk of stream) chunks.push(chunk);
+  return { head, bytes: Buffer.concat(chunks) };
+}
+
+/** Sends one request and returns the types of the frames of its response (RFC 9113, 6). */
+async function frameTypes(socket: Socket, path: string, etag: string): Promise<number[]> {
+  const frame = (type: number, flags: number, stream: number, body: Buffer) =>
+    Buffer.concat([Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream]), body]);
+  const text = (value: string) => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
+  // GET, https, path, host, and If-None-Match, by their numbers in the static table (RFC 7541, appendix A).
+  const target = [Buffer.from([0x82, 0x87, 0x04]), text(path), Buffer.from([0x01]), text('server')];
+  const headers = [...target, Buffer.from([0x0f, 0x1a]), text(etag)];
+  const chunks: Buffer[] = [];
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  socket.write(Buffer.concat([frame(4, 0, 0, Buffer.alloc(0)), frame(1, 5, 1, Buffer.concat(headers))]));
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  socket.destroy();
+  const received = Buffer.concat(chunks);
+  const types: number[] = [];
+  for (let at = 0; at + 9 <= received.length; at += 9 + received.readUIntBE(at, 3))
+    if (received.readUInt32BE(at + 5) === 1) types.push(received[at + 3] ?? 0);
+  return types;
+}
+
+t.test('HTTP/2', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { admin } = server.identities;
+  const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
+  const client = connect(url, { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem });
+  t.teardown(() => client.destroy());
+  const configMaps = '/api/v1/namespaces/default/configmaps';
+  const create = (name: string, data: object = {}) =>
+    ask(
+      client,
+      { ':method': 'POST', ':path': configMaps, 'content-type': 'application/json' },
+      JSON.stringify({ metadata: { name }, data }),
+    );
+
+  t.test('many requests at once', async (t) => {
+    const answers = await Promise.all(Array.from({ length: 100 }, (_, index) => create(`many-${index}`)));
+    t.same(new Set(answers.map(({ head }) => head[':status'])), new Set([201]));
+    const { head, bytes } = await ask(client, { ':path': configMaps });
+    t.match(head, { ':status': 200, 'content-type': 'application/json', 'content-length': bytes.length });
+    const list: { items: unknown[] } = JSON.parse(bytes.toString());
+    t.ok(list.items.length >= 100);
+  });
+
+  t.test('a watch beside other requests', async (t) => {
+    const watch = client.request({ ':path': `${configMaps}?watch=1&fieldSelector=metadata.name%3Dseen` });
+    await once(watch, 'response');
+    t.equal((await create('seen')).head[':status'], 201);
+    const [event] = await once(watch, 'data');
+    t.match(JSON.parse(event), { type: 'ADDED', object: { metadata: { name: 'seen' } } });
+    watch.close();
+    await once(watch, 'close');
+  });
+
+  t.test('HEAD, unknown methods, bodies that nobody reads, and large answers', async (t) => {
+    const head = await ask(client, { ':method': 'HEAD', ':path': configMaps });
+    t.same([head.head[':status'], head.bytes.length], [200, 0]);
+    t.equal((await ask(client, { ':method': 'TRACE', ':path': '/version' })).head[':status'], 405);
+    const { etag } = (await ask(client, { ':path': '/openapi/v2' })).head;
+    const same = await ask(client, { ':path': '/openapi/v2', 'if-none-match': String(etag) });
+    t.same([same.head[':status'], same.bytes.length], [304, 0]);
+    // Go's clients take an empty response for failed if a reset (type 3) follows its headers (type 1).
+    const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
+    const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
+    t.same(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
+    const missing = { ':method': 'POST', ':path': '/nothing' };
+    t.equal((await ask(client, missing, 'x'.repeat(500_000))).head[':status'], 404);
+    await create('large', { text: 'x'.repeat(500_000) });
+    const zipped = await ask(client, { ':path': `${configMaps}/large`, 'accept-encoding': 'gzip' });
+    t.equal(zipped.head['content-encoding'], 'gzip');
+    t.match(JSON.parse(gunzipSync(zipped.bytes).toString()), { metadata: { name: 'large' } });
+  });
+
+  t.test('clients that wait before they send their body, and clients with many headers', async (t) => {
+    const headers = { ':method': 'POST', ':path': configMaps, 'content-type': 'application/json' };
+    const stream = client.request({ ...headers, expect: '100-continue' });
+    const answered = once(stream, 'response');
+    await once(stream, 'continue');
+    stream.end(JSON.stringify({ metadata: { name: 'late' } }));
+    const [late] = await answered;
+    t.equal(late[':status'], 201);
+    const many = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`x-${index}`, 'a']));
+    t.equal((await ask(client, { ':path': '/version', ...many })).head[':status'], 200);
+  });
+
+  t.test('a proxied program repeats headers, or breaks its response off', async (t) => {
+    const program = createServer((request, response) => {
+      if (request.url === '/broken') {
+        response.write('a part', () => response.destroy());
+        return;
+      }
+      const twice = (name: string, first: string, other: string) => [name, first, name, other];
+      const options = twice('x-content-type-options', 'nosniff', 'nosniff');
+      response.writeHead(200, [...options, ...twice('set-cookie', 'a=1', 'b=2')]).end();
+    });
+    program.listen(0, '127.0.0.1');
+    await once(program, 'listening');
+    t.teardown(() => program.close());
+    const { port } = program.address() as AddressInfo;
+    await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'near' } } });
+    const addresses = [{ type: 'InternalIP', address: '127.0.0.1' }];
+    const status = { addresses, daemonEndpoints: { kubeletEndpoint: { Port: 10250 } } };
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    await server.call('PATCH', '/api/v1/nodes/near/status', { body: { status }, headers: merge });
+    const { head } = await ask(client, { ':path': `/api/v1/nodes/near:${port}/proxy/` });
+    t.match(head, { ':status': 200, 'x-content-type-options': 'nosniff, nosniff' });
+    t.same(head['set-cookie'], ['a=1', 'b=2']);
+    const broken = ask(client, { ':path': `/api/v1/nodes/near:${port}/proxy/broken` });
+    await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'the part is not taken for the whole');
+  });
+
+  t.test('who asks, and on whose behalf', async (t) => {
+    const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+    const review = async (session: ClientHttp2Session, headers: OutgoingHttpHeaders) => {
+      const all = { ':method': 'POST', ':path': path, 'content-type': 'application/json', ...headers };
+      return JSON.parse((await ask(session, all, '{}')).bytes.toString());
+    };
+    const own = await review(client, {});
+    t.equal(own.status.userInfo.username, 'kubernetes-admin');
+    const groups = ['cn=admins,ou=groups', 'others'];
+    const other = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
+    t.match(other.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
+    const nobody = connect(url, { ca: server.caPem });
+    t.teardown(() => nobody.destroy());
+    t.equal((await ask(nobody, { ':path': configMaps })).head[':status'], 403);
+    const invalid = { ':path': configMaps, authorization: 'Bearer nonsense' };
+    t.equal((await ask(nobody, invalid)).head[':status'], 401);
+  });
+});
+
+t.test('a stopping server answers the requests that it has, and ends its watches', async (t) => {
+  const server = await readyServer();
+  const { admin } = server.identities;
+  const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
+  const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem };
+  const client = connect(url, tls);
+  const configMaps = '/api/v1/namespaces/default/configmaps';
+  const json = { 'content-type': 'application/json' };
+  const watch = client.request({ ':path': `${configMaps}?watch=1` });
+  const create = client.request({ ':method': 'POST', ':path': configMaps, ...json, expect: '100-continue' });
+  const agent = new Agent({ keepAlive: true });
+  const older = (path: string, options: RequestOptions) =>
+    request(`${url}${path}`, { ...tls, agent, ...options });
+  const olderWatch = older(`${configMaps}?watch=1`, {});
+  const olderCreate = older(configMaps, { method: 'POST', headers: { ...json, expect: '100-continue' } });
+  olderWatch.end();
+  olderCreate.flushHeaders();
+  const [[events]] = await Promise.all([
+    once(olderWatch, 'response'),
+    once(watch, 'response'),
+    once(create, 'continue'),
+    once(olderCreate, 'continue'),
+  ]);
+
+  const moved = once(client, 'goaway');
+  const isStopped = server.stop();
+  t.same((await moved).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
+  await Promise.all(
+    [watch, events].map(async (stream) => {
+      for await (const _ of stream);
+    }),
+  );
+  t.equal(watch.rstCode, 0);
+  const answers = Promise.all([once(create, 'response'), once(olderCreate, 'response')]);
+  create.end(JSON.stringify({ metadata: { name: 'a' } }));
+  olderCreate.end(JSON.stringify({ metadata: { name: 'b' } }));
+  const [[head], [response]] = await answers;
+  t.same([head[':status'], response.statusCode], [201, 201]);
+  create.resume();
+  response.resume();
+  await isStopped;
+});
+
+t.test('a stopping server does not cut responses that would look complete', async (t) => {
+  const streams = new OpenStreams();
+  async function* body() {}
+  const answer = { code: 200, headers: {}, body: body() };
+  const log = { ...answer, messages: 'bytes' } as const;
+  const cases = [
+    ['a watch', { ...answer, messages: 'events' }, {}, true],
+    ['a followed log', log, { follow: ['true'] }, true],
+    ['a log', log, {}, false],
+    ['a download from a pod', answer, {}, false],
+  ] as const;
+  const requests = cases.map(([, reply, query]) => {
+    const request = new AbortController();
+    streams.add(request, reply, query);
+    return request;
+  });
+  streams.end();
+  for (const [at, [name, , , ends]] of cases.entries()) t.equal(requests[at]?.signal.aborted, ends, name);
+});
+
+t.test('a client that sends its body too slowly gets 504', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('apiserver-0');
+  const memory = new BodyMemory(100_000);
+  const share = memory.share();
+  async function* trickle() {
+    for (;;) {
+      yield Buffer.alloc(20_000);
+      await world.timers.sleep(50_000);
+    }
+  }
+  const refused = t.rejects(readBody({ world }, Readable.from(trickle()), 1_000_000, share), {
+    code: 504,
+    message: 'Timeout: request did not complete within the allotted timeout',
+  });
+  await simulation.run({ untilMs: 300_000 });
+  await refused;
+  t.doesNotThrow(() => memory.share().take(99_000), 'what arrives later takes no memory');
+});

@@ -1,0 +1,323 @@
+// Own process: it measures memory.
+import { once } from 'node:events';
+import { request } from 'node:https';
+import { connect } from 'node:tls';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { gunzipSync } from 'node:zlib';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import t from 'tap';
+import { WebSocket } from 'ws';
+import { bodyMemoryMax } from '../../src/request/body-memory.js';
+import { eventually, pick, readyServer, type TestServer } from '../harness.js';
+
+interface Pair {
+  readonly certPem: string;
+  readonly keyPem: string;
+}
+
+interface Got {
+  readonly code: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  readonly text: string;
+}
+
+function get(
+  server: TestServer,
+  path: string,
+  options: {
+    pair?: Pair;
+    headers?: Record<string, string | string[]>;
+    method?: string;
+    body?: string | Buffer | undefined;
+  } = {},
+) {
+  return new Promise<Got>((resolve, reject) => {
+    const { pair, headers = {}, method = 'GET', body } = options;
+    const { port } = server.apiserver.secureAddress;
+    const tls = pair === undefined ? {} : { cert: pair.certPem, key: pair.keyPem };
+    const sent = request({
+      host: '127.0.0.1',
+      port,
+      path,
+      method,
+      ca: server.caPem,
+      headers,
+      agent: false,
+      ...tls,
+    });
+    sent.on('error', reject);
+    sent.on('response', (response) => {
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('end', () =>
+        resolve({
+          code: response.statusCode ?? 0,
+          headers: response.headers,
+          text: Buffer.concat(chunks).toString(
+            response.headers['content-encoding'] === undefined ? 'utf8' : 'latin1',
+          ),
+        }),
+      );
+    });
+    // With a content length but no body, send only the headers, as if the body followed later.
+    if (headers['content-length'] === undefined || body !== undefined) sent.end(body);
+    else sent.flushHeaders();
+  });
+}
+
+t.test('HTTPS', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { admin: pair } = server.identities;
+
+  t.test('the client certificate authenticates the user', async (t) => {
+    t.equal((await get(server, '/api/v1/pods', pair === undefined ? {} : { pair })).code, 200);
+    t.equal((await get(server, '/version')).code, 200);
+    const anonymous = await get(server, '/api/v1/pods');
+    t.equal(anonymous.code, 403);
+    t.match(anonymous.text, 'User \\"system:anonymous\\" cannot list resource');
+  });
+
+  t.test(
+    'headers select the impersonated user: commas do not separate groups, names are UTF-8',
+    async (t) => {
+      if (pair === undefined) throw new Error('no certificate');
+      const utf8 = (name: string) => Buffer.from(name).toString('latin1');
+      const path = '/api/v1/namespaces/default/pods';
+      for (const [headers, code, refusal] of [
+        [{ 'impersonate-user': 'ann', 'impersonate-group': 'x,system:masters' }, 403, 'User \\"ann\\"'],
+        [{ 'impersonate-user': 'ann', 'impersonate-group': ['x', 'system:masters'] }, 200, ''],
+        [{ 'impersonate-user': utf8('jürgen') }, 403, 'User \\"jürgen\\"'],
+        [{ 'impersonate-user': 'jürgen' }, 403, 'User \\"jürgen\\"'],
+        [{ 'impersonate-user': utf8('ユーザー') }, 403, 'User \\"ユーザー\\"'],
+      ] as const) {
+        const sent = Object.fromEntries(
+          Object.entries(headers).map(([name, value]) => [name, [value].flat()]),
+        );
+        const answer = await get(server, path, { pair, headers: sent });
+        t.equal(answer.code, code, JSON.stringify(headers));
+        t.ok(answer.text.includes(refusal), answer.text.slice(0, 300));
+      }
+    },
+  );
+
+  t.test('the body is read only after the authorization, and up to a limit', async (t) => {
+    const { reader } = server.identities;
+    if (pair === undefined || reader === undefined) throw new Error('no certificate');
+    const pods = '/api/v1/namespaces/default/pods';
+    const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+    const json = 'application/json';
+    for (const [who, path, type, bytes, expected] of [
+      [reader, pods, json, 2 ** 20, 403],
+      [pair, pods, json, 3 * 2 ** 20 + 1, 413],
+      [pair, pods, 'application/yaml', 2 * 2 ** 20, 413],
+      [reader, reviews, 'application/yaml', 300_000, 413],
+      [reader, '/healthz', json, 2 ** 20, 200],
+    ] as const) {
+      const headers = { 'content-type': type, 'content-length': String(bytes) };
+      // Without permission, the request is rejected before the client sends its body.
+      const body = expected === 403 ? undefined : Buffer.alloc(bytes, 'a: b\n');
+      const answer = await get(server, path, { pair: who, method: 'POST', headers, body });
+      t.equal(answer.code, expected, `${path} ${type} ${bytes}`);
+    }
+  });
+
+  t.test('large bodies share limited memory; small and refused ones do not count', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const pods = '/api/v1/namespaces/default/pods';
+    const sizeOf = 3 * 2 ** 20;
+    const almost = Buffer.alloc(sizeOf - 1, ' ');
+    const begin = (who: Pair | undefined) =>
+      new Promise<() => void>((resolve) => {
+        const { port } = server.apiserver.secureAddress;
+        const tls = who === undefined ? {} : { cert: who.certPem, key: who.keyPem };
+        const headers = { 'content-length': sizeOf };
+        const sent = request({
+          host: '127.0.0.1',
+          port,
+          path: pods,
+          method: 'POST',
+          ca: server.caPem,
+          headers,
+          agent: false,
+          ...tls,
+        });
+        sent.on('error', () => {}); // It is ended below.
+        const end = () => sent.destroy();
+        // Without permission, the response comes before the body.
+        if (who === undefined) sent.on('response', () => resolve(end));
+        sent.write(almost, () => resolve(end));
+      });
+    const post = (bytes: number) => {
+      const headers = { 'content-type': 'application/json' };
+      return get(server, pods, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
+    };
+    const many = Array.from({ length: bodyMemoryMax / sizeOf + 1 });
+    const unknown = await Promise.all(many.map(() => begin(undefined)));
+    t.equal((await post(sizeOf)).code, 400, 'bodies of clients without permission are not kept');
+    const known = await Promise.all(many.map(() => begin(pair)));
+    await eventually('refused', async () => {
+      const refused = await post(sizeOf);
+      return refused.code === 429 && refused.headers['retry-after'] === '1';
+    });
+    t.equal((await post(10_000)).code, 400, 'an empty body, but read');
+    for (const end of [...unknown, ...known]) end();
+    await eventually('memory for another one', async () => (await post(sizeOf)).code === 400);
+  });
+
+  t.test('certificates of another authority and tokens do not authenticate', async (t) => {
+    const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
+    const authority = await createAuthority('other', options);
+    const subject = { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] };
+    const foreign = await issueCertificate(authority, subject, options);
+    t.equal((await get(server, '/version', { pair: foreign })).code, 401);
+    t.equal((await get(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
+  });
+
+  t.test('a URL may contain a whole script', async (t) => {
+    const path = `/version?command=${'x'.repeat(200_000)}`;
+    t.equal((await get(server, path)).code, 200);
+  });
+
+  t.test('long URLs are not kept in memory', async (t) => {
+    setFlagsFromString('--expose-gc');
+    const collect: () => void = runInNewContext('gc');
+    const used = () => {
+      collect();
+      return process.memoryUsage().heapUsed;
+    };
+    const before = used();
+    const long = 'x'.repeat(900_000);
+    for (let count = 0; count < 30; count += 1) {
+      t.equal((await get(server, `/version?${long}`)).code, 200);
+      t.equal((await get(server, `/apis/${long}/v1/things`)).code, 403);
+    }
+    const keptMiB = (used() - before) / 2 ** 20;
+    t.ok(keptMiB < 15, `${keptMiB} MiB of 54`);
+  });
+
+  t.test('discovery returns the requested content type', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    for (const version of ['v2', 'v2beta1']) {
+      const type = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
+      const headers = { accept: `${type},application/json` };
+      const apis = await get(server, '/apis', { pair, headers });
+      t.equal(apis.headers['content-type'], type);
+      t.match(JSON.parse(apis.text), {
+        kind: 'APIGroupDiscoveryList',
+        apiVersion: `apidiscovery.k8s.io/${version}`,
+      });
+    }
+    t.match(JSON.parse((await get(server, '/apis', { pair })).text), { kind: 'APIGroupList' });
+    const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
+    const openApi = await get(server, '/openapi/v2', { pair, headers: { accept } });
+    t.equal(openApi.headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');
+  });
+
+  t.test(
+    'any response can be traced; people get indented JSON, and large responses are compressed',
+    async (t) => {
+      if (pair === undefined) throw new Error('no certificate');
+      const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
+      const answer = await get(server, '/api/v1/namespaces', { pair, headers: { traceparent: trace } });
+      t.match(answer.headers.traceparent, /^00-0af7651916cd43dd8448eb211c80319c-/);
+      t.match(answer.headers['audit-id'], /./);
+      const made = await get(server, '/api/v1/namespaces/default/configmaps', {
+        pair,
+        method: 'POST',
+        body: '{"metadata":{"name":"told"}}',
+        headers: { 'content-type': 'application/json' },
+      });
+      t.match(made.headers.traceparent, /-01$/, 'a change by a client is traced without its request');
+      t.match((await get(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
+      const data = { big: 'x'.repeat(200_000) };
+      await server.call('POST', '/api/v1/namespaces/default/configmaps', {
+        body: { metadata: { name: 'big' }, data },
+      });
+      const path = '/api/v1/namespaces/default/configmaps/big';
+      const zipped = await get(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+      t.equal(zipped.headers['content-encoding'], 'gzip');
+      const plain = await get(server, path, { pair });
+      t.equal(pick(JSON.parse(plain.text), 'data.big'), data.big);
+    },
+  );
+
+  t.test('a watch over a WebSocket sends one message for each event', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const { port } = server.apiserver.secureAddress;
+    const path = '/api/v1/namespaces/default/configmaps';
+    const url = `wss://127.0.0.1:${port}${path}?watch=1&resourceVersion=0&timeoutSeconds=2`;
+    const ws = new WebSocket(url, { ca: server.caPem, cert: pair.certPem, key: pair.keyPem });
+    const messages: unknown[] = [];
+    ws.on('message', (data, isBinary) => messages.push(isBinary ? 'binary' : JSON.parse(String(data))));
+    await new Promise((resolve) => ws.once('open', resolve));
+    const closed = new Promise<number>((resolve) => ws.once('close', resolve));
+    await server.call('POST', path, { body: { metadata: { name: 'by-socket' } } });
+    t.equal(await closed, 1000);
+    t.match(messages.at(-1), { type: 'ADDED', object: { metadata: { name: 'by-socket' } } });
+  });
+
+  t.test('warnings may contain any characters', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const body = JSON.stringify({ metadata: { name: 'warned' }, Größe: 1, 漢: 2, 'a"b': 3 });
+    const headers = { 'content-type': 'application/json' };
+    const path = '/api/v1/namespaces/default/configmaps?fieldValidation=Warn';
+    const made = await get(server, path, { pair, method: 'POST', headers, body });
+    t.equal(made.code, 201);
+    const text = Buffer.from(String(made.headers.warning), 'latin1').toString();
+    for (const field of ['Größe', '漢', 'a\\"b']) t.match(text, `unknown field \\"${field}\\"`);
+  });
+
+  t.test('an invalid request gets status 400, and the server continues', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const { port } = server.apiserver.secureAddress;
+    const upgrade = 'connection: upgrade\r\nupgrade: websocket\r\n';
+    for (const extra of ['', upgrade]) {
+      const socket = connect({
+        host: '127.0.0.1',
+        port,
+        ca: server.caPem,
+        cert: pair.certPem,
+        key: pair.keyPem,
+      });
+      socket.write(`GET * HTTP/1.1\r\nhost: x\r\n${extra}\r\n`);
+      const [first] = await once(socket, 'data');
+      t.match(String(first), /^HTTP\/1.1 400 /, extra);
+      socket.destroy();
+    }
+    t.equal((await get(server, '//', { pair })).code, 404);
+  });
+
+  t.test('an unknown method is refused', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    for (const method of ['OPTIONS', 'TRACE']) {
+      const refused = await get(server, '/api/v1/pods', { pair, method });
+      t.match([refused.code, JSON.parse(refused.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
+    }
+    const head = await get(server, '/api/v1/pods', { pair, method: 'HEAD' });
+    t.same([head.code, head.text], [200, '']);
+  });
+
+  t.test('a long list is compressed as it is sent', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const path = '/api/v1/namespaces/kube-system/configmaps';
+    for (const name of ['z1', 'z2', 'z3'])
+      await server.call('POST', path, { body: { metadata: { name }, data: { big: name.repeat(40_000) } } });
+    const zipped = await get(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+    t.match(zipped.headers, {
+      'content-encoding': 'gzip',
+      vary: 'Accept-Encoding',
+      'transfer-encoding': 'chunked',
+    });
+    const plain = await get(server, path, { pair });
+    t.equal(plain.headers['content-encoding'], undefined);
+    t.equal(gunzipSync(Buffer.from(zipped.text, 'latin1')).toString(), plain.text);
+  });
+
+  t.test('metrics count requests', async (t) => {
+    if (pair === undefined) throw new Error('no certificate');
+    const { text } = await get(server, '/metrics', { pair });
+    t.match(text, /apiserver_request_total\{verb="LIST",.*resource="pods",.*code="200"\} \d+/);
+  });
+});

@@ -1,0 +1,22 @@
+import { Writable } from 'node:stream';
+import t from 'tap';
+import { pour } from '../../src/streaming/pour.js';
+
+t.test('a body that waits for its reader leaves no listeners behind', async (t) => {
+  let received = 0;
+  let listeners = 0;
+  const reader = new Writable({
+    highWaterMark: 1,
+    write(chunk: Uint8Array, _encoding, done) {
+      received += chunk.byteLength;
+      listeners = Math.max(listeners, this.listenerCount('close'));
+      setImmediate(done);
+    },
+  });
+  async function* body() {
+    for (let part = 0; part < 50; part += 1) yield new Uint8Array(10);
+  }
+  await pour(body(), reader);
+  t.equal(received, 500);
+  t.ok(listeners < 5, `${listeners} listeners`);
+});

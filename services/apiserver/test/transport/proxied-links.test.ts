@@ -1,0 +1,70 @@
+import t from 'tap';
+import { PageLinks, proxiedLink } from '../../src/streaming/proxied-links.js';
+
+const prefix = '/api/v1/namespaces/default/pods/web/proxy';
+const links = { prefix, targetHost: '10.1.0.7:80', clientHost: '127.0.0.1:6443' };
+
+t.test('links that start at the root of the program get the prefix', async (t) => {
+  for (const [link, expected] of [
+    ['/', `${prefix}/`],
+    ['/a/b?c=/d#e', `${prefix}/a/b?c=/d#e`],
+    ['a/b', 'a/b'],
+    ['../a', '../a'],
+    ['#top', '#top'],
+    ['', ''],
+    ['mailto:a@example.com', 'mailto:a@example.com'],
+    ['https://example.com/a', 'https://example.com/a'],
+    ['//example.com/a', '//example.com/a'],
+    ['http://10.1.0.7:80/a', `${prefix}/a`],
+    ['//10.1.0.7:80/a', `${prefix}/a`],
+    ['https://127.0.0.1:6443/a', `https://127.0.0.1:6443${prefix}/a`],
+    [`https://127.0.0.1:6443${prefix}/a`, `https://127.0.0.1:6443${prefix}/a`],
+    [`${prefix}/a`, `${prefix}/a`],
+  ] as const)
+    t.equal(proxiedLink(link, links), expected, link);
+});
+
+t.test('the prefix cannot close the attribute that contains a link', async (t) => {
+  const quoting = { ...links, prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy" };
+  const page = new PageLinks((link) => proxiedLink(link, quoting));
+  const expected = "<a href='/api/v1/namespaces/default/pods/web:%27onclick=%27x/proxy/next'>";
+  t.equal(page.push("<a href='/next'>"), expected);
+});
+
+t.test('only links of a page are changed, however it is split', async (t) => {
+  const page = `<!DOCTYPE html><HTML manifest=/m><title><a href="/no"></title>
+<!-- <a href="/no"> --><script src='/s.js'>if (a < b) x = '<a href="/no">';</script>
+1 < 2 <a title="a > b" HREF = "/yes?a=1&amp;b=2">/no</a><a data-href="/no" href=/bare>é</a>
+<img src="//example.com/x.png" usemap="/map"><form action="/form"><input value="/no"></form><a href="/cut`;
+  const expected = page
+    .replace('manifest=/m', 'manifest=P/m')
+    .replace("'/s.js'", "'P/s.js'")
+    .replace('"/yes', '"P/yes')
+    .replace('=/bare', '=P/bare')
+    .replace('"/map"', '"P/map"')
+    .replace('"/form"', '"P/form"');
+  const rewrite = (link: string) => proxiedLink(link, { ...links, prefix: 'P' });
+  for (const size of [1, 2, 3, 7, 50, page.length]) {
+    const reader = new PageLinks(rewrite);
+    let text = '';
+    for (let at = 0; at < page.length; at += size) text += reader.push(page.slice(at, at + size));
+    t.equal(text + reader.end(), expected, `pieces of ${size}`);
+  }
+});
+
+t.test('rewriting a page takes time in proportion to its length', async (t) => {
+  for (const unit of ['<a', '<a "', '<title></title>', '<!---->', '<a href=/b>']) {
+    const reader = new PageLinks((link) => link);
+    const piece = unit.repeat(64_000 / unit.length);
+    const before = process.cpuUsage();
+    for (let count = 0; count < 8; count += 1) reader.push(piece);
+    const { user, system } = process.cpuUsage(before);
+    t.ok(user + system < 1_500_000, `${unit}: ${user + system} µs`);
+  }
+});
+
+t.test('an unterminated HTML tag is passed on as text', async (t) => {
+  const reader = new PageLinks(() => 'never');
+  const text = `<a ${'x'.repeat(100_000)}`;
+  t.equal(reader.push(text) + reader.end(), text);
+});

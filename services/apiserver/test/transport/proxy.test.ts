@@ -1,0 +1,219 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
+import { connect as connectHttp2 } from 'node:http2';
+import { request } from 'node:https';
+import { connect } from 'node:net';
+import { gzipSync } from 'node:zlib';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, noBytes, serveWire, type WireServer } from '@kubelab/wire';
+import t from 'tap';
+import { WebSocket, WebSocketServer } from 'ws';
+import { readyServer, type TestServer } from '../harness.js';
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const pods = '/api/v1/namespaces/default/pods';
+const page = '<a href="/next">é</a>';
+
+/** A program in a pod: pages, redirects, cookies, uploads and a WebSocket that repeats its messages. */
+async function program(): Promise<{ server: Server; port: number }> {
+  const server = createServer((asked, response) => {
+    const hash = createHash('sha256');
+    asked.on('data', (chunk: Buffer) => hash.update(chunk));
+    asked.on('end', () => {
+      const { method, url = '', headers } = asked;
+      if (url.startsWith('/page')) response.setHeader('content-type', 'text/html; charset=utf-8');
+      if (url.startsWith('/page.gz')) response.setHeader('content-encoding', 'gzip');
+      if (url.startsWith('/page')) return void response.end(url === '/page.gz' ? gzipSync(page) : page);
+      if (url === '/moved') return void response.writeHead(302, { location: '/there' }).end();
+      response.setHeader('set-cookie', ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
+      response.setHeader('access-control-allow-origin', '*');
+      response.end(JSON.stringify({ method, url, headers, hash: hash.digest('hex') }));
+    });
+  });
+  const sockets = new WebSocketServer({ server, path: '/socket', handleProtocols: () => 'echo' });
+  sockets.on('connection', (ws, { headers }) => {
+    ws.send(String(headers['sec-websocket-protocol']));
+    ws.on('message', (data, binary) => ws.send(data, { binary }));
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const address = server.address();
+  return { server, port: typeof address === 'object' && address !== null ? address.port : 0 };
+}
+
+/** A kubelet that forwards ports and has one log. */
+function kubelet(server: TestServer): Promise<WireServer> {
+  const { 'apiserver-0': tls } = server.identities;
+  if (tls === undefined) throw new Error('no certificate');
+  const telemetry = silentTelemetry(server.world, 'kubelet', 'node-1');
+  const context = { world: server.world, telemetry, links: createLinks() };
+  const stream = {
+    'kubelet.portForward': async (stream, { head }) => {
+      const socket = connect({ host: '127.0.0.1', port: Reflect.get(Object(head), 'port') });
+      await once(socket, 'connect');
+      stream.send({ head: { code: 101 }, payload: noBytes });
+      const back = async () => {
+        for await (const payload of socket) {
+          stream.send({ head: null, payload: new Uint8Array(payload) });
+          await stream.writable();
+        }
+        stream.end();
+      };
+      const answered = back();
+      for await (const { payload } of stream)
+        if (!socket.write(payload)) await once(socket, 'drain', { signal: stream.signal });
+      socket.end();
+      await answered;
+    },
+    'kubelet.containerLogs': (stream) => {
+      stream.send({ head: null, payload: noBytes });
+      for (const line of ['first\n', 'zweite Größe\n']) stream.send({ head: null, payload: bytes(line) });
+    },
+  } satisfies NonNullable<Parameters<typeof serveWire>[1]['services'][number]['stream']>;
+  return serveWire(context, { address: { host: '127.0.0.1', port: 0 }, tls, services: [{ stream }] });
+}
+
+interface Got {
+  readonly code: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
+
+t.test('proxied programs and logs', async (t) => {
+  const server = await readyServer();
+  const [served, app] = await Promise.all([kubelet(server), program()]);
+  t.teardown(async () => {
+    app.server.closeAllConnections();
+    app.server.close();
+    await served.close(0);
+    await server.stop();
+  });
+  const status = {
+    addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+    daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
+  };
+  await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
+  const containers = [{ name: 'main', image: 'busybox' }];
+  await server.call('POST', pods, { body: { metadata: { name: 'box' }, spec: { containers } } });
+  await server.call('POST', `${pods}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+  const identity = server.identities.admin;
+  const { port } = server.apiserver.secureAddress;
+  const tls = { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
+  const get = (path: string, method = 'GET', body?: Uint8Array) =>
+    new Promise<Got>((resolve, reject) => {
+      const headers = { 'x-remote-user': 'somebody-else' };
+      const asked = request({ host: '127.0.0.1', port, path, method, headers, agent: false, ...tls });
+      asked.on('error', reject);
+      asked.on('response', async (answer) => {
+        const chunks: Buffer[] = [];
+        for await (const chunk of answer) chunks.push(chunk);
+        const { statusCode: code = 0, headers } = answer;
+        resolve({ code, headers, text: Buffer.concat(chunks).toString() });
+      });
+      asked.end(body);
+    });
+  const dial = (path: string, protocols: string[]) =>
+    new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
+
+  // Through the kubelet, and directly to a port of the node.
+  for (const prefix of [`${pods}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
+    t.test(prefix, async (t) => {
+      const search = '?a=%20+&b&c=%2F&a=2';
+      for (const [method, body] of [
+        ['GET', undefined],
+        ['OPTIONS', undefined],
+        ['DELETE', undefined],
+        ['PUT', Buffer.alloc(9 * 2 ** 20, 'some data')],
+      ] as const) {
+        const { code, headers, text } = await get(`${prefix}/x%20y/${search}`, method, body);
+        t.equal(code, 200, text);
+        const hash = createHash('sha256')
+          .update(body ?? '')
+          .digest('hex');
+        t.match(JSON.parse(text), { method, url: `/x%20y/${search}`, hash });
+        t.match(JSON.parse(text).headers, { host: `127.0.0.1:${port}`, 'x-forwarded-uri': prefix });
+        t.notOk('x-remote-user' in JSON.parse(text).headers, 'the program must not mistake the client');
+        t.same(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
+        t.notOk(headers['access-control-allow-origin'], 'the program must not open the API to other pages');
+      }
+      t.equal((await get(`${prefix}/moved`)).headers.location, `${prefix}/there`);
+      for (const path of ['/page', '/page.gz'])
+        t.equal((await get(prefix + path)).text, `<a href="${prefix}/next">é</a>`, path);
+    });
+
+    t.test(`WebSocket to ${prefix}`, async (t) => {
+      const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('secret').toString('base64url')}`;
+      const ws = dial(`${prefix}/socket`, ['echo', token]);
+      const heard: string[] = [];
+      ws.on('message', (data) => heard.push(String(data)));
+      await once(ws, 'open');
+      t.equal(ws.protocol, 'echo');
+      const long = 'x'.repeat(300_000);
+      ws.send('hello');
+      ws.send(long);
+      while (heard.length < 3) await once(ws, 'message');
+      t.same(heard, ['echo', 'hello', long], 'the token stays here');
+      ws.close(4001);
+      t.equal((await once(ws, 'close'))[0], 4001);
+      const refused = dial(`${prefix}/moved`, ['echo']);
+      const [, answer] = await once(refused, 'unexpected-response');
+      t.equal(answer.statusCode, 400, 'the program refuses it');
+      answer.destroy();
+    });
+  }
+
+  t.test('HEAD leaves no connection to the kubelet behind', async (t) => {
+    const open = () => process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
+    const before = open();
+    const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
+    for (let at = 0; at < 10; at += 1) {
+      t.equal((await get(`${pods}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
+      const stream = client.request({ ':method': 'HEAD', ':path': `${pods}/box:${app.port}/proxy/a` });
+      const [head] = await once(stream, 'response');
+      t.equal(head[':status'], 200);
+    }
+    client.destroy();
+    await new Promise((resolve) => setTimeout(resolve, 300));
+    t.ok(open() < before + 5, `${before} connections before, ${open()} afterwards`);
+  });
+
+  t.test('a Service has only endpoints of its own namespace', async (t) => {
+    const service = { metadata: { name: 'proxy' }, spec: { ports: [{ port: 80, protocol: 'TCP' }] } };
+    t.equal((await server.call('POST', '/api/v1/namespaces/default/services', { body: service })).code, 201);
+    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+    const slice = (targetRef?: object) => ({
+      metadata: { name: 'proxy', labels: { 'kubernetes.io/service-name': 'proxy' } },
+      addressType: 'IPv4',
+      endpoints: [{ addresses: ['127.0.0.1'], ...(targetRef === undefined ? {} : { targetRef }) }],
+      ports: [{ name: '', port: app.port, protocol: 'TCP' }],
+    });
+    const path = '/api/v1/namespaces/default/services/proxy/proxy';
+    await server.call('POST', slices, { body: slice() });
+    const others = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
+    for (const targetRef of [...others, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
+      t.equal((await server.call('PUT', `${slices}/proxy`, { body: slice(targetRef) })).code, 200);
+      const { code, text } = await get(`${path}/x`);
+      t.match([code, text], [503, /no endpoints available for service/]);
+    }
+    await server.call('PUT', `${slices}/proxy`, { body: slice({ kind: 'Pod', name: 'box' }) });
+    const { code, text } = await get(`${path}/x`);
+    t.equal(code, 200, text);
+    t.equal(JSON.parse(text).url, '/x', 'although the Service is called proxy');
+  });
+
+  t.test('logs over a WebSocket have the same bytes', async (t) => {
+    const text = 'first\nzweite Größe\n';
+    for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
+      const ws = dial(`${pods}/box/log?follow=true`, protocols);
+      const heard: Buffer[] = [];
+      ws.on('message', (data) => Buffer.isBuffer(data) && heard.push(data));
+      const [code] = await once(ws, 'close');
+      t.equal(code, 1000);
+      t.equal(heard[0]?.length, 0, 'the first message is empty');
+      const isText = protocols[0]?.startsWith('base64') === true;
+      const parts = heard.map((part) => (isText ? Buffer.from(part.toString(), 'base64') : part));
+      t.equal(Buffer.concat(parts).toString(), text, protocols.join());
+    }
+  });
+});

@@ -1,0 +1,91 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connectApiserver } from '@kubelab/client';
+import { signRequest } from '@kubelab/pki';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks } from '@kubelab/wire';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { ChangeTraces } from '../../src/request/change-traces.js';
+import { wireService } from '../../src/transport/wire.js';
+import { commonName, organization, requestFor, tlv } from '../auth/certificate-requests.js';
+import { pick, readyServer } from '../harness.js';
+
+const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+
+t.test('the certificate identifies a component, and its impersonated groups are not split', async (t) => {
+  const server = await readyServer();
+  t.teardown(() => server.stop());
+  const { world, caPem, apiserver } = server;
+  // One part of the subject has two attributes: `CN=ann + O=system:masters`.
+  const subject = [
+    [commonName('ann'), organization(tlv(0x0c, Buffer.from('system:masters')))],
+    [organization(tlv(0x0c, Buffer.from('x,y')))],
+  ];
+  const { pem, keyPem } = requestFor(subject);
+  const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
+  const usages = ['digital signature', 'client auth'];
+  const times = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
+  const certPem = await signRequest(authority, pem, { usages, ...times });
+  const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
+  const identity = { commonName: 'ann', organizations: [] };
+  const transport = connectApiserver(context, {
+    addresses: [apiserver.address],
+    tls: { caPem, certPem, keyPem, identity },
+  });
+  t.teardown(() => transport.close());
+  const asked = async (headers: Record<string, string | string[]>) => {
+    const answer = await transport.request({
+      method: 'POST',
+      path: whoami,
+      headers,
+      body: Buffer.from('{}'),
+    });
+    return pick(JSON.parse(Buffer.from(answer.body).toString()), 'status.userInfo');
+  };
+  t.match(await asked({}), {
+    username: 'ann',
+    groups: ['system:masters', 'x,y', 'system:authenticated'],
+  });
+  t.match(await asked({ 'impersonate-user': 'jürgen', 'impersonate-group': 'x,system:masters' }), {
+    username: 'jürgen',
+    groups: ['x,system:masters', 'system:authenticated'],
+  });
+  t.match(await asked({ 'impersonate-user': 'bob', 'impersonate-group': ['a,b', 'c'] }), {
+    username: 'bob',
+    groups: ['a,b', 'c', 'system:authenticated'],
+  });
+  const accounts = '/api/v1/namespaces/default/serviceaccounts';
+  await server.call('POST', accounts, { body: { metadata: { name: 'robot' } } });
+  const token = (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at(
+    'status.token',
+  );
+  t.match(await asked({ authorization: `Bearer ${token}` }), {
+    username: 'system:serviceaccount:default:robot',
+  });
+  const codeWith = async (authorization: string) =>
+    (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
+  t.same([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'the certificate is no fallback');
+});
+
+t.test('a watch event gets its object as label, even if other fields precede the name', async (t) => {
+  const world = createSimulation({ seed: 1 }).world('apiserver-0');
+  const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
+  const front = { world, tracer, changes: new ChangeTraces(world.clock, 0) };
+  const service = wireService(
+    front,
+    () => Promise.reject(new Error('nothing is asked')),
+    async () => undefined,
+  );
+  const annotations = { note: JSON.stringify({ metadata: { name: 'other' }, text: 'x'.repeat(5_000) }) };
+  const object = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { annotations, name: 'web', namespace: 'default' },
+  };
+  const payload = Buffer.from(`${JSON.stringify({ type: 'MODIFIED', object })}\n`);
+  t.same(service.describe?.('api.stream', { head: null, payload }), {
+    kind: 'watch pods MODIFIED',
+    key: 'Pod/web',
+  });
+});

@@ -1,0 +1,166 @@
+import {
+  type Endpoint,
+  type IpFamily,
+  type Node,
+  nodeKind,
+  type Pod,
+  type Service,
+  serviceKind,
+  standardIp,
+} from '@kubelab/api';
+import { keyOf } from '@kubelab/client';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { isReady, podAddress } from '../../pods.js';
+import {
+  byPorts,
+  followsPods,
+  hostnameIn,
+  isBackend,
+  isRefusal,
+  selectedPods,
+  serviceFamilies,
+  targetRef,
+  watchServices,
+} from './endpoints.js';
+import { headlessLabel } from './marks.js';
+import { SliceWriter } from './slice-writer.js';
+import type { EndpointGroup } from './slices-plan.js';
+import { HintReports, isTopologyAware, topologyOf, withHints } from './topology-hints.js';
+import { TriggerTimes } from './trigger-times.js';
+
+const endpointsMax = 100;
+const manager = 'endpointslice-controller.k8s.io';
+const zoneLabel = 'topology.kubernetes.io/zone';
+/** The interval of checks while the Node of a pod is missing. */
+const missingNodeMs = 2_000;
+
+/** Maintains the EndpointSlices of Services with a selector. */
+export const endpointSliceController: Controller = {
+  name: 'endpointslice',
+  eventSource: 'endpoint-slice-controller',
+  workers: 2,
+  start: (context, queue) => {
+    watchServices(context, queue);
+    watchTopology(context, (key) => queue.add(key));
+    const services = context.informer<Service>(serviceKind);
+    const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: serviceKind });
+    const times = new TriggerTimes();
+    const reports = new HintReports(context.events);
+    services.handle({
+      deleted: (service) => {
+        times.forget(keyOf(service));
+        reports.forget(service);
+      },
+    });
+    return async (key, call) => {
+      if (writer.isBehind(key, call)) return undefined;
+      const service = services.get(key);
+      if (service === undefined) {
+        const owned = writer.slicesOf(key).filter(({ metadata }) => metadata.ownerReferences !== undefined);
+        await writer.remove(key, owned, call);
+        return undefined;
+      }
+      if (!followsPods(service)) return undefined;
+      const selected = selectedPods(context, service);
+      const pods = withoutStrays(context, service, selected);
+      const groups = groupsOf(context, service, pods, reports);
+      const labels = {
+        ...service.metadata.labels,
+        [headlessLabel]: service.spec?.clusterIP === 'None' ? '' : undefined,
+      };
+      try {
+        await writer.write(
+          { owner: service, groups, labels, triggerTime: times.next(service, selected) },
+          call,
+        );
+      } catch (error) {
+        const [slice] = writer.slicesOf(key);
+        const action = slice === undefined ? 'create' : `update ${slice.metadata.name}`;
+        if (isRefusal(error))
+          warn(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
+        throw error;
+      }
+      return pods.length < selected.length ? { requeueAfterMs: missingNodeMs } : undefined;
+    };
+  },
+};
+
+/** For Services that distribute endpoints by zones, a node's zone, size and readiness matter too. */
+function watchTopology(context: ControllerContext, add: (key: string) => void): void {
+  const services = context.informer<Service>(serviceKind);
+  const all = () => {
+    for (const service of services.list()) if (isTopologyAware(service)) add(keyOf(service));
+  };
+  context.informer<Node>(nodeKind).handle({
+    changed: (node, old) => {
+      if (old === undefined || topologyOf(old) !== topologyOf(node)) all();
+    },
+    deleted: all,
+  });
+}
+
+function warn({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
+  const all = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
+  const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${all}`;
+  events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
+}
+
+/** Leaves out the pods whose Node is gone, and reports them. */
+function withoutStrays(context: ControllerContext, service: Service, pods: readonly Pod[]): readonly Pod[] {
+  if (service.spec?.publishNotReadyAddresses === true) return pods;
+  const nodes = context.informer<Node>(nodeKind);
+  const isStray = (pod: Pod) =>
+    pod.spec?.nodeName !== undefined &&
+    nodes.get(pod.spec.nodeName) === undefined &&
+    serviceFamilies(service).some((family) => isBackend(pod, family));
+  const title = `Service ${keyOf(service)}`;
+  const errors = pods
+    .filter(isStray)
+    .map(
+      ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${title}: Node ${spec?.nodeName} Not Found`,
+    );
+  if (errors.length === 0) return pods;
+  warn(context, service, errors);
+  return pods.filter((pod) => !isStray(pod));
+}
+
+/** Each family of a Service has slices of its own, with the pods that have such an address. */
+function groupsOf(
+  context: ControllerContext,
+  service: Service,
+  all: readonly Pod[],
+  reports: HintReports,
+): EndpointGroup[] {
+  const nodes = isTopologyAware(service) ? context.informer<Node>(nodeKind).list() : [];
+  return serviceFamilies(service).flatMap((addressType) => {
+    const groups = byPorts(
+      service,
+      all.filter((pod) => isBackend(pod, addressType)),
+    );
+    const plain = groups.flatMap(({ pods }) =>
+      pods.map((pod) => endpointOf(context, service, pod, addressType)),
+    );
+    const { endpoints, obstacle } = withHints(service, plain, nodes);
+    reports.update(service, addressType, obstacle);
+    if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
+    const rest = [...endpoints];
+    return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: rest.splice(0, pods.length) }));
+  });
+}
+
+/** `serving` means that the pod is ready; `ready` also requires that it is not terminating (KEP-1672). */
+function endpointOf(context: ControllerContext, service: Service, pod: Pod, addressType: IpFamily): Endpoint {
+  const terminating = pod.metadata.deletionTimestamp !== undefined;
+  const all = service.spec?.publishNotReadyAddresses === true;
+  const serving = isReady(pod);
+  const { nodeName } = pod.spec ?? {};
+  const zone = context.informer<Node>(nodeKind).get(nodeName ?? '')?.metadata.labels?.[zoneLabel];
+  return {
+    addresses: [standardIp(podAddress(pod, addressType) ?? '')],
+    conditions: { ready: all || (serving && !terminating), serving, terminating },
+    ...hostnameIn(service, pod),
+    ...(nodeName === undefined ? {} : { nodeName }),
+    ...(zone === undefined ? {} : { zone }),
+    targetRef: targetRef(pod),
+  };
+}

@@ -1,0 +1,69 @@
+import { ApiError, type PersistentVolumeClaim, type Pod, podKind, type Volume } from '@kubelab/api';
+import { type CallContext, keyOf } from '@kubelab/client';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { persistentVolumeClaimKind } from '../../kinds.js';
+import { controllerReference, isOwnedBy } from '../../owners.js';
+
+const volumesOf = ({ spec }: Pod) => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
+const claimKeyOf = (pod: Pod, volume: Volume) => `${keyOf(pod)}-${volume.name}`;
+
+/** Creates the claims of pods' ephemeral volumes, which are deleted together with their pod. */
+export const ephemeralVolumeController: Controller = {
+  name: 'ephemeral-volume',
+  eventSource: 'ephemeral_volume',
+  workers: 1,
+  start: (context, queue) => {
+    const pods = context.informer<Pod>(podKind);
+    const byClaim = pods.index((pod) => volumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
+    pods.handle({
+      changed: (pod, old, trace) =>
+        old === undefined && volumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),
+    });
+    context.informer(persistentVolumeClaimKind).handle({
+      deleted: (claim) => {
+        for (const pod of byClaim.get(keyOf(claim))) queue.add(keyOf(pod));
+      },
+    });
+    return async (key, call) => {
+      const pod = pods.get(key);
+      if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
+      for (const volume of volumesOf(pod)) await ensureClaim(context, pod, volume, call);
+      return undefined;
+    };
+  },
+};
+
+async function ensureClaim(
+  context: ControllerContext,
+  pod: Pod,
+  volume: Volume,
+  call: CallContext,
+): Promise<void> {
+  const warn = (problem: string) => {
+    const message = `ephemeral volume ${volume.name}: ${problem}`;
+    context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: call.trace });
+  };
+  const known = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
+  if (known !== undefined) {
+    if (!isOwnedBy(known, pod))
+      warn(`PVC ${keyOf(known)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
+    return;
+  }
+  const template = volume.ephemeral?.volumeClaimTemplate;
+  const { labels = {}, annotations = {} } = template?.metadata ?? {};
+  const { namespace = '' } = pod.metadata;
+  const name = `${pod.metadata.name}-${volume.name}`;
+  const claim: PersistentVolumeClaim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace, name, labels, annotations, ownerReferences: [controllerReference(podKind, pod)] },
+    spec: template?.spec ?? {},
+  };
+  try {
+    await context.client.for(persistentVolumeClaimKind).create(claim, call);
+  } catch (error) {
+    if (error instanceof ApiError && error.reason !== 'AlreadyExists')
+      warn(`create PVC ${name}: ${error.message}`);
+    throw error;
+  }
+}

@@ -1,0 +1,154 @@
+import {
+  type Deployment,
+  deploymentKind,
+  type Pod,
+  podKind,
+  type ReplicaSet,
+  replicaSetKind,
+  sameStatus,
+} from '@kubelab/api';
+import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
+import { claimObjects } from '../../common/claim.js';
+import { followOwned } from '../../common/follow-owned.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { controllerOf, isOwnedBy } from '../../owners.js';
+import { hasEnded } from '../../pods.js';
+import { currentSetOf, revisedMetadata } from './deployment-revisions.js';
+import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
+import { cleanUp, createSet, scale, syncCurrentSet } from './deployment-sets.js';
+import {
+  countedStatus,
+  deadlineInMs,
+  isComplete,
+  rolloutStatus,
+  type Sets,
+  withPauseAndStart,
+  withProgress,
+} from './deployment-status.js';
+
+export const deploymentController: Controller = {
+  name: 'deployment',
+  workers: 4,
+  start: (context, queue) => {
+    const deployments = context.informer<Deployment>(deploymentKind);
+    const sets = context.informer<ReplicaSet>(replicaSetKind);
+    deployments.handle({ changed: (deployment, _old, trace) => queue.add(keyOf(deployment), trace) });
+    followOwned<Deployment>(
+      context,
+      { kind: deploymentKind, selectorOf: ({ spec }) => spec?.selector },
+      replicaSetKind,
+      queue,
+    );
+    // The strategy Recreate waits until the last old pod has disappeared.
+    context.informer<Pod>(podKind).handle({
+      deleted: (pod, trace) => {
+        const { namespace } = pod.metadata;
+        const set = sets.get(`${namespace}/${controllerOf(pod)?.name}`);
+        if (set === undefined) return;
+        const key = `${namespace}/${controllerOf(set)?.name}`;
+        if (deployments.get(key)?.spec?.strategy?.type === 'Recreate') queue.add(key, trace);
+      },
+    });
+    return (key, call) => reconcile(context, key, call);
+  },
+};
+
+/** Scales the sets or performs the next steps of the rollout, then updates the Deployment's status. */
+async function reconcile(
+  context: ControllerContext,
+  key: string,
+  call: CallContext,
+): Promise<ReconcileResult | undefined> {
+  const stored = context.informer<Deployment>(deploymentKind).get(key);
+  if (stored?.spec === undefined) return undefined;
+  const sets = await claimSets(context, stored, call);
+  const nowMs = context.world.clock.nowMs();
+  const deployment = withPauseAndStart(stored, sets.current, nowMs);
+  const mayRoll =
+    stored.metadata.deletionTimestamp === undefined &&
+    (await followReplicas(context, deployment, sets, call));
+  const next = mayRoll
+    ? await roll(context, deployment, sets, call)
+    : {
+        ...deployment,
+        metadata: revisedMetadata(deployment, sets.current),
+        status: countedStatus(deployment, sets, nowMs),
+      };
+  // The revision is written with the status, where a changed annotation makes no new generation.
+  if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
+    await context.client.for<Deployment>(deploymentKind).updateStatus(next, call);
+  const leftMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
+  return leftMs === undefined ? undefined : { requeueAfterMs: Math.max(0, leftMs) + 1_000 };
+}
+
+async function claimSets(
+  context: ControllerContext,
+  deployment: Deployment,
+  call: CallContext,
+): Promise<Sets> {
+  const claim = {
+    owner: deployment,
+    ownerKind: deploymentKind,
+    selector: deployment.spec?.selector,
+    kind: replicaSetKind,
+    candidates: context.informer<ReplicaSet>(replicaSetKind).inNamespace(deployment.metadata.namespace),
+  };
+  const sets = await claimObjects(context, claim, call);
+  const current = currentSetOf(deployment, sets);
+  const old = sets.filter((set) => set !== current);
+  return { old, current: current && (await syncCurrentSet(context, deployment, { current, old }, call)) };
+}
+
+/**
+ * Distributes a changed number of replicas over the sets. Returns whether the rollout may continue: it must
+ * wait until the informer has the new sizes, because a plan based on the old ones would create too many pods.
+ */
+async function followReplicas(
+  context: ControllerContext,
+  deployment: Deployment,
+  { current, old }: Sets,
+  call: CallContext,
+): Promise<boolean> {
+  const all = current === undefined ? old : [...old, current];
+  const paused = deployment.spec?.paused === true;
+  const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, current) : [];
+  for (const step of steps) await scale(context, deployment, step, call);
+  if (paused) await cleanUp(context, deployment, old, call);
+  return !paused && steps.length === 0;
+}
+
+/** Performs the next steps of the rollout. Returns the Deployment with its new revision and status. */
+async function roll(
+  context: ControllerContext,
+  before: Deployment,
+  sets: Sets,
+  call: CallContext,
+): Promise<Deployment> {
+  const { old } = sets;
+  let { current } = sets;
+  let deployment = before;
+  const nowMs = context.world.clock.nowMs();
+  const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, old);
+  if (current === undefined && !isDraining) {
+    current = await createSet(context, deployment, old, call);
+    const message = `Created new replica set "${current.metadata.name}"`;
+    deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
+  }
+  for (const step of planRollout(deployment, current, old, isDraining))
+    await scale(context, deployment, step, call);
+  // During a rollout, an undo may need the previous set.
+  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, call);
+  const status = rolloutStatus(deployment, { current, old }, nowMs);
+  return { ...deployment, metadata: revisedMetadata(deployment, current), status };
+}
+
+/** Ended pods no longer run anything, but terminating ones still do. */
+function mayHavePods(
+  context: ControllerContext,
+  { metadata }: Deployment,
+  sets: readonly ReplicaSet[],
+): boolean {
+  if (sets.some(({ spec, status }) => (spec?.replicas ?? 0) + (status?.replicas ?? 0) > 0)) return true;
+  const pods = context.informer<Pod>(podKind).inNamespace(metadata.namespace);
+  return pods.some((pod) => !hasEnded(pod) && sets.some((set) => isOwnedBy(pod, set)));
+}

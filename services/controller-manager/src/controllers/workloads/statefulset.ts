@@ -1,0 +1,208 @@
+import {
+  type ControllerRevision,
+  type PersistentVolumeClaim,
+  type Pod,
+  podKind,
+  type StatefulSet,
+  type StatefulSetStatus,
+  sameStatus,
+} from '@kubelab/api';
+import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
+import { claimObjects } from '../../common/claim.js';
+import { Expectations } from '../../common/expectations.js';
+import { followPods } from '../../common/follow-pods.js';
+import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../../common/revisions.js';
+import type { Controller, ControllerContext } from '../../controller.js';
+import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
+import { availability, isReady, isTerminating } from '../../pods.js';
+import { ensureClaims, hasStaleClaim, syncClaimOwners } from './statefulset-claims.js';
+import {
+  isAvailable,
+  type Layout,
+  layOut,
+  needsCurrentRevision,
+  ordinalOf,
+  planStatefulSet,
+  type Step,
+} from './statefulset-plan.js';
+import { createStatefulPod, deleteStatefulPod, podOfOrdinal, repairStatefulPod } from './statefulset-pods.js';
+
+/**
+ * Manages pods with their own names, order and volumes. There are never two pods with the same identity,
+ * because the name is the key in the API.
+ */
+export const statefulSetController: Controller = {
+  name: 'statefulset',
+  workers: 4,
+  start: (context, queue) => {
+    const sets = context.informer<StatefulSet>(statefulSetKind);
+    context.informer<ControllerRevision>(controllerRevisionKind);
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+      // A pod may wait for the end of its former claim.
+      deleted: ({ metadata }, trace) => {
+        for (const set of sets.inNamespace(metadata.namespace))
+          if (metadata.name.includes(`-${set.metadata.name}-`)) queue.add(keyOf(set), trace);
+      },
+    });
+    const expectations = new Expectations();
+    sets.handle({
+      changed: (set, _old, trace) => queue.add(keyOf(set), trace),
+      deleted: (set) => expectations.forget(keyOf(set)),
+    });
+    followPods<StatefulSet>(
+      context,
+      { kind: statefulSetKind, selectorOf: ({ spec }) => spec?.selector },
+      queue,
+      expectations,
+    );
+    return (key, call) => reconcile({ context, queue, expectations }, key, call);
+  },
+};
+
+interface Parts {
+  readonly context: ControllerContext;
+  readonly queue: WorkQueue;
+  readonly expectations: Expectations;
+}
+
+async function reconcile(parts: Parts, key: string, call: CallContext): Promise<ReconcileResult | undefined> {
+  const { context, queue, expectations } = parts;
+  const set = context.informer<StatefulSet>(statefulSetKind).get(key);
+  if (set?.spec === undefined) {
+    expectations.forget(key);
+    return undefined;
+  }
+  const waitMs = expectations.waitMs(key, context.world.clock.monotonicMs());
+  if (waitMs > 0) return { requeueAfterMs: waitMs };
+  const pods = await claimObjects<Pod>(
+    context,
+    {
+      owner: set,
+      ownerKind: statefulSetKind,
+      selector: set.spec.selector,
+      kind: podKind,
+      candidates: context.informer<Pod>(podKind).inNamespace(set.metadata.namespace),
+      isMember: (pod) => ordinalOf(set, pod.metadata.name) !== undefined,
+    },
+    call,
+  );
+  if (set.metadata.deletionTimestamp !== undefined) {
+    await writeStatus(context, set, pods, set.status ?? {}, call);
+    return undefined;
+  }
+  const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, call);
+  const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
+  const names = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
+  const layout = layOut(set, pods);
+  const nowMs = context.world.clock.nowMs();
+  let failure: unknown;
+  try {
+    await repair(context, set, layout, nowMs, call);
+    const steps = planStatefulSet(set, layout, { update: names.updateRevision }, nowMs);
+    await carryOut(parts, { key, set, pods, current, update }, steps, call);
+  } catch (error) {
+    expectations.forget(key);
+    failure = error;
+  }
+  await writeStatus(context, set, pods, { collisionCount, ...names }, call);
+  const live = new Set([
+    ...Object.values(names),
+    ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
+  ]);
+  const unused = all.filter(({ metadata }) => !live.has(metadata.name));
+  await truncateHistory(context, set, { unused, counted: unused.length }, call);
+  const minReady = set.spec.minReadySeconds ?? 0;
+  const soon = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
+  if (soon.length > 0) queue.addAfter(key, Math.min(...soon) + 50);
+  if (failure !== undefined) throw failure;
+  return undefined;
+}
+
+/** Repairs existing pods and their claims. With ordered pod management, it stops at an unavailable pod. */
+async function repair(
+  context: ControllerContext,
+  set: StatefulSet,
+  layout: Layout,
+  nowMs: number,
+  call: CallContext,
+): Promise<void> {
+  for (const { ordinal, pod } of layout.slots) {
+    // A pod whose claim was deleted before it was scheduled would wait forever.
+    if (pod?.status?.phase === 'Pending') await ensureClaims(context, set, ordinal, call);
+    if (set.spec?.podManagementPolicy !== 'Parallel' && !isAvailable(set, pod, nowMs)) return;
+    if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, call);
+  }
+  for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, call);
+}
+
+async function carryOut(
+  { context, expectations }: Parts,
+  about: {
+    readonly key: string;
+    readonly set: StatefulSet;
+    readonly pods: readonly Pod[];
+    readonly current: ControllerRevision;
+    readonly update: ControllerRevision;
+  },
+  planned: readonly Step[],
+  call: CallContext,
+): Promise<void> {
+  const { key, set, pods, current, update } = about;
+  const informer = context.informer<Pod>(podKind);
+  // The watch does not confirm a deletion that it has reported since the pods were read.
+  const steps = planned.filter((step) =>
+    step.do === 'create'
+      ? !hasStaleClaim(context, set, step.ordinal)
+      : informer.get(keyOf(step.pod)) === step.pod,
+  );
+  const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
+  expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
+  // The status may still count the pod that the update has deleted.
+  const currentReplicas = countOfRevision(pods, current.metadata.name);
+  for (const step of steps) {
+    if (step.do === 'delete') {
+      await deleteStatefulPod(context, set, step.pod, call);
+      continue;
+    }
+    const { ordinal } = step;
+    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? current : update;
+    const template = templateOf(revision) ?? set.spec?.template;
+    const pod = podOfOrdinal(set, ordinal, { name: revision.metadata.name, template });
+    await createStatefulPod(context, set, { pod, ordinal }, call);
+  }
+}
+
+function countOfRevision(pods: readonly Pod[], name: string): number {
+  return pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] === name)
+    .length;
+}
+
+async function writeStatus(
+  context: ControllerContext,
+  set: StatefulSet,
+  pods: readonly Pod[],
+  revisions: Pick<StatefulSetStatus, 'currentRevision' | 'updateRevision' | 'collisionCount'>,
+  call: CallContext,
+): Promise<void> {
+  const { currentRevision = '', updateRevision = '', collisionCount = 0 } = revisions;
+  const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
+  const nowMs = context.world.clock.nowMs();
+  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
+  const updated = countOfRevision(pods, updateRevision);
+  // The update becomes the current revision when all pods have it and are ready.
+  const isDone = updateStrategy?.type !== 'OnDelete' && updated >= replicas && ready.length >= replicas;
+  const status: StatefulSetStatus = {
+    ...set.status,
+    observedGeneration: set.metadata.generation ?? 0,
+    replicas: pods.length,
+    readyReplicas: ready.length,
+    availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
+    currentReplicas: isDone ? updated : countOfRevision(pods, currentRevision),
+    updatedReplicas: updated,
+    currentRevision: isDone ? updateRevision : currentRevision,
+    updateRevision,
+    collisionCount,
+  };
+  if (sameStatus(statefulSetKind, status, set.status)) return;
+  await context.client.for<StatefulSet>(statefulSetKind).updateStatus({ ...set, status }, call);
+}

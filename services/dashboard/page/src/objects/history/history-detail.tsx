@@ -1,0 +1,218 @@
+import type { JsonObject } from '@kubelab/api/json';
+import type {
+  Change,
+  ChangeQuery,
+  DifferenceList,
+  ObjectAtRevision,
+  ObjectPlace,
+} from '@kubelab/history/changes';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, json } from '../../api.js';
+import { clusterNowMs } from '../../cluster-clock.js';
+import { askHistory } from '../../past.js';
+import { Notice } from '../../ui/notice.js';
+import { changeKey, historyText, momentText } from '../model/history.js';
+import { Age, Spinner, Trouble } from '../parts.js';
+import { objectLink } from '../places.js';
+import { DiffText, YamlText } from '../text-views.js';
+import { TraceLink } from './history-parts.js';
+
+/** An object at a revision. `object` is absent if it did not exist. */
+interface State {
+  readonly object?: JsonObject | undefined;
+  readonly modRevision?: number | undefined;
+}
+
+/**
+ * Returns undefined if the state is unknown. `isExact`: the object was written at that revision. The store
+ * may still have a state that the history lacks; only operators may ask it.
+ */
+async function stateAt(
+  { group, resource, namespace, name }: ObjectPlace,
+  { revision, isExact }: { readonly revision: number; readonly isExact: boolean },
+  signal: AbortSignal,
+): Promise<State | undefined> {
+  if (revision === 0) return {};
+  const body = { group, resource, namespace, name, revision };
+  const kept = await askHistory<ObjectAtRevision>('object', body, signal);
+  if (isExact ? kept.modRevision === revision : kept.change !== undefined) return kept;
+  try {
+    const stored = await json<State>('/dashboard/history/object', { method: 'POST', body, signal });
+    return isExact && stored.modRevision !== revision ? undefined : stored;
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}
+
+interface Pair {
+  readonly before: State | undefined;
+  readonly after: State | undefined;
+}
+
+/** Reads the two states again whenever `key` changes. */
+function usePair(key: string, read: (signal: AbortSignal) => Promise<State | undefined>[]) {
+  const [pair, setPair] = useState<Pair | undefined>(undefined);
+  const [error, setError] = useState<Error | undefined>(undefined);
+  useEffect(() => {
+    const gone = new AbortController();
+    setPair(undefined);
+    setError(undefined);
+    Promise.all(read(gone.signal)).then(
+      ([before, after]) => setPair({ before, after }),
+      (failure: unknown) => {
+        if (!gone.signal.aborted) setError(failure instanceof Error ? failure : new Error(String(failure)));
+      },
+    );
+    return () => gone.abort();
+  }, [key]);
+  return { pair, error };
+}
+
+/** Shows the difference between a revision and the previous one, or the whole object at that revision. */
+export function ChangeDetail({ change }: { readonly change: Change }) {
+  const { revision, previous, type, kind, namespace, name, manager, user, verb, subresource, timeMs } =
+    change;
+  const [whole, setWhole] = useState(false);
+  const { pair, error } = usePair(`${changeKey(change)} ${revision}`, (signal) => [
+    stateAt(
+      change,
+      { revision: previous ?? (type === 'created' ? 0 : revision - 1), isExact: previous !== undefined },
+      signal,
+    ),
+    stateAt(change, { revision, isExact: true }, signal),
+  ]);
+  return (
+    <section class="o-detail" aria-label={`Revision ${revision}`}>
+      <header class="o-detail-head">
+        <h2>
+          {kind} <a href={objectLink(change, namespace, name)}>{name}</a>
+        </h2>
+        <p>
+          <span class={`badge ${typeTones[type]}`}>{type}</span>
+          <span>
+            by <strong>{manager || user}</strong>{' '}
+            <span class="muted">
+              ({user}: {verb}
+              {subresource === '' ? '' : ` ${subresource}`})
+            </span>
+          </span>
+          <span class="muted number">
+            {momentText(timeMs, clusterNowMs())}, <Age since={timeMs} /> ago
+          </span>
+          <TraceLink change={change} />
+          <span class="spacer" />
+          <fieldset class="segments" aria-label="What is shown">
+            <button type="button" aria-pressed={!whole} onClick={() => setWhole(false)}>
+              Difference
+            </button>
+            <button type="button" aria-pressed={whole} onClick={() => setWhole(true)}>
+              Whole object
+            </button>
+          </fieldset>
+        </p>
+      </header>
+      {error !== undefined ? <Trouble error={error} what={`Revision ${revision}`} /> : null}
+      {error === undefined && pair === undefined ? <Spinner what="the object" /> : null}
+      {change.changedKeys?.length ? (
+        <p class="o-note">These keys got new values, which are not kept: {change.changedKeys.join(', ')}</p>
+      ) : null}
+      {pair === undefined ? null : <PairText pair={pair} whole={whole} />}
+    </section>
+  );
+}
+
+const typeTones: Readonly<Record<Change['type'], string>> = {
+  created: 'badge-good',
+  updated: 'badge-accent',
+  deleted: 'badge-bad',
+};
+
+function PairText({ pair: { before, after }, whole }: { readonly pair: Pair; readonly whole: boolean }) {
+  if (!whole && before !== undefined && after !== undefined)
+    return <DiffText before={historyText(before.object, false)} after={historyText(after.object, false)} />;
+  const shown = after?.object ?? before?.object;
+  return (
+    <>
+      {before === undefined ? (
+        <p class="o-note">
+          The earlier state is missing. It is older than the history, or its apiserver did not report it.
+        </p>
+      ) : null}
+      {after === undefined ? <p class="o-note">The later state is missing.</p> : null}
+      {after !== undefined && after.object === undefined && shown !== undefined ? (
+        <p class="o-note">The object was deleted. This is its last state.</p>
+      ) : null}
+      {shown === undefined ? null : <YamlText text={historyText(shown, true)} />}
+    </>
+  );
+}
+
+type Difference = DifferenceList['differences'][number];
+
+/** Lists all objects that differ between two revisions, and shows one of them line by line. */
+export function Between(props: { readonly from: number; readonly to: number; readonly scope: ChangeQuery }) {
+  const [first, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
+  const [found, setFound] = useState<readonly Difference[] | undefined>(undefined);
+  const [error, setError] = useState<Error | undefined>(undefined);
+  const [chosen, setChosen] = useState('');
+  useEffect(() => {
+    const gone = new AbortController();
+    const body = { ...props.scope, untilMs: undefined, from: first, to: last };
+    askHistory<DifferenceList>('differences', body, gone.signal).then(
+      ({ differences }) => {
+        setFound(differences);
+        setError(undefined);
+      },
+      (failure: unknown) => {
+        if (!gone.signal.aborted) setError(failure instanceof Error ? failure : new Error(String(failure)));
+      },
+    );
+    return () => gone.abort();
+  }, [first, last]);
+  if (error !== undefined) return <Trouble error={error} what="The difference" />;
+  if (found === undefined) return <Spinner what="two states of the cluster" />;
+  const current = found.find((difference) => changeKey(difference) === chosen) ?? found[0];
+  if (current === undefined)
+    return (
+      <Notice title={`There is no difference between revisions ${first} and ${last}`}>
+        Move the slider.
+      </Notice>
+    );
+  return (
+    <section class="o-detail" aria-label={`From revision ${first} to ${last}`}>
+      <header class="o-detail-head">
+        <h2>
+          {found.length} objects differ between {first} and {last}
+        </h2>
+        <label class="o-inline">
+          <span>Object</span>
+          <select
+            class="input"
+            value={changeKey(current)}
+            onChange={(event) => setChosen(event.currentTarget.value)}
+          >
+            {found.map(({ type, ...place }) => (
+              <option key={changeKey(place)} value={changeKey(place)}>
+                {`${type}: ${place.resource} ${place.namespace === '' ? '' : `${place.namespace}/`}${place.name}`}
+              </option>
+            ))}
+          </select>
+        </label>
+      </header>
+      <PairOf key={changeKey(current)} difference={current} first={first} last={last} />
+    </section>
+  );
+}
+
+function PairOf(props: { readonly difference: Difference; readonly first: number; readonly last: number }) {
+  const { difference, first, last } = props;
+  const { pair, error } = usePair(`${first} ${last}`, (signal) =>
+    [difference.type === 'created' ? 0 : first, last].map((revision) =>
+      stateAt(difference, { revision, isExact: false }, signal),
+    ),
+  );
+  if (error !== undefined) return <Trouble error={error} what="The object" />;
+  if (pair === undefined) return <Spinner what="the object" />;
+  return <PairText pair={pair} whole={false} />;
+}

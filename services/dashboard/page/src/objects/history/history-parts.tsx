@@ -1,0 +1,189 @@
+import type { Change } from '@kubelab/history/changes';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { clusterNowMs } from '../../cluster-clock.js';
+import { link } from '../../router.js';
+import { barsOf, changeKey, momentText } from '../model/history.js';
+
+const barsMax = 240;
+/** The number of rows drawn before and after the selected one. */
+const rowsAround = 60;
+
+/** A slider whose steps are changes. Arrow keys, Page Up and Down, Home and End move it. */
+export function Slider(props: {
+  readonly changes: readonly Change[];
+  readonly index: number;
+  readonly live: boolean;
+  /** The revision with which the chosen one is compared. */
+  readonly pinned: number | undefined;
+  readonly onMove: (index: number) => void;
+  readonly onPin: () => void;
+  readonly onNow: () => void;
+}) {
+  const { changes, index, live, pinned, onMove } = props;
+  const bars = useMemo(() => barsOf(changes, barsMax), [changes]);
+  const change = changes[index];
+  const last = changes.length - 1;
+  return (
+    <div class="card o-slider">
+      <svg class="o-strip" viewBox={`0 0 ${bars.length} 10`} preserveAspectRatio="none" aria-hidden="true">
+        {bars.map(({ first, created, updated, deleted }, at) => {
+          const total = created + updated + deleted;
+          const heights = [created, updated, deleted].map((count) => (count / total) * 10);
+          const [up = 0, middle = 0, down = 0] = heights;
+          const isPast = first <= index;
+          return (
+            <g key={first} class={isPast ? '' : 'o-later'}>
+              <rect class="o-updated" x={at + 0.12} y={0} width={0.76} height={middle} />
+              <rect class="o-created" x={at + 0.12} y={middle} width={0.76} height={up} />
+              <rect class="o-removed" x={at + 0.12} y={middle + up} width={0.76} height={down} />
+            </g>
+          );
+        })}
+      </svg>
+      <input
+        type="range"
+        class="o-range"
+        min={0}
+        max={Math.max(1, last)}
+        value={index}
+        aria-label="Revision"
+        aria-valuetext={change === undefined ? '' : `revision ${change.revision}: ${wordsOf(change)}`}
+        onInput={(event) => onMove(event.currentTarget.valueAsNumber)}
+      />
+      <div class="o-slider-foot">
+        <button
+          type="button"
+          class="button button-small"
+          disabled={index === 0}
+          onClick={() => onMove(index - 1)}
+        >
+          Earlier
+        </button>
+        <button
+          type="button"
+          class="button button-small"
+          disabled={index >= last}
+          onClick={() => onMove(index + 1)}
+        >
+          Later
+        </button>
+        <strong class="number">Revision {change?.revision}</strong>
+        <span class="muted number">
+          change {index + 1} of {changes.length}
+        </span>
+        <span class="spacer" />
+        {pinned === undefined ? null : (
+          <span class="muted">
+            compared with revision <span class="number">{pinned}</span>
+          </span>
+        )}
+        <button
+          type="button"
+          class="button button-small"
+          aria-pressed={pinned !== undefined}
+          onClick={props.onPin}
+        >
+          {pinned === undefined ? 'Compare from here' : 'Stop comparing'}
+        </button>
+        <button type="button" class="button button-small" disabled={live} onClick={props.onNow}>
+          {live ? 'Live' : 'Back to now'}
+        </button>
+      </div>
+      <ul class="o-legend" aria-hidden="true">
+        <li>
+          <span class="o-cell o-created" /> created
+        </li>
+        <li>
+          <span class="o-cell o-updated" /> updated
+        </li>
+        <li>
+          <span class="o-cell o-removed" /> deleted
+        </li>
+      </ul>
+    </div>
+  );
+}
+
+function wordsOf({ kind, namespace, name, type, user, subresource }: Change): string {
+  const where = namespace === '' ? name : `${namespace}/${name}`;
+  const what = subresource === '' ? '' : ` (${subresource})`;
+  return `${kind} ${where} ${type}${what} by ${user}`;
+}
+
+/** Lists the changes around the selected one, latest first. */
+export function ChangeTable(props: {
+  readonly changes: readonly Change[];
+  readonly index: number;
+  readonly onMove: (index: number) => void;
+}) {
+  const { changes, index, onMove } = props;
+  const chosen = useRef<HTMLTableRowElement>(null);
+  const first = Math.max(0, index - rowsAround);
+  const last = Math.min(changes.length, index + rowsAround + 1);
+  useEffect(() => chosen.current?.scrollIntoView({ block: 'nearest' }), [index]);
+  const rows = changes
+    .map((change, at) => ({ change, at }))
+    .slice(first, last)
+    .reverse();
+  return (
+    <div class="card o-changes">
+      <table class="table">
+        <caption class="visually-hidden">Changes, the latest first</caption>
+        <thead>
+          <tr>
+            <th scope="col" class="number">
+              Revision
+            </th>
+            <th scope="col">Object</th>
+            <th scope="col">By</th>
+            <th scope="col">Time</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ change, at }) => (
+            <tr
+              key={`${change.revision} ${changeKey(change)}`}
+              class={at === index ? 'o-chosen' : ''}
+              aria-current={at === index ? 'true' : undefined}
+              ref={at === index ? chosen : undefined}
+            >
+              <td class="number">
+                <button type="button" class="o-jump" onClick={() => onMove(at)} aria-label={wordsOf(change)}>
+                  {change.revision}
+                </button>
+              </td>
+              <td>
+                <span
+                  class={`o-mark o-${change.type === 'deleted' ? 'removed' : change.type}`}
+                  title={change.type}
+                />
+                <span class="muted">{change.kind}</span> {change.name}
+              </td>
+              <td class="muted" title={change.user}>
+                {change.manager || change.user}
+                {change.subresource === '' ? '' : ` (${change.subresource})`}
+              </td>
+              <td class="number muted">{momentText(change.timeMs, clusterNowMs())}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Links to the trace of a change. Only sampled traces have spans. */
+export function TraceLink({ change }: { readonly change: Change }) {
+  const [, traceId, , flags = '00'] = change.trace?.split('-') ?? [];
+  if (traceId === undefined) return <span class="o-faint">No trace</span>;
+  if (Number.parseInt(flags, 16) % 2 === 0)
+    return (
+      <span
+        class="o-faint"
+        title="Changes by clients are always traced, other requests one time in a hundred"
+      >
+        Not traced
+      </span>
+    );
+  return <a href={link('/traces', traceId)}>Trace {traceId.slice(0, 8)}</a>;
+}

@@ -1,0 +1,161 @@
+import '../objects.css';
+import type { ChangeList, ChangeQuery } from '@kubelab/history/changes';
+import { useEffect } from 'preact/hooks';
+import { clusterNowMs } from '../../cluster-clock.js';
+import { countText } from '../../model/format.js';
+import { route, setQuery } from '../../router.js';
+import { Notice } from '../../ui/notice.js';
+import { UntilField } from '../../ui/until-field.js';
+import { kinds, loadKinds } from '../discovery.js';
+import { indexAt, momentText } from '../model/history.js';
+import { findKind } from '../model/kinds.js';
+import { FeedBanner, NamespaceField, Spinner, Trouble } from '../parts.js';
+import { namespaceOf } from '../places.js';
+import { Between, ChangeDetail } from './history-detail.js';
+import { ChangeTable, Slider } from './history-parts.js';
+import { useChanges } from './use-changes.js';
+
+/** Leases and Events are left out by default, because they would hide other changes. */
+const noise = ['leases.coordination.k8s.io', 'events'];
+
+/** Shows the changes that history-0 has kept, each with its time, its author and its consequences. */
+export default function HistoryView() {
+  useEffect(() => void loadKinds(), []);
+  const { query } = route.value;
+  const object = query.get('object') ?? '';
+  const namespace = query.get('ns') ?? '';
+  const all = query.get('all') === '1';
+  const [word = '', within = '', name = ''] = object.split('/');
+  const kind = findKind(kinds.value ?? [], word);
+  const untilMs = Number(query.get('until')) || undefined;
+  const waits = object !== '' && kind === undefined;
+  const scope: ChangeQuery =
+    kind !== undefined && object !== ''
+      ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(within), name }
+      : { ...(namespace === '' ? {} : { namespace }), ...(all ? {} : { without: noise }) };
+  return (
+    <div class="o-page">
+      <header class="view-head">
+        <h1>Time travel</h1>
+        {object === '' ? (
+          <>
+            <NamespaceField all value={namespace} onChange={(ns) => setQuery({ ns, at: '', from: '' })} />
+            <label class="o-inline o-check">
+              <input
+                type="checkbox"
+                checked={all}
+                onChange={(event) => setQuery({ all: event.currentTarget.checked ? '1' : '' })}
+              />
+              <span>Show Events and Leases</span>
+            </label>
+          </>
+        ) : (
+          <span class="o-chip">
+            {kind?.kind ?? word} {name}
+            <button
+              type="button"
+              class="button button-quiet button-small"
+              onClick={() => setQuery({ object: '', at: '', from: '', ns: namespaceOf(within) })}
+            >
+              Show all objects
+            </button>
+          </span>
+        )}
+        <UntilField untilMs={untilMs} onChange={(until) => setQuery({ until, at: '' })} />
+      </header>
+      {waits && kinds.value === undefined ? (
+        <Spinner what="kinds" />
+      ) : (
+        <Travel key={JSON.stringify([scope, untilMs])} scope={{ ...scope, untilMs }} />
+      )}
+    </div>
+  );
+}
+
+/** Events have two groups, and are stored in the core group. */
+function storedGroup({ group }: { readonly group: string }): string {
+  return group === 'events.k8s.io' ? '' : group;
+}
+
+function Travel({ scope }: { readonly scope: ChangeQuery }) {
+  const { page, error } = useChanges(scope);
+  const { query } = route.value;
+  const asked = Number(query.get('at') ?? 0);
+  const pinned = Number(query.get('from') ?? 0);
+  if (error !== undefined && page === undefined) return <Trouble error={error} what="The history" />;
+  if (page === undefined) return <Spinner what="the changes" />;
+  const { changes } = page;
+  const isNow = scope.untilMs === undefined;
+  const reach = (
+    <>
+      <Reach page={page} />
+      {error === undefined ? null : <FeedBanner state={{ kind: 'broken', error }} />}
+    </>
+  );
+  const index = asked === 0 ? changes.length - 1 : indexAt(changes, asked);
+  const change = changes[index];
+  if (change === undefined)
+    return (
+      <>
+        {reach}
+        <Notice title="No changes are kept">
+          {isNow ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
+        </Notice>
+      </>
+    );
+  const move = (to: number) => {
+    const revisionOf = changes[to]?.revision;
+    setQuery({ at: to === changes.length - 1 || revisionOf === undefined ? '' : String(revisionOf) });
+  };
+  return (
+    <>
+      {reach}
+      {asked !== 0 && asked < change.revision ? (
+        <p class="o-banner" role="status">
+          Revision {asked} is older than these changes. This is the oldest of them.
+        </p>
+      ) : null}
+      <Slider
+        changes={changes}
+        index={index}
+        live={asked === 0 && isNow}
+        pinned={pinned || undefined}
+        onMove={move}
+        onNow={() => setQuery({ at: '', until: '' })}
+        onPin={() => setQuery({ from: pinned === 0 ? String(change.revision) : '' })}
+      />
+      <div class="o-travel">
+        <ChangeTable changes={changes} index={index} onMove={move} />
+        {pinned === 0 ? (
+          <ChangeDetail key={`${change.revision}${change.name}`} change={change} />
+        ) : (
+          <Between from={pinned} to={change.revision} scope={scope} />
+        )}
+      </div>
+    </>
+  );
+}
+
+/** Says how far back the history and the shown changes reach, and what is missing. */
+function Reach({ page: { changes, more, oldestMs, gaps } }: { readonly page: ChangeList }) {
+  const dropped = gaps.reduce((sum, { count }) => sum + count, 0);
+  const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
+  return (
+    <p class="o-count">
+      {oldestMs === undefined
+        ? ''
+        : `The history begins at ${momentText(oldestMs, clusterNowMs()).slice(0, -4)}. `}
+      {dropped === 0
+        ? ''
+        : `The apiservers have dropped ${countText(dropped)} changes before they were stored. `}
+      {more === 0 ? null : (
+        <>
+          {countText(changes.length)} changes are shown.{' '}
+          <button type="button" class="button button-small" onClick={older}>
+            Show older ones
+          </button>
+        </>
+      )}
+    </p>
+  );
+}

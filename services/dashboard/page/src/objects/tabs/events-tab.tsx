@@ -1,0 +1,139 @@
+import { isObject, type JsonObject } from '@kubelab/api/json';
+import type { EventList } from '@kubelab/history/changes';
+import { useEffect, useState } from 'preact/hooks';
+import { askHistory } from '../../past.js';
+import { Notice } from '../../ui/notice.js';
+import type { RawRow } from '../model/table.js';
+import { Age, FeedBanner, Spinner, Trouble } from '../parts.js';
+import { useFeed } from '../use-feed.js';
+
+interface EventLine {
+  readonly key: string;
+  readonly type: string;
+  readonly reason: string;
+  readonly message: string;
+  readonly source: string;
+  readonly count: number;
+  readonly lastMs: number;
+  /** Only the history has it. */
+  readonly isExpired?: boolean;
+}
+
+/** Follows the Events about one object. Returns them latest first. */
+export function useEvents(object: JsonObject) {
+  const metadata = isObject(object.metadata) ? object.metadata : {};
+  const uid = String(metadata.uid);
+  const feed = useFeed<EventLine>(uid, () => ({
+    path:
+      typeof metadata.namespace === 'string'
+        ? `/api/v1/namespaces/${metadata.namespace}/events`
+        : '/api/v1/events',
+    include: 'Object' as const,
+    fieldSelector: `involvedObject.uid=${uid}`,
+    project: (row: RawRow) => eventLine(row.object),
+  }));
+  const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.items();
+  return { state: feed?.state.value, lines: lines.toSorted((a, b) => b.lastMs - a.lastMs) };
+}
+
+/** Shows the Events about one object, latest first: live ones, and expired ones from the history. */
+export function EventsTab({ object }: { readonly object: JsonObject }) {
+  const { state, lines: live } = useEvents(object);
+  const metadata = isObject(object.metadata) ? object.metadata : {};
+  const kept = useKeptEvents(String(metadata.uid), metadata.namespace, live.length);
+  if (state === undefined || state.kind === 'loading') return <Spinner what="events" />;
+  const liveKeys = new Set(live.map(({ key }) => key));
+  const isExpired = state.kind === 'live';
+  const earlier = kept.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
+  const lines = [...live, ...earlier].sort((a, b) => b.lastMs - a.lastMs);
+  if (state.kind === 'broken' && lines.length === 0) return <Trouble error={state.error} what="Events" />;
+  if (lines.length === 0)
+    return (
+      <Notice title="There are no Events">
+        Controllers create Events when they act or fail. {kept.note}
+      </Notice>
+    );
+  return (
+    <>
+      <FeedBanner state={state} />
+      {kept.note === '' ? null : <p class="o-note">{kept.note}</p>}
+      <EventsTable lines={lines} />
+    </>
+  );
+}
+
+export function EventsTable({ lines }: { readonly lines: readonly EventLine[] }) {
+  return (
+    <table class="table o-events">
+      <caption class="visually-hidden">Events, the latest first</caption>
+      <thead>
+        <tr>
+          <th scope="col">Last seen</th>
+          <th scope="col">Type</th>
+          <th scope="col">Reason</th>
+          <th scope="col">Message</th>
+          <th scope="col">From</th>
+          <th scope="col" class="number">
+            Count
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {lines.map((line) => (
+          <tr key={line.key}>
+            <td class="number o-nowrap">{Number.isNaN(line.lastMs) ? null : <Age since={line.lastMs} />}</td>
+            <td>
+              <span class={`badge ${line.type === 'Normal' ? '' : 'badge-warn'}`}>{line.type}</span>
+            </td>
+            <td class="o-nowrap">{line.reason}</td>
+            <td>
+              {line.message} {line.isExpired ? <span class="badge">expired</span> : null}
+            </td>
+            <td class="muted o-nowrap">{line.source}</td>
+            <td class="number">{line.count}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** Asks again when the number of live Events changes, because one of them may have expired. */
+function useKeptEvents(uid: string, namespace: unknown, liveCount: number) {
+  const [kept, setKept] = useState<{ lines: readonly EventLine[]; note: string }>({ lines: [], note: '' });
+  useEffect(() => {
+    const gone = new AbortController();
+    askHistory<EventList>('events', { uid, namespace }, gone.signal).then(
+      ({ events, hasOlder }) =>
+        setKept({
+          lines: events.map(({ event }) => eventLine(event)),
+          note: hasOlder ? 'Older Events are not shown.' : '',
+        }),
+      (failure: unknown) => {
+        const reason = failure instanceof Error ? failure.message : String(failure);
+        if (!gone.signal.aborted)
+          setKept({ lines: [], note: `Events older than an hour are missing: ${reason}` });
+      },
+    );
+    return () => gone.abort();
+  }, [uid, liveCount]);
+  return kept;
+}
+
+function eventLine(object: JsonObject): EventLine {
+  const metadata = isObject(object.metadata) ? object.metadata : {};
+  const series = isObject(object.series) ? object.series : {};
+  const source = isObject(object.source) ? object.source : {};
+  const time = (...values: unknown[]) =>
+    Date.parse(String(values.find((value) => typeof value === 'string' && value !== '')));
+  const text = (value: unknown) => (typeof value === 'string' ? value : '');
+  return {
+    key: `${text(metadata.namespace)}/${text(metadata.name)}`,
+    type: text(object.type),
+    reason: text(object.reason),
+    message: text(object.message),
+    source: text(object.reportingComponent) || text(source.component),
+    count: Number(series.count ?? object.count ?? 1),
+    lastMs: time(series.lastObservedTime, object.lastTimestamp, object.eventTime, object.firstTimestamp),
+  };
+}

@@ -1,0 +1,232 @@
+import { isObject, type JsonObject } from '@kubelab/api/json';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { request } from '../../api.js';
+import { Notice } from '../../ui/notice.js';
+import { atNextDraw, later } from '../clock.js';
+import { cutAt, findLines, LogLines, linesMax } from '../model/log-lines.js';
+import { Spinner, Trouble } from '../parts.js';
+
+const linePixels = 19;
+const overscan = 20;
+/** The delay before a followed log is requested again after its end. It continues at the same position. */
+const againMs = 2_000;
+
+interface Wanted {
+  readonly container: string;
+  readonly previous: boolean;
+  readonly follow: boolean;
+  readonly timestamps: boolean;
+}
+
+/** Shows a container's log live: the last 2,000 lines, growing up to 10,000. */
+export function LogsTab({ pod }: { readonly pod: JsonObject }) {
+  const containers = containersOf(pod);
+  const [chosen, setChosen] = useState('');
+  const container = containers.includes(chosen) ? chosen : (containers[0] ?? '');
+  const [previous, setPrevious] = useState(false);
+  const [follow, setFollow] = useState(true);
+  const [timestamps, setTimestamps] = useState(false);
+  const [search, setSearch] = useState('');
+  const { log, error, state } = useLog(pod, { container, previous, follow: follow && !previous, timestamps });
+  const lines = log.lines();
+  const hits = useMemo(() => findLines(lines, search), [lines, search]);
+  const [hit, setHit] = useState(0);
+  const at = Math.min(hit, Math.max(0, hits.length - 1));
+  return (
+    <div class="o-logs">
+      <div class="o-bar">
+        <label class="o-inline">
+          <span>Container</span>
+          <select class="input" value={container} onChange={(event) => setChosen(event.currentTarget.value)}>
+            {containers.map((name) => (
+              <option key={name} value={name}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+        <Check label="Follow" value={follow && !previous} onChange={setFollow} disabled={previous} />
+        <Check label="Before its last restart" value={previous} onChange={setPrevious} />
+        <Check label="Times" value={timestamps} onChange={setTimestamps} />
+        <label class="o-inline">
+          <span>Find</span>
+          <input
+            class="input"
+            type="search"
+            value={search}
+            onInput={(event) => {
+              setSearch(event.currentTarget.value);
+              setHit(0);
+            }}
+            onKeyDown={(event) => {
+              if (event.key !== 'Enter' || hits.length === 0) return;
+              setHit((at + (event.shiftKey ? hits.length - 1 : 1)) % hits.length);
+            }}
+          />
+        </label>
+        <span class="muted number" role="status">
+          {search === '' ? `${lines.length} lines` : `${hits.length === 0 ? 0 : at + 1} of ${hits.length}`}
+          {log.dropped > 0 ? `, ${log.dropped} older ones dropped` : ''}
+        </span>
+      </div>
+      {error === undefined ? null : <LogTrouble error={error} previous={previous} />}
+      {error === undefined && lines.length === 0 && state === 'open' ? (
+        <Notice title="The log is empty">
+          {follow ? 'New lines appear here.' : 'Turn on “Follow” to see new lines.'}
+        </Notice>
+      ) : null}
+      {error === undefined && state === 'opening' && lines.length === 0 ? <Spinner what="the log" /> : null}
+      {lines.length === 0 ? null : (
+        <Lines
+          log={log}
+          search={search}
+          hits={hits}
+          current={search === '' ? undefined : hits[at]}
+          follow={follow}
+        />
+      )}
+    </div>
+  );
+}
+
+function LogTrouble({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
+  if (previous) return <Notice title="The container was not restarted">{error.message}</Notice>;
+  return <Trouble error={error} what="The log" />;
+}
+
+function Check(props: {
+  readonly label: string;
+  readonly value: boolean;
+  readonly disabled?: boolean;
+  readonly onChange: (value: boolean) => void;
+}) {
+  return (
+    <label class="o-inline o-check">
+      <input
+        type="checkbox"
+        checked={props.value}
+        disabled={props.disabled === true}
+        onChange={(event) => props.onChange(event.currentTarget.checked)}
+      />
+      <span>{props.label}</span>
+    </label>
+  );
+}
+
+function useLog(pod: JsonObject, wanted: Wanted) {
+  const log = useRef(new LogLines(linesMax, false));
+  const [, setVersion] = useState(0);
+  const [error, setError] = useState<Error | undefined>(undefined);
+  const [state, setState] = useState<'opening' | 'open' | 'over'>('opening');
+  const metadata = isObject(pod.metadata) ? pod.metadata : {};
+  const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}/log`;
+  useEffect(() => {
+    const gone = new AbortController();
+    let cancel = () => {};
+    const draw = () => {
+      if (!gone.signal.aborted) setVersion((version) => version + 1);
+    };
+    const tell = () => atNextDraw(draw);
+    const lines = new LogLines(linesMax, wanted.timestamps);
+    const read = async (): Promise<void> => {
+      const { container, previous, follow } = wanted;
+      const query = { container, previous, follow, timestamps: true, ...lines.wanted };
+      try {
+        const response = await request(path, { query, accept: '*/*', signal: gone.signal });
+        setError(undefined);
+        setState('open');
+        await pour(response, lines, tell);
+        setState('over');
+      } catch (failure) {
+        if (gone.signal.aborted) return;
+        if (lines.lines().length === 0)
+          setError(failure instanceof Error ? failure : new Error(String(failure)));
+      }
+      if (follow) cancel = later(() => void read(), againMs);
+    };
+    log.current = lines;
+    setState('opening');
+    setError(undefined);
+    if (wanted.container !== '') void read();
+    return () => {
+      gone.abort();
+      cancel();
+    };
+  }, [path, wanted.container, wanted.previous, wanted.follow, wanted.timestamps]);
+  return { log: log.current, error, state };
+}
+
+async function pour(response: Response, log: LogLines, tell: () => void): Promise<void> {
+  if (response.body === null) return;
+  log.begin();
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (;;) {
+    const { value, done } = await reader.read();
+    if (done) break;
+    log.push(value);
+    tell();
+  }
+  log.end();
+  tell();
+}
+
+/** Scrolls to the newest line, unless the user has scrolled up. */
+function Lines(props: {
+  readonly log: LogLines;
+  readonly search: string;
+  readonly hits: readonly number[];
+  readonly current: number | undefined;
+  readonly follow: boolean;
+}) {
+  const { log, search, current } = props;
+  const box = useRef<HTMLDivElement>(null);
+  const atEnd = useRef(true);
+  const [view, setView] = useState({ top: 0, height: 500 });
+  const lines = log.lines();
+  useLayoutEffect(() => {
+    const element = box.current;
+    if (element === null) return;
+    if (current !== undefined) element.scrollTop = current * linePixels - element.clientHeight / 2;
+    else if (atEnd.current) element.scrollTop = element.scrollHeight;
+  }, [lines, current]);
+  const first = Math.max(0, Math.floor(view.top / linePixels) - overscan);
+  const last = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscan);
+  return (
+    <div
+      class="o-log mono"
+      role="log"
+      aria-label="Log lines"
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys.
+      tabIndex={0}
+      ref={box}
+      onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
+        atEnd.current = scrollTop + clientHeight >= scrollHeight - linePixels;
+        setView({ top: scrollTop, height: clientHeight });
+      }}
+    >
+      <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>
+        <div style={{ transform: `translateY(${first * linePixels}px)` }}>
+          {lines.slice(first, last).map((line, index) => (
+            <div key={line.number} class={`o-log-line${first + index === current ? ' o-log-current' : ''}`}>
+              <span class="o-number" aria-hidden="true">
+                {line.number}
+              </span>
+              {cutAt(line.text, search).map((piece, at) =>
+                at % 2 === 1 ? <mark key={at}>{piece}</mark> : piece,
+              )}
+            </div>
+          ))}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+/** Returns the names of all containers: regular, then init and ephemeral ones. */
+export function containersOf(pod: JsonObject): string[] {
+  const spec = isObject(pod.spec) ? pod.spec : {};
+  return ['containers', 'initContainers', 'ephemeralContainers'].flatMap((field) => {
+    const list = spec[field];
+    return Array.isArray(list) ? list.filter(isObject).map(({ name }) => String(name)) : [];
+  });
+}

@@ -1,0 +1,126 @@
+import './pod-status.css';
+import type { ContainerStatus, Pod } from '@kubelab/api';
+import type { JsonObject } from '@kubelab/api/json';
+import { claimNamesOf } from '@kubelab/api/pod-claims';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, request } from '../../api.js';
+import { poll } from '../clock.js';
+import { containerStatusesOf, exitText, findingsOf } from '../model/pod-findings.js';
+import { podLink } from '../places.js';
+import { EventsTable, useEvents } from './events-tab.js';
+import { PodVolumes } from './pod-volumes.js';
+
+const eventsShown = 5;
+const linesShown = 10;
+const logBytesMax = 16_384;
+const logPollMs = 3_000;
+
+/** Shows why a pod is in its state: the reasons, its containers, its last log lines and its last Events. */
+export function PodStatusTab({ object }: { readonly object: JsonObject }) {
+  const pod: Pod = Object(object);
+  const { namespace = '', name } = pod.metadata;
+  const { lines: events, state } = useEvents(object);
+  const findings = findingsOf(pod, events);
+  const containers = containerStatusesOf(pod);
+  const concerned = findings.find(({ container }) => container !== undefined)?.container;
+  const logged =
+    containers.find((status) => status.name === concerned) ??
+    containers.find(({ state }) => state?.running !== undefined) ??
+    containers.at(-1);
+  return (
+    <div class="pod-status">
+      <ul class="pod-findings" aria-label="Reasons">
+        {findings.map(({ tone, title, text }) => (
+          <li class={`pod-finding-${tone}`} key={`${title} ${text}`}>
+            <strong>{title}</strong> {text}
+          </li>
+        ))}
+      </ul>
+      {claimNamesOf(pod).length === 0 ? null : <PodVolumes pod={pod} />}
+      {containers.length === 0 ? null : <Containers containers={containers} />}
+      {logged === undefined || !hasRun(logged) ? null : (
+        <section>
+          <h3>
+            Last log lines of {logged.name} <a href={podLink(namespace, name, 'logs')}>Whole log</a>
+          </h3>
+          <LastLines path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logged} />
+        </section>
+      )}
+      <section>
+        <h3>
+          Last Events <a href={podLink(namespace, name, 'events')}>All Events</a>
+        </h3>
+        {state?.kind === 'broken' ? <p class="muted">Events cannot be read: {state.error.message}</p> : null}
+        {state?.kind === 'live' && events.length === 0 ? <p class="muted">None in the last hour.</p> : null}
+        {events.length === 0 ? null : <EventsTable lines={events.slice(0, eventsShown)} />}
+      </section>
+    </div>
+  );
+}
+
+function hasRun({ state, lastState }: ContainerStatus): boolean {
+  return state?.waiting === undefined || lastState?.terminated !== undefined;
+}
+
+function Containers({ containers }: { readonly containers: readonly ContainerStatus[] }) {
+  return (
+    <table class="table">
+      <thead>
+        <tr>
+          {['Container', 'State', 'Ready', 'Restarts', 'Last end', 'Image'].map((title) => (
+            <th scope="col" key={title}>
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {containers.map(({ name, state, lastState, ready, restartCount, image }) => {
+          const end = state?.terminated ?? lastState?.terminated;
+          return (
+            <tr key={name}>
+              <td>{name}</td>
+              <td>
+                {state?.running === undefined ? (state?.waiting ?? state?.terminated)?.reason : 'Running'}
+              </td>
+              <td>{ready ? 'yes' : 'no'}</td>
+              <td>{restartCount}</td>
+              <td>{end === undefined ? '–' : `${end.reason ?? 'Ended'}, ${exitText(end)}`}</td>
+              <td class="muted">{image}</td>
+            </tr>
+          );
+        })}
+      </tbody>
+    </table>
+  );
+}
+
+/** For a container that waits for its restart, the kubelet returns the log of the last run. */
+function LastLines({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
+  const [log, setLog] = useState({ text: '', problem: '' });
+  useEffect(() => {
+    const gone = new AbortController();
+    const query = { container: container.name, tailLines: linesShown, limitBytes: logBytesMax };
+    const turn = async () => {
+      try {
+        const text = await (await request(path, { query, accept: '*/*', signal: gone.signal })).text();
+        setLog({ text, problem: text === '' ? 'The log is empty.' : '' });
+      } catch (error) {
+        if (gone.signal.aborted) return;
+        if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
+        setLog((before) => ({ ...before, problem: `The log cannot be read: ${error.message}` }));
+      }
+    };
+    const stop = poll(turn, logPollMs);
+    return () => {
+      gone.abort();
+      stop();
+    };
+  }, [path, container.name, container.restartCount]);
+  return (
+    <>
+      {log.problem === '' ? null : <p class="muted">{log.problem}</p>}
+      {log.text === '' ? null : <pre class="pod-last-lines">{log.text}</pre>}
+    </>
+  );
+}

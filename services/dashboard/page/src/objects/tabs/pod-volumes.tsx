@@ -1,0 +1,81 @@
+import type { Pod } from '@kubelab/api';
+import { type ClaimChain, chainsOf, claimState } from '@kubelab/api/pod-claims';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, json } from '../../api.js';
+import { poll } from '../clock.js';
+import { objectLink } from '../places.js';
+
+const pollMs = 2_000;
+const claimKind = { group: '', resource: 'persistentvolumeclaims' };
+const volumeKind = { group: '', resource: 'persistentvolumes' };
+const attachmentKind = { group: 'storage.k8s.io', resource: 'volumeattachments' };
+
+/**
+ * Shows where the data of each claim of a pod is, with links to the claim, its volume and its attachments.
+ */
+export function PodVolumes({ pod }: { readonly pod: Pod }) {
+  const { namespace = '', uid } = pod.metadata;
+  const [{ chains, problem }, setShown] = useState<{ chains: ClaimChain[]; problem: string }>({
+    chains: [],
+    problem: '',
+  });
+  useEffect(() => {
+    const gone = new AbortController();
+    const items = async <T,>(path: string) =>
+      (await json<{ items: T[] }>(path, { signal: gone.signal })).items;
+    const turn = async () => {
+      try {
+        const chains = chainsOf(pod, {
+          claims: await items(`/api/v1/namespaces/${namespace}/persistentvolumeclaims`),
+          volumes: await items('/api/v1/persistentvolumes'),
+          attachments: await items('/apis/storage.k8s.io/v1/volumeattachments'),
+        });
+        setShown({ chains, problem: '' });
+      } catch (error) {
+        if (gone.signal.aborted) return;
+        if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
+        setShown({ chains: [], problem: `The volumes cannot be read: ${error.message}` });
+      }
+    };
+    const stop = poll(turn, pollMs);
+    return () => {
+      gone.abort();
+      stop();
+    };
+  }, [uid]);
+  return (
+    <section>
+      <h3>Volumes</h3>
+      {problem === '' ? null : <p class="muted">{problem}</p>}
+      <ul class="pod-findings" aria-label="Volumes">
+        {chains.map((chain) => (
+          <Claim key={chain.name} chain={chain} namespace={namespace} node={pod.spec?.nodeName ?? ''} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Claim(props: { readonly chain: ClaimChain; readonly namespace: string; readonly node: string }) {
+  const { name, volume, attachments } = props.chain;
+  const { text, isAwaited } = claimState(props.chain, props.node);
+  return (
+    <li class={isAwaited ? 'pod-finding-warn' : 'pod-finding-good'}>
+      <strong>{name}</strong> {text}
+      <br />
+      <a href={objectLink(claimKind, props.namespace, name)}>Claim</a>
+      {volume === undefined ? null : (
+        <>
+          {' · '}
+          <a href={objectLink(volumeKind, '', volume.metadata.name)}>Volume</a>
+        </>
+      )}
+      {attachments.map(({ metadata, spec }) => (
+        <span key={metadata.name}>
+          {' · '}
+          <a href={objectLink(attachmentKind, '', metadata.name)}>Attachment to {spec.nodeName}</a>
+        </span>
+      ))}
+    </li>
+  );
+}

@@ -1,0 +1,116 @@
+import { isObject, type JsonObject } from '@kubelab/api/json';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { tab } from '../../tab/tab.js';
+import { shownTheme } from '../../theme.js';
+import { Notice } from '../../ui/notice.js';
+import { containersOf } from './logs-tab.js';
+
+/** The terminal's code is loaded when the first command runs. */
+type Opened = { setTheme(): void; close(): void };
+
+/** Runs a command in a container with a terminal (exec). */
+export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
+  const containers = containersOf(pod);
+  const [chosen, setChosen] = useState('');
+  const container = containers.includes(chosen) ? chosen : (containers[0] ?? '');
+  const [command, setCommand] = useState('/bin/sh');
+  const [run, setRun] = useState<{ readonly container: string; readonly command: string } | undefined>(
+    undefined,
+  );
+  const [ended, setEnded] = useState<string | undefined>(undefined);
+  const status = isObject(pod.status) ? pod.status : {};
+  const isRunning = status.phase === 'Running';
+  if (tab.value !== undefined)
+    return (
+      <Notice title="A simulated container has no interactive shell">
+        Use <code>kubectl exec {isObject(pod.metadata) ? String(pod.metadata.name) : 'POD'} -- env</code> in
+        the terminal below for single commands.
+      </Notice>
+    );
+  return (
+    <div class="o-terminal-tab">
+      <form
+        class="o-bar"
+        onSubmit={(event) => {
+          event.preventDefault();
+          setEnded(undefined);
+          setRun({ container, command });
+        }}
+      >
+        <label class="o-inline">
+          <span>Container</span>
+          <select class="input" value={container} onChange={(event) => setChosen(event.currentTarget.value)}>
+            {containers.map((name) => (
+              <option key={name} value={name}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+        <label class="o-inline">
+          <span>Command</span>
+          <input
+            class="input mono"
+            spellcheck={false}
+            value={command}
+            onInput={(event) => setCommand(event.currentTarget.value)}
+          />
+        </label>
+        <button type="submit" class="button button-primary" disabled={!isRunning || command.trim() === ''}>
+          {run === undefined ? 'Open' : 'Open again'}
+        </button>
+        {ended === undefined ? null : (
+          <p class="muted" role="status">
+            {ended}
+          </p>
+        )}
+      </form>
+      {isRunning ? null : (
+        <Notice title="The container does not run">
+          A command needs a running container: this pod is {String(status.phase)}.
+        </Notice>
+      )}
+      {isRunning && run === undefined ? (
+        <Notice title="Run a command in the container">
+          The default is a shell. Ctrl+D ends it. To leave the terminal with the keyboard, press Escape, then
+          Tab.
+        </Notice>
+      ) : null}
+      {run === undefined ? null : <Screen pod={pod} run={run} onEnd={setEnded} />}
+    </div>
+  );
+}
+
+function Screen(props: {
+  readonly pod: JsonObject;
+  readonly run: { readonly container: string; readonly command: string };
+  readonly onEnd: (message: string) => void;
+}) {
+  const { pod, run } = props;
+  const box = useRef<HTMLDivElement>(null);
+  const terminal = useRef<Opened | undefined>(undefined);
+  const metadata = isObject(pod.metadata) ? pod.metadata : {};
+  const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
+  useEffect(() => {
+    let gone = false;
+    const open = async () => {
+      const { openTerminal } = await import('./terminal.js');
+      if (gone || box.current === null) return;
+      const command = run.command.trim().split(/\s+/);
+      terminal.current = openTerminal(box.current, {
+        path,
+        container: run.container,
+        command,
+        onEnd: props.onEnd,
+      });
+    };
+    open().catch((error: unknown) => props.onEnd(`The terminal could not be loaded: ${String(error)}`));
+    return () => {
+      gone = true;
+      terminal.current?.close();
+      terminal.current = undefined;
+    };
+  }, [run]);
+  useEffect(() => shownTheme.subscribe(() => terminal.current?.setTheme()), []);
+  return <div class="o-terminal" ref={box} />;
+}

@@ -1,0 +1,100 @@
+import '@xterm/xterm/css/xterm.css';
+import { FitAddon } from '@xterm/addon-fit';
+import { type ITheme, Terminal } from '@xterm/xterm';
+import { exec } from '../../api.js';
+import { withConstructedStyles } from './terminal-styles.js';
+
+const scrollbackLines = 5_000;
+
+export interface TerminalOptions {
+  /** The path of the pod. */
+  readonly path: string;
+  readonly container: string;
+  readonly command: readonly string[];
+  readonly onEnd: (message: string) => void;
+}
+
+/** Opens a terminal in an element and connects it with a command. The terminal follows the element's size. */
+export function openTerminal(
+  element: HTMLElement,
+  options: TerminalOptions,
+): { setTheme(): void; close(): void } {
+  const terminal = new Terminal({
+    fontFamily: getComputedStyle(document.documentElement).getPropertyValue('--mono'),
+    fontSize: 13,
+    scrollback: scrollbackLines,
+    cursorBlink: true,
+    screenReaderMode: true,
+    theme: themeNow(),
+  });
+  const fit = new FitAddon();
+  terminal.loadAddon(fit);
+  const styles = withConstructedStyles(() => terminal.open(element));
+  const { path, container, command } = options;
+  let over = false;
+  const session = exec(
+    path,
+    { container, command, terminal: true },
+    {
+      output: (bytes) => terminal.write(bytes),
+      closed: (message) => {
+        if (over) return;
+        terminal.write(`\r\n\u001b[2m${message}\u001b[0m\r\n`);
+        options.onEnd(message);
+      },
+    },
+  );
+  session.resize(terminal.cols, terminal.rows);
+  terminal.onData((text) => session.write(text));
+  terminal.onResize(({ cols, rows }) => session.resize(cols, rows));
+  leaveByKeys(terminal);
+  const observer = new ResizeObserver(() => fit.fit());
+  observer.observe(element);
+  fit.fit();
+  terminal.focus();
+  return {
+    setTheme: () => {
+      terminal.options.theme = themeNow();
+    },
+    close: () => {
+      over = true;
+      observer.disconnect();
+      session.close();
+      terminal.dispose();
+      styles.dispose();
+    },
+  };
+}
+
+/**
+ * The shell receives the Tab key. After Escape, Tab moves the focus out of the terminal, so that
+ * users without a mouse can leave it.
+ */
+function leaveByKeys(terminal: Terminal): void {
+  let escaped = false;
+  terminal.attachCustomKeyEventHandler((event) => {
+    if (event.type !== 'keydown') return true;
+    const isOut = escaped && event.key === 'Tab';
+    escaped = event.key === 'Escape' || (escaped && event.key === 'Shift');
+    return !isOut;
+  });
+}
+
+function themeNow(): ITheme {
+  const style = getComputedStyle(document.documentElement);
+  const colour = (name: string) => style.getPropertyValue(name).trim();
+  return {
+    background: colour('--sunken'),
+    foreground: colour('--ink'),
+    cursor: colour('--accent'),
+    cursorAccent: colour('--sunken'),
+    selectionBackground: colour('--line-strong'),
+    red: colour('--bad'),
+    green: colour('--good'),
+    yellow: colour('--warn'),
+    blue: colour('--accent'),
+    magenta: colour('--kind-raft'),
+    cyan: colour('--kind-request'),
+    brightBlack: colour('--ink-3'),
+  };
+}

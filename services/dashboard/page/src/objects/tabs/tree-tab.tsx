@@ -1,0 +1,177 @@
+import { isObject, type JsonObject } from '@kubelab/api/json';
+import { useEffect, useState } from 'preact/hooks';
+import { json } from '../../api.js';
+import { poll } from '../clock.js';
+import { kinds } from '../discovery.js';
+import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds.js';
+import { type Owned, ownerTrees, type TreeNode } from '../model/owners.js';
+import { type Column, parseTable, type RawRow } from '../model/table.js';
+import { Spinner, Trouble } from '../parts.js';
+import { objectLink } from '../places.js';
+
+const refreshMs = 10_000;
+/** Limit per kind. Further objects are missing in the tree. */
+const objectsMax = 5_000;
+const requestsMax = 4;
+
+interface Node extends Owned {
+  /** A few cells of the apiserver's columns: `Running`, `2/2`. */
+  readonly summary: string;
+}
+
+/**
+ * Shows the owners and dependents of an object of any kind: Deployment,
+ * ReplicaSet, Pod, and custom resources.
+ */
+export function TreeTab({ object }: { readonly object: JsonObject }) {
+  const [trees, setTrees] = useState<readonly TreeNode[] | undefined>(undefined);
+  const [error, setError] = useState<Error | undefined>(undefined);
+  const [left, setLeft] = useState('');
+  const metadata = isObject(object.metadata) ? object.metadata : {};
+  const uid = String(metadata.uid);
+  useEffect(() => {
+    const gone = new AbortController();
+    const turn = async () => {
+      try {
+        const { nodes, refused } = await readAll(object, kinds.value ?? [], gone.signal);
+        setTrees(ownerTrees(nodes, ownedOf(object, '')));
+        setLeft(
+          refused.length === 0
+            ? ''
+            : `Missing in the tree, because you may not read them: ${refused.join(', ')}`,
+        );
+        setError(undefined);
+      } catch (failure) {
+        if (gone.signal.aborted) return;
+        setError(failure instanceof Error ? failure : new Error(String(failure)));
+      }
+    };
+    const stop = poll(turn, refreshMs);
+    return () => {
+      gone.abort();
+      stop();
+    };
+  }, [uid]);
+  if (error !== undefined) return <Trouble error={error} what="The tree of owners" />;
+  if (trees === undefined) return <Spinner what="owners" />;
+  const [only] = trees;
+  const isAlone = trees.length === 1 && only?.isSubject === true && only.children.length === 0;
+  return (
+    <>
+      {isAlone ? <p class="o-note">The object has no owner and owns no objects.</p> : null}
+      {trees.map((tree) => (
+        <ul class="o-tree" key={tree.object.uid}>
+          <Branch node={tree} />
+        </ul>
+      ))}
+      {left === '' ? null : <p class="o-note">{left}</p>}
+    </>
+  );
+}
+
+function Branch({ node }: { readonly node: TreeNode }) {
+  const { object, children, missing, isSubject } = node;
+  const kind = kindOfReference(kinds.value ?? [], object);
+  const summary = 'summary' in object ? String(object.summary) : '';
+  return (
+    <li>
+      <span class={`o-leaf${isSubject ? ' o-subject' : ''}`} aria-current={isSubject ? 'true' : undefined}>
+        <span class="muted">{object.kind}</span>
+        {missing || kind === undefined ? (
+          <span>{object.name}</span>
+        ) : (
+          <a href={objectLink(kind, kind.namespaced ? object.namespace : '', object.name, 'tree')}>
+            {object.name}
+          </a>
+        )}
+        {missing ? <span class="badge badge-bad">missing</span> : null}
+        {summary === '' ? null : <span class="o-faint">{summary}</span>}
+      </span>
+      {children.length === 0 ? null : (
+        <ul>
+          {children.map((child) => (
+            <Branch node={child} key={child.object.uid} />
+          ))}
+        </ul>
+      )}
+    </li>
+  );
+}
+
+/**
+ * Owners are in the same namespace or cluster-scoped. Only a cluster-scoped object can
+ * own objects in all namespaces.
+ */
+async function readAll(
+  object: JsonObject,
+  all: readonly Kind[],
+  signal: AbortSignal,
+): Promise<{ readonly nodes: Node[]; readonly refused: string[] }> {
+  const { namespace } = isObject(object.metadata) ? object.metadata : {};
+  const scope = typeof namespace === 'string' ? namespace : '';
+  const wanted = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
+  const nodes: Node[] = [];
+  const refused: string[] = [];
+  const work = wanted.values();
+  const reader = async () => {
+    for (const kind of work) {
+      try {
+        nodes.push(...(await readKind(kind, scope, signal)));
+      } catch (error) {
+        if (signal.aborted) throw error;
+        refused.push(kind.resource);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: requestsMax }, reader));
+  return { nodes, refused };
+}
+
+async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<Node[]> {
+  const value = await json<unknown>(pathOf(kind, { namespace }), {
+    query: { limit: objectsMax, resourceVersion: 0 },
+    accept: 'application/json;as=Table;v=v1;g=meta.k8s.io',
+    signal,
+  });
+  const table = parseTable(value);
+  if (table === undefined) return [];
+  return table.rows.map((row) => ({
+    ...ownedOf(row.object, kind.kind, apiVersionOf(kind)),
+    summary: summaryOf(row, table.columns),
+  }));
+}
+
+const telling = ['Status', 'Ready', 'Desired'];
+
+/** Returns the state from the kind's own columns: `Running, ready 1/1`. */
+function summaryOf({ cells }: RawRow, columns: readonly Column[]): string {
+  const parts = telling.flatMap((name) => {
+    const cell = cells[columns.findIndex((column) => column.name === name)];
+    if (cell === undefined || cell === null || cell === '') return [];
+    return [name === 'Status' ? String(cell) : `${name.toLowerCase()} ${String(cell)}`];
+  });
+  return parts.join(', ');
+}
+
+function ownedOf(
+  { kind, apiVersion, metadata }: JsonObject,
+  as: string,
+  version = String(apiVersion),
+): Owned {
+  const about = isObject(metadata) ? metadata : {};
+  const owners = Array.isArray(about.ownerReferences) ? about.ownerReferences.filter(isObject) : [];
+  return {
+    uid: String(about.uid),
+    kind: as === '' ? String(kind) : as,
+    apiVersion: version,
+    namespace: typeof about.namespace === 'string' ? about.namespace : '',
+    name: String(about.name),
+    owners: owners.map((owner) => ({
+      uid: String(owner.uid),
+      kind: String(owner.kind),
+      apiVersion: String(owner.apiVersion),
+      name: String(owner.name),
+      controller: owner.controller === true,
+    })),
+  };
+}

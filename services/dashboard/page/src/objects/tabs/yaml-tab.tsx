@@ -1,0 +1,220 @@
+import { isObject, type JsonObject } from '@kubelab/api/json';
+import { yamlText } from '@kubelab/api/yaml-text';
+import { useMemo, useState } from 'preact/hooks';
+import { ApiError, json, sampledTraceparent } from '../../api.js';
+import { link } from '../../router.js';
+import { withoutManagedFields } from '../model/history.js';
+import { pathOf } from '../model/kinds.js';
+import type { Place } from '../model/place.js';
+import { DiffText, YamlText } from '../text-views.js';
+
+interface Edit {
+  /**
+   * The object at the beginning of the edit. The apiserver rejects the edit if the
+   * object has changed since then.
+   */
+  readonly base: JsonObject;
+  readonly text: string;
+}
+
+/**
+ * Shows the object and lets the user edit it. The changes are first sent with dryRun, to show their result.
+ */
+export function YamlTab(props: {
+  readonly place: Place;
+  readonly object: JsonObject;
+  readonly deleted: boolean;
+}) {
+  const { place, object, deleted } = props;
+  const [all, setAll] = useState(false);
+  const [edit, setEdit] = useState<Edit | undefined>(undefined);
+  const [applied, setApplied] = useState<string | undefined>(undefined);
+  const text = useMemo(() => yamlText(all ? object : withoutManagedFields(object)), [object, all]);
+  const begin = () => {
+    setApplied(undefined);
+    setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
+  };
+  if (edit !== undefined)
+    return (
+      <Editor
+        place={place}
+        edit={edit}
+        latest={object}
+        onText={(changed) => setEdit({ ...edit, text: changed })}
+        onEdit={setEdit}
+        onClose={(traceId) => {
+          setEdit(undefined);
+          setApplied(traceId);
+        }}
+      />
+    );
+  return (
+    <>
+      <div class="o-bar">
+        {place.kind.verbs.includes('update') ? (
+          <button type="button" class="button" disabled={deleted} onClick={begin}>
+            Edit
+          </button>
+        ) : null}
+        <button
+          type="button"
+          class="button button-quiet"
+          onClick={() => void navigator.clipboard.writeText(text)}
+        >
+          Copy
+        </button>
+        <label class="o-inline o-check">
+          <input type="checkbox" checked={all} onChange={(event) => setAll(event.currentTarget.checked)} />
+          <span>managedFields</span>
+        </label>
+        {applied === undefined ? null : (
+          <p class="o-applied" role="status">
+            Applied. <a href={link('/traces', applied)}>See what followed</a>
+          </p>
+        )}
+      </div>
+      <YamlText text={text} />
+    </>
+  );
+}
+
+type Answer =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'checked'; readonly text: string; readonly after: JsonObject }
+  | { readonly kind: 'conflict'; readonly message: string }
+  | { readonly kind: 'refused'; readonly message: string };
+
+function Editor(props: {
+  readonly place: Place;
+  readonly edit: Edit;
+  readonly latest: JsonObject;
+  readonly onText: (text: string) => void;
+  readonly onEdit: (edit: Edit) => void;
+  readonly onClose: (traceId: string | undefined) => void;
+}) {
+  const { place, edit, latest } = props;
+  const [answer, setAnswer] = useState<Answer>({ kind: 'none' });
+  const [busy, setBusy] = useState(false);
+  const send = async (dryRun: boolean) => {
+    setBusy(true);
+    const trace = sampledTraceparent();
+    try {
+      const after = await json<JsonObject>(pathOf(place.kind, place), {
+        method: 'PUT',
+        body: edit.text,
+        contentType: 'application/yaml',
+        query: {
+          fieldManager: 'kubelab-dashboard',
+          fieldValidation: 'Strict',
+          ...(dryRun ? { dryRun: 'All' } : {}),
+        },
+        ...(dryRun ? {} : { traceparent: trace.traceparent }),
+      });
+      if (dryRun) setAnswer({ kind: 'checked', text: edit.text, after });
+      else props.onClose(trace.traceId);
+    } catch (error) {
+      if (!(error instanceof Error)) throw error;
+      const isConflict = error instanceof ApiError && error.code === 409;
+      setAnswer({ kind: isConflict ? 'conflict' : 'refused', message: error.message });
+    } finally {
+      setBusy(false);
+    }
+  };
+  const isChecked = answer.kind === 'checked' && answer.text === edit.text;
+  return (
+    <div class="o-editor">
+      <div class="o-bar">
+        <button type="button" class="button" disabled={busy} onClick={() => void send(true)}>
+          Check
+        </button>
+        <button
+          type="button"
+          class="button button-primary"
+          disabled={busy || !isChecked}
+          title={isChecked ? '' : 'Check the change before you apply it'}
+          onClick={() => void send(false)}
+        >
+          Apply
+        </button>
+        <button type="button" class="button button-quiet" onClick={() => props.onClose(undefined)}>
+          Discard
+        </button>
+      </div>
+      <div class="o-edit-columns">
+        <textarea
+          class="o-textarea mono"
+          aria-label="The object as YAML, to be changed"
+          spellcheck={false}
+          autocomplete="off"
+          wrap="off"
+          value={edit.text}
+          onInput={(event) => props.onText(event.currentTarget.value)}
+        />
+        <div class="o-answer" aria-live="polite">
+          {answer.kind === 'none' ? (
+            <p class="o-note">
+              “Check” shows how the apiserver would change the object, without storing anything.
+            </p>
+          ) : null}
+          {answer.kind === 'checked' ? (
+            <>
+              <p class="o-note">
+                {isChecked
+                  ? 'The apiserver accepts the change. The difference:'
+                  : 'You have edited the text since then: check it again.'}
+              </p>
+              <DiffText before={comparable(latest)} after={comparable(answer.after)} />
+            </>
+          ) : null}
+          {answer.kind === 'refused' ? (
+            <p class="o-error" role="alert">
+              {answer.message}
+            </p>
+          ) : null}
+          {answer.kind === 'conflict' ? <Conflict {...props} message={answer.message} /> : null}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+/** Somebody else has changed the object. Explains both ways to continue. */
+function Conflict(props: {
+  readonly edit: Edit;
+  readonly latest: JsonObject;
+  readonly message: string;
+  readonly onEdit: (edit: Edit) => void;
+}) {
+  const { edit, latest, message } = props;
+  const version = (object: JsonObject) =>
+    String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
+  const mine = edit.text.replace(
+    /^( {2}resourceVersion: ).*$/m,
+    (_line, head: string) => `${head}"${version(latest)}"`,
+  );
+  return (
+    <>
+      <p class="o-error" role="alert">
+        The object changed while you edited it. {message}
+      </p>
+      <p class="o-note">Changes by others since you started:</p>
+      <DiffText before={comparable(edit.base)} after={comparable(latest)} />
+      <div class="o-bar">
+        <button
+          type="button"
+          class="button"
+          onClick={() => props.onEdit({ base: latest, text: yamlText(withoutManagedFields(latest)) })}
+        >
+          Discard mine and start from theirs
+        </button>
+        <button type="button" class="button" onClick={() => props.onEdit({ base: latest, text: mine })}>
+          Keep mine and overwrite theirs
+        </button>
+      </div>
+    </>
+  );
+}
+
+function comparable(object: JsonObject): string {
+  return yamlText(withoutManagedFields(object));
+}

@@ -1,0 +1,144 @@
+import { once } from 'node:events';
+import type { Readable } from 'node:stream';
+import { connectStore, type TxnRequest } from '@kubelab/store';
+import { etcdServices, grpcCodes } from '@kubelab/store/etcd';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, serveWire } from '@kubelab/wire';
+import { createInProcessNetwork, createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { gatewayCalls } from '../../src/gateway/index.js';
+import { openSoloServer } from '../../src/server/solo.js';
+import { refuseAccess } from '../../src/server/wire/access.js';
+import { storeService } from '../../src/server/wire/store-service.js';
+import { bytes } from './etcd-cluster.js';
+import { type GrpcMember, startGrpcMember } from './grpc-member.js';
+
+let member: GrpcMember;
+t.before(async () => {
+  member = await startGrpcMember(t.testdir());
+  await member.ask(etcdServices.kvMethods.put, { key: bytes('/registry/secrets/a'), value: bytes('secret') });
+});
+t.teardown(() => member.close());
+
+const denied = { code: grpcCodes.permissionDenied, details: 'etcdserver: permission denied' };
+const { healthMethods, kvMethods, leaseKeepAliveMethod, watchMethod } = etcdServices;
+
+/** Resolves to the error with which a gRPC stream ends. */
+async function endOf(stream: Readable): Promise<unknown> {
+  const [error] = await once(stream.resume(), 'error');
+  return error;
+}
+
+t.test('certificates of nodes, proxies, schedulers and members give no access over gRPC', async (t) => {
+  const identities: readonly (readonly [string, ...string[]])[] = [
+    ['system:node:node-1', 'system:nodes'],
+    ['system:kube-proxy'],
+    ['system:kube-scheduler'],
+    ['etcd-raft-0', 'kubelab:etcd-members'],
+    ['prometheus', 'kubelab:monitoring'],
+    ['kubelab:apiservers', 'x,kubelab:operators'],
+  ];
+  const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
+  for (const [commonName, ...organizations] of identities) {
+    const client = await member.as(commonName, ...organizations);
+    await t.rejects(client.ask(kvMethods.range, everything), denied, commonName);
+    await t.rejects(client.ask(kvMethods.deleteRange, everything), denied);
+    t.match(await endOf(client.open(watchMethod)), denied);
+    t.match(await endOf(client.open(leaseKeepAliveMethod)), denied);
+    t.same((await client.ask(healthMethods.check, {})).status, 'serving', 'health is for all');
+  }
+  t.equal((await member.ask(kvMethods.range, everything)).count, 1, 'nothing was deleted');
+});
+
+t.test('an apiserver may write to the store; the web page may only read', async (t) => {
+  const api = await member.as('apiserver-0', 'kubelab:apiservers');
+  const put = { key: bytes('k'), value: bytes('v') };
+  await api.ask(kvMethods.put, put);
+  const page = await member.as('dashboard-0', 'kubelab:operators');
+  t.equal((await page.ask(kvMethods.range, { key: bytes('k') })).count, 1);
+  await t.rejects(page.ask(kvMethods.put, put), denied);
+  const history = await member.as('kubelab:history', 'kubelab:operators');
+  await t.rejects(history.ask(kvMethods.range, { key: bytes('k') }), denied, 'history-0 may not even read');
+});
+
+t.test('chaos-0 uses only the keys with which it checks the store', async (t) => {
+  const real = createRealWorld({ host: 'access-test' });
+  const world = { ...real, network: createInProcessNetwork(real.timers) };
+  const telemetry = silentTelemetry(world, 'etcd-raft', 'access-test');
+  const { server, close } = openSoloServer(world, telemetry);
+  const context = { world, telemetry, links: createLinks() };
+  const tlsOf = (commonName: string) => ({
+    caPem: 'ca',
+    certPem: '',
+    keyPem: '',
+    identity: { commonName, organizations: ['kubelab:operators'] },
+  });
+  const listening = await serveWire(context, {
+    address: { host: '127.0.0.1', port: 0 },
+    tls: tlsOf('etcd-raft-0'),
+    services: [storeService({ server, leaderElsewhere: () => undefined })],
+  });
+  const store = connectStore(context, { addresses: [listening.address], tls: tlsOf('kubelab:chaos-0') });
+  t.teardown(async () => {
+    await store.close();
+    await listening.close();
+    await close();
+  });
+  const put = (key: string) => ({ type: 'put' as const, key: bytes(key), value: bytes('v') });
+  const txn = (...success: TxnRequest['success']) => store.txn({ compare: [], success, failure: [] });
+  const own = put('/kubelab-verdict/a');
+  const rest = { key: bytes('/kubelab-verdict/'), rangeEnd: new Uint8Array(1) };
+  await txn(own);
+  t.equal((await store.range({ key: own.key })).count, 1);
+  const refused = { code: 'permissionDenied' };
+  await t.rejects(txn(own, put('/registry/a')), refused);
+  await t.rejects(txn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), refused);
+  await t.rejects(store.range(rest), refused);
+  await t.rejects(
+    store.txn({ compare: [], success: [{ type: 'deleteRange', ...rest }], failure: [] }),
+    refused,
+  );
+  await t.rejects(store.compact(1), refused);
+  const watch = async () => {
+    for await (const _ of store.watch(rest)) break;
+  };
+  await t.rejects(watch(), refused);
+});
+
+t.test('a node may only call the health check of both ports', async (t) => {
+  const world = createRealWorld({ host: 'access-test' });
+  const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
+  const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };
+  const page = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
+  const wire = storeService({ server, leaderElsewhere: () => undefined });
+  const wireMethods = [...Object.keys(wire.unary ?? {}), ...Object.keys(wire.stream ?? {})];
+  const methods = [...gatewayCalls(server).map(({ path }) => path), ...wireMethods];
+  for (const method of wireMethods)
+    t.throws(() => wire.authorize?.(node, method), { code: 'permissionDenied' });
+  t.same(
+    methods.filter((method) => refuseAccess(node, method) === undefined),
+    ['/grpc.health.v1.Health/Check'],
+  );
+  t.same(
+    methods
+      .filter((method) => refuseAccess(page, method) === undefined)
+      .map((name) => name.replace(/.*[/]/, '')),
+    [
+      'Range',
+      'Watch',
+      'LeaseTimeToLive',
+      'LeaseLeases',
+      'MemberList',
+      'Status',
+      'Hash',
+      'HashKV',
+      'Check',
+      'store.range',
+      'store.leaseTimeToLive',
+      'store.leaseLeases',
+      'store.status',
+      'store.watch',
+    ],
+  );
+  await close();
+});

@@ -1,0 +1,54 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import type { RaftMessage } from '../../src/raft/types.js';
+import { CommitNews } from '../../src/server/replication/commit-news.js';
+
+const about = { from: 'a', to: 'b', term: 1 };
+const commit = (index: number): RaftMessage => ({ ...about, type: 'commit', commit: index });
+const append = (index: number): RaftMessage => ({
+  ...about,
+  type: 'appendEntries',
+  prevIndex: index,
+  prevTerm: 1,
+  entries: [],
+  commit: index,
+});
+
+/** Records messages with the time when they are sent, in ms. */
+function listen() {
+  const simulation = createSimulation({ seed: 1 });
+  const sent: string[] = [];
+  const send = (message: RaftMessage) => {
+    const index = 'commit' in message ? message.commit : 0;
+    sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
+  };
+  const news = new CommitNews(simulation.world('a'), { send });
+  return { news, sent, until: (untilMs: number) => simulation.run({ untilMs }) };
+}
+
+t.test('the commit of a single write is sent at once', async (t) => {
+  const { news, sent, until } = listen();
+  news.send(commit(1));
+  t.same(sent, [], 'not before those who asked have their answers');
+  await until(100);
+  t.same(sent, ['commit 1 at 0']);
+});
+
+t.test('the next entries contain the previous commit; after the last one it is sent alone', async (t) => {
+  const { news, sent, until } = listen();
+  news.send(commit(1));
+  await until(1);
+  news.send(commit(2));
+  news.send(append(2));
+  news.send(commit(3));
+  await until(100);
+  t.same(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
+});
+
+t.test('a reader gets the revision to read only after that is committed', async (t) => {
+  const { news, sent, until } = listen();
+  news.send(commit(1));
+  news.send({ ...about, type: 'readIndexReply', context: 1, index: 1 });
+  await until(100);
+  t.same(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
+});

@@ -1,0 +1,83 @@
+import { Client, type ClientDuplexStream, credentials } from '@grpc/grpc-js';
+import { ensurePki } from '@kubelab/pki';
+import { loadTls } from '@kubelab/pki/load';
+import type { Method } from '@kubelab/store/etcd';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld, type TlsMaterial } from '@kubelab/world';
+import type { EtcdServer } from '../../src/etcd-server.js';
+import { type GatewayOptions, serveGateway } from '../../src/gateway/gateway.adapter.js';
+import { serverDefaults } from '../../src/server/bootstrap/open-state.js';
+import { openSoloServer } from '../../src/server/solo.js';
+
+/** A cluster of one member with real gRPC, and a client that sends only the given headers. */
+export interface GrpcMember extends GrpcClient {
+  readonly server: EtcdServer;
+  /** Returns a client with another certificate of the same CA. */
+  as(commonName: string, ...organizations: readonly string[]): Promise<GrpcClient>;
+  close(): Promise<void>;
+}
+
+export interface GrpcClient {
+  ask<Request, RequestInput, Response, ResponseInput>(
+    method: Method<Request, RequestInput, Response, ResponseInput>,
+    request: RequestInput,
+  ): Promise<Response>;
+  open<Request, RequestInput, Response, ResponseInput>(
+    method: Method<Request, RequestInput, Response, ResponseInput>,
+  ): ClientDuplexStream<RequestInput, Response>;
+}
+
+export async function startGrpcMember(
+  directory: string,
+  options: Partial<GatewayOptions> = {},
+): Promise<GrpcMember> {
+  const world = createRealWorld({ host: 'gateway-test' });
+  const telemetry = silentTelemetry(world, 'etcd-raft', 'gateway-test');
+  const tlsOf = async (commonName: string, organizations: readonly string[]) => {
+    const name = commonName.replaceAll(':', '-');
+    await ensurePki(world, directory, [{ name, commonName, organizations, hosts: ['localhost'] }]);
+    const file = (end: string) => `${directory}/${end}`;
+    return loadTls(world, {
+      caFile: file('ca.crt'),
+      certFile: file(`${name}.crt`),
+      keyFile: file(`${name}.key`),
+    });
+  };
+  const tls = await tlsOf('etcd', ['kubelab:operators']);
+  const { server, close } = openSoloServer(world, telemetry);
+  const address = { host: 'localhost', port: 0 };
+  const { maxRequestBytes } = serverDefaults;
+  const gateway = await serveGateway(server, { world, telemetry, address, tls, maxRequestBytes, ...options });
+  const clients: Client[] = [];
+  const connect = (own: TlsMaterial) => {
+    const [ca, key, certificate] = [own.caPem, own.keyPem, own.certPem].map((pem) => Buffer.from(pem));
+    const secured = credentials.createSsl(ca, key, certificate);
+    const client = new Client(`localhost:${gateway.address.port}`, secured);
+    clients.push(client);
+    return clientOver(client);
+  };
+  return {
+    server,
+    ...connect(tls),
+    as: async (commonName, ...organizations) => connect(await tlsOf(commonName, organizations)),
+    close: async () => {
+      for (const client of clients) client.close();
+      await gateway.close();
+      await close();
+    },
+  };
+}
+
+function clientOver(client: Client): GrpcClient {
+  return {
+    ask: ({ path, request: { encode }, response: { decode } }, request) =>
+      new Promise((resolve, reject) => {
+        client.makeUnaryRequest(path, encode, decode, request, (error, response) => {
+          if (error === null && response !== undefined) resolve(response);
+          else reject(error ?? new Error('no answer'));
+        });
+      }),
+    open: ({ path, request: { encode }, response: { decode } }) =>
+      client.makeBidiStreamRequest(path, encode, decode),
+  };
+}

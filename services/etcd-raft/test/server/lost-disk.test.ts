@@ -1,0 +1,182 @@
+import { StoreError } from '@kubelab/store';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createLinks, dialWire, noBytes } from '@kubelab/wire';
+import t from 'tap';
+import { backupMethods } from '../../src/backup/contract.js';
+import { MemberFolder } from '../../src/backup/member-folder.js';
+import { withHash } from '../../src/bolt/with-hash.js';
+import { bytes, caller, EtcdCluster, get, put, tlsOf, txnOf } from './etcd-cluster.js';
+
+const names = ['a', 'b', 'c'];
+const members = Object.fromEntries(names.map((host) => [host, { host, port: 2380 }]));
+
+const write = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
+
+async function started(cluster: EtcdCluster): Promise<void> {
+  await cluster.startAll(names);
+  await cluster.wait(1_000);
+  await write(cluster, 'kept');
+  await cluster.wait(200);
+  // The log records that an entry is committed together with the next one.
+  await write(cluster, 'later');
+  await cluster.wait(200);
+}
+
+async function loseDisk(cluster: EtcdCluster, name: string, path = '/data'): Promise<void> {
+  cluster.crash(name);
+  await cluster.simulation.world(name).disk.remove(path);
+}
+
+function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
+  const world = cluster.simulation.world(name);
+  return new MemberFolder(world, { name, directory: '/data', log: silentTelemetry(world, 'cli', name).log });
+}
+
+async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> {
+  for (const name of names)
+    await folderOf(cluster, name).stage(id, withHash((await cluster.leader().snapshot(caller())).chunks));
+}
+
+t.test('a copy that was damaged on its way is refused while the old data is still there', async (t) => {
+  const cluster = new EtcdCluster(1);
+  await cluster.run(async () => {
+    await started(cluster);
+    async function* damaged() {
+      for await (const piece of withHash((await cluster.leader().snapshot(caller())).chunks))
+        yield piece.fill(255, 0, 1);
+    }
+    await t.rejects(folderOf(cluster, 'a').stage('id', damaged()), /the copy of the backup is damaged/);
+    t.not((await cluster.simulation.world('a').disk.list('/data/wal')).length, 0, 'the log is kept');
+  });
+});
+
+t.test('a member that has lost its log does not run under its old id', async (t) => {
+  const cluster = new EtcdCluster(1);
+  await cluster.run(async () => {
+    await started(cluster);
+    const lost = /a has lost its data.*kubelab replace a.*kubelab restore/;
+    await loseDisk(cluster, 'a', '/data/wal');
+    await t.rejects(cluster.start('a', names), lost, 'only the log is gone');
+    await loseDisk(cluster, 'a');
+    await t.rejects(cluster.start('a', names), lost);
+    await cluster.until(() => cluster.leaderName() !== undefined);
+    await t.rejects(cluster.start('a', names, { initialClusterState: 'existing' }), lost);
+  });
+});
+
+t.test('two emptied members found no store while the third is down, nor after its return', async (t) => {
+  const cluster = new EtcdCluster(2, { waitForMembers: true });
+  await cluster.run(async () => {
+    await started(cluster);
+    cluster.crash('c');
+    for (const name of ['a', 'b']) await loseDisk(cluster, name);
+    const startBoth = (reason: RegExp) =>
+      Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, names), reason)));
+    await startBoth(/only founds a new store when all members have none. It waits for c$/);
+    const refusals = startBoth(/c knows that the store has run/);
+    await cluster.wait(3_000);
+    await cluster.start('c', names);
+    await refusals;
+    const { kvs } = await cluster.of('c').range({ key: bytes('kept'), serializable: true }, caller());
+    t.equal(kvs.length, 1, 'the survivor keeps its data');
+  });
+});
+
+t.test('a first member that starts late still joins', async (t) => {
+  const cluster = new EtcdCluster(3);
+  await cluster.run(async () => {
+    await Promise.all(['a', 'b'].map((name) => cluster.start(name, names)));
+    await cluster.until(() => cluster.leaderName() !== undefined);
+    await write(cluster, 'early');
+    await cluster.start('c', names);
+    await cluster.wait(1_000);
+    t.equal(await get(cluster.of('c'), 'early'), 'yes');
+  });
+});
+
+t.test('with --remote-restore a lost member stays reachable, but only for administrators', async (t) => {
+  const cluster = new EtcdCluster(4, { remoteRestore: true, waitForMembers: true });
+  await cluster.run(async () => {
+    await started(cluster);
+    await loseDisk(cluster, 'a');
+    await t.rejects(cluster.start('a', names), /a stands by as lost/);
+    const world = cluster.simulation.world('cli');
+    const context = { world, telemetry: silentTelemetry(world, 'cli', 'cli'), links: createLinks() };
+    const call = (group: string, host: string, method: string, id = 'x') => {
+      const client = dialWire(context, {
+        addresses: [{ host, port: 2380 }],
+        tls: tlsOf('ada', group),
+        to: host,
+      });
+      return client
+        .request(method, { head: { id, members, revision: 9 }, payload: noBytes })
+        .finally(() => client.close());
+    };
+    await t.rejects(call('kubelab:operators', 'a', backupMethods.fence), { code: 'permissionDenied' });
+    await t.rejects(call('system:masters', 'a', backupMethods.unstage, '../wal'), {
+      code: 'invalidArgument',
+    });
+    await t.resolves(call('system:masters', 'a', backupMethods.fence));
+    await t.rejects(call('system:masters', 'b', backupMethods.install), /still uses its data/);
+    await cluster.until(() => cluster.leaderName() !== undefined);
+    const client = cluster.client('apiserver');
+    t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the others go on');
+    await client.close();
+  });
+});
+
+t.test('a fenced member does not start, and only the last attempt installs', async (t) => {
+  const cluster = new EtcdCluster(5);
+  await cluster.run(async () => {
+    await started(cluster);
+    await stageEverywhere(cluster, 'first');
+    await folderOf(cluster, 'a').fence('first');
+    cluster.crash('a');
+    await t.rejects(cluster.start('a', names), /a restore of a has not finished/);
+    await folderOf(cluster, 'a').fence('second');
+    await t.rejects(folderOf(cluster, 'a').install('first', { members, revision: 9 }), /another restore/);
+    t.ok(await cluster.simulation.world('a').disk.exists('/data/member.json'));
+  });
+});
+
+/** Restores under a client that watches. Returns what a client that relies on revisions would get wrong. */
+async function mistakesAfterRestore(revision: number): Promise<string[]> {
+  const cluster = new EtcdCluster(6, { waitForMembers: true });
+  return cluster.run(async () => {
+    await started(cluster);
+    await stageEverywhere(cluster, 'x');
+    const client = cluster.client('apiserver');
+    const watch = client.watch({ key: bytes('lost'), startRevision: 1 });
+    const ending = (async () => {
+      for await (const _response of watch);
+    })().catch((error: unknown) => (error instanceof StoreError ? error.code : error));
+    await write(cluster, 'kept');
+    const seen = (await write(cluster, 'lost')).header.revision;
+    await cluster.wait(500);
+    for (const name of names) await folderOf(cluster, name).fence('x');
+    for (const name of names) cluster.crash(name);
+    for (const name of names) await folderOf(cluster, name).install('x', { members, revision });
+    await cluster.startAll(names);
+    const [kept] = (await client.range({ key: bytes('kept') })).kvs;
+    const next = (await write(cluster, 'new')).header.revision;
+    const mistakes = {
+      'the state is not that of the snapshot':
+        kept === undefined || (await get(cluster.leader(), 'lost')) === 'yes',
+      'a revision repeats': next <= seen,
+      'the revision of a key goes back': (kept?.modRevision ?? 0) <= seen,
+      'the watcher keeps a key that is gone':
+        (await Promise.race([ending, cluster.wait(5_000)])) !== 'compacted',
+    };
+    await client.close();
+    return Object.entries(mistakes).flatMap(([mistake, isMade]) => (isMade ? [mistake] : []));
+  });
+}
+
+t.test('after a restore no revision repeats, and watchers read everything again', async (t) => {
+  t.same(await mistakesAfterRestore(3_110_215_400_000), []);
+  t.same(
+    await mistakesAfterRestore(0),
+    ['a revision repeats', 'the revision of a key goes back', 'the watcher keeps a key that is gone'],
+    'the check notices a restore without a bump',
+  );
+});

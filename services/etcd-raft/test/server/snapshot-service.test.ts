@@ -1,0 +1,26 @@
+import { createHash } from 'node:crypto';
+import { noBytes } from '@kubelab/wire';
+import t from 'tap';
+import { backupMethods } from '../../src/backup/contract.js';
+import { snapshotService } from '../../src/backup/snapshot-service.js';
+import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+
+t.test('a snapshot of many chunks is whole, although the stream sends its messages later', async (t) => {
+  const cluster = new EtcdCluster(1);
+  const queued: Uint8Array[] = [];
+  await cluster.run(async () => {
+    await cluster.startAll(['a']);
+    for (const letter of 'abcdefgh')
+      await cluster.leader().txn(txnOf(put(letter, letter.repeat(200_000))), caller());
+    const stream = {
+      writable: async () => undefined,
+      send: ({ payload }: { payload: Uint8Array }) => queued.push(payload) > 0,
+    };
+    const serve = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
+    const { identity: peer, signal } = caller();
+    await serve?.(Object(stream), { head: {}, payload: noBytes }, Object({ peer, signal }));
+  });
+  const file = Buffer.concat(queued);
+  t.ok(file.length > 1_600_000);
+  t.same(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));
+});

@@ -1,0 +1,84 @@
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { makeEntries } from '../../src/raft/entries.js';
+import type { RaftMessage } from '../../src/raft/types.js';
+import { SpareFollowers } from '../../src/server/replication/spare-followers.js';
+
+const append = (to: string, index: number, bytes = 10): RaftMessage => ({
+  from: 'a',
+  to,
+  term: 1,
+  type: 'appendEntries',
+  prevIndex: index - 1,
+  prevTerm: 1,
+  commit: index - 1,
+  entries: makeEntries(index, 1, [new Uint8Array(bytes)]),
+});
+const heartbeat = (to: string, round: number): RaftMessage => ({
+  from: 'a',
+  to,
+  term: 1,
+  type: 'heartbeat',
+  commit: 0,
+  round,
+});
+
+/** Records messages with their receiver and time, in ms. `c` is not needed for a majority. */
+function listen() {
+  const simulation = createSimulation({ seed: 1 });
+  const sent: string[] = [];
+  const send = (message: RaftMessage) => {
+    const what =
+      message.type === 'appendEntries'
+        ? `entries ${message.entries.map(({ index }) => index).join()} after ${message.prevIndex}, commit ${message.commit}`
+        : `${message.type}${message.type === 'heartbeat' ? ` ${message.round}` : ''}`;
+    sent.push(`${message.to}: ${what} at ${Math.round(simulation.nowMs)}`);
+  };
+  const spares = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
+  const until = async (untilMs: number) => {
+    await simulation.run({ untilMs });
+    return sent.splice(0);
+  };
+  return { spares, until };
+}
+
+t.test('a single write is sent to all followers at once', async (t) => {
+  const { spares, until } = listen();
+  for (const to of ['b', 'c']) spares.send(append(to, 1));
+  t.same(await until(1), ['b: entries 1 after 0, commit 0 at 0', 'c: entries 1 after 0, commit 0 at 0']);
+});
+
+t.test('a spare follower gets consecutive writes together, a moment later', async (t) => {
+  const { spares, until } = listen();
+  for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
+  spares.send(append('b', 4));
+  t.same(await until(1), ['c: entries 1 after 0, commit 0 at 0', 'b: entries 4 after 3, commit 3 at 0']);
+  t.same(await until(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
+});
+
+t.test('of consecutive heartbeats only the last is sent, in its place among the entries', async (t) => {
+  const { spares, until } = listen();
+  for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
+  spares.send(append('c', 1));
+  for (const round of [4, 5]) spares.send(heartbeat('c', round));
+  t.same(await until(10), [
+    'c: heartbeat 1 at 0',
+    'c: heartbeat 3 at 2',
+    'c: entries 1 after 0, commit 0 at 2',
+    'c: heartbeat 5 at 2',
+  ]);
+});
+
+t.test('urgent messages stay in order, and much data is sent without delay', async (t) => {
+  const { spares, until } = listen();
+  spares.send(append('c', 1));
+  spares.send(append('c', 2));
+  spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
+  spares.send(append('c', 3, 100_000));
+  t.same(await until(10), [
+    'c: entries 1 after 0, commit 0 at 0',
+    'c: entries 2 after 1, commit 1 at 0',
+    'c: timeoutNow at 0',
+    'c: entries 3 after 2, commit 2 at 0',
+  ]);
+});

@@ -1,0 +1,69 @@
+import type { ContainerDetails } from '../../cri-stats.js';
+
+/** Returns the content of a file of a container's control group, or '' if there is none. */
+type Read = (file: string) => Promise<string>;
+
+/** Returns a function that looks up a number in a file with lines of `NAME NUMBER`. */
+async function tableOf(read: Read, file: string) {
+  const pairs = (await read(file)).split('\n').map((line) => line.split(' '));
+  return (name: string, divisor = 1): number | undefined => {
+    const value = pairs.find(([key]) => key === name)?.[1];
+    return value === undefined ? undefined : Number(value) / divisor;
+  };
+}
+
+async function numberOf(read: Read, file: string): Promise<number | undefined> {
+  const text = await read(file);
+  return text === '' ? undefined : Number(text);
+}
+
+/** Reads the files that cAdvisor reads (the kernel's admin-guide/cgroup-v1 and cgroup-v2). */
+export function cgroupDetails(version: 1 | 2, read: Read): Promise<ContainerDetails> {
+  return version === 1 ? detailsOfV1(read) : detailsOfV2(read);
+}
+
+async function detailsOfV1(read: Read): Promise<ContainerDetails> {
+  const ticks = await tableOf(read, 'cpuacct.stat');
+  const cpu = await tableOf(read, 'cpu.stat');
+  const memory = await tableOf(read, 'memory.stat');
+  return {
+    userSeconds: ticks('user', 100),
+    systemSeconds: ticks('system', 100),
+    periods: cpu('nr_periods'),
+    throttledPeriods: cpu('nr_throttled'),
+    throttledSeconds: cpu('throttled_time', 1e9),
+    usageBytes: await numberOf(read, 'memory.usage_in_bytes'),
+    maxUsageBytes: await numberOf(read, 'memory.max_usage_in_bytes'),
+    rssBytes: memory('total_rss'),
+    cacheBytes: memory('total_cache'),
+    mappedFileBytes: memory('total_mapped_file'),
+    swapBytes: memory('total_swap'),
+    limitHits: await numberOf(read, 'memory.failcnt'),
+    oomKills: (await tableOf(read, 'memory.oom_control'))('oom_kill'),
+    pageFaults: memory('total_pgfault'),
+    majorPageFaults: memory('total_pgmajfault'),
+  };
+}
+
+async function detailsOfV2(read: Read): Promise<ContainerDetails> {
+  const cpu = await tableOf(read, 'cpu.stat');
+  const memory = await tableOf(read, 'memory.stat');
+  const events = await tableOf(read, 'memory.events');
+  return {
+    userSeconds: cpu('user_usec', 1e6),
+    systemSeconds: cpu('system_usec', 1e6),
+    periods: cpu('nr_periods'),
+    throttledPeriods: cpu('nr_throttled'),
+    throttledSeconds: cpu('throttled_usec', 1e6),
+    usageBytes: await numberOf(read, 'memory.current'),
+    maxUsageBytes: await numberOf(read, 'memory.peak'),
+    rssBytes: memory('anon'),
+    cacheBytes: memory('file'),
+    mappedFileBytes: memory('file_mapped'),
+    swapBytes: await numberOf(read, 'memory.swap.current'),
+    limitHits: events('max'),
+    oomKills: events('oom_kill'),
+    pageFaults: memory('pgfault'),
+    majorPageFaults: memory('pgmajfault'),
+  };
+}

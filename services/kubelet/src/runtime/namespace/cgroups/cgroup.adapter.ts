@@ -1,0 +1,296 @@
+import { access, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
+import { kill } from 'node:process';
+import { type LinuxContainerResources, RuntimeError } from '../../cri.js';
+import type { ContainerDetails } from '../../cri-stats.js';
+import { cgroupDetails } from './cgroup-details.js';
+
+/** The usual mount point of cgroups (cgroups(7)). */
+const mountPoint = '/sys/fs/cgroup';
+/**
+ * The limit of processes per pod, like Kubernetes' --pod-pids-limit. It stops a fork bomb before
+ * the machine's limit is reached.
+ */
+export const podPidsMax = 4_096;
+/** 10 s in total: a busy machine takes long to remove ended processes. */
+const removeAttempts = 400;
+
+/** For containers that were created by a version without resource limits. */
+export const unlimited: LinuxContainerResources = {
+  memoryLimitInBytes: 0,
+  cpuQuota: 0,
+  cpuPeriod: 100_000,
+  cpuShares: 2,
+};
+
+export interface CgroupOptions {
+  readonly name: string;
+  /** The group above `name`, for example `/user.slice/x.scope`. Default: that of the machine. */
+  readonly parent?: string | undefined;
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+export interface CgroupUse {
+  readonly cpuNanoSeconds: number;
+  readonly memoryBytes: number;
+  readonly processes: number;
+}
+
+const codeOf = (error: unknown) => String(Reflect.get(Object(error), 'code'));
+
+/**
+ * Manages the control groups `NAME/POD/CONTAINER` of one node. Version 1 has a hierarchy per controller,
+ * version 2 has a single one. The kernel's files are written in place, which World's disk does not
+ * support, so this file uses node:fs.
+ */
+export class Cgroups {
+  readonly version: 1 | 2;
+  /** Why CPU limits have no effect. Undefined: they have. */
+  readonly withoutCpu: string | undefined;
+  readonly #name: string;
+  readonly #parent: string;
+  /**
+   * For version 1 one directory per controller (`/sys/fs/cgroup/memory`, ...), for version 2 a single one.
+   */
+  readonly #roots: readonly string[];
+  readonly #sleep: (ms: number) => Promise<void>;
+
+  private constructor(
+    roots: readonly string[],
+    options: CgroupOptions,
+    of: Pick<Cgroups, 'version' | 'withoutCpu'>,
+  ) {
+    const { version, withoutCpu } = of;
+    this.withoutCpu = withoutCpu;
+    this.version = version;
+    this.#roots = roots;
+    this.#name = options.name;
+    this.#parent = options.parent ?? '';
+    this.#sleep = options.sleep;
+  }
+
+  /** Returns this machine's control groups, or the reason why they cannot be used. */
+  static async open(options: CgroupOptions): Promise<Cgroups | string> {
+    const { parent = '' } = options;
+    const unified = await exists(`${mountPoint}/cgroup.controllers`);
+    const roots = unified
+      ? [`${mountPoint}${parent}`]
+      : ['cpu', 'cpuacct', 'memory', 'pids'].map((controller) => `${mountPoint}/${controller}${parent}`);
+    for (const root of roots) if (!(await exists(root))) return `${root} is not mounted`;
+    try {
+      for (const root of roots) {
+        if (unified) await enable(root);
+        await mkdir(`${root}/${options.name}`).catch(unlessThere);
+        if (unified) await enable(`${root}/${options.name}`);
+      }
+    } catch (error) {
+      return `${mountPoint}${parent} is not writable (${codeOf(error)})`;
+    }
+    if (!unified) return new Cgroups(roots, options, { version: 1, withoutCpu: undefined });
+    // A system may leave only some controllers to an ordinary user.
+    const own = `${mountPoint}${parent}/${options.name}`;
+    const controllers = await controllersOf(own);
+    if (!controllers.includes('memory')) return `${own} has no controller memory`;
+    const withoutCpu = controllers.includes('cpu') ? undefined : `${own} has no controller cpu`;
+    return new Cgroups(roots, options, { version: 2, withoutCpu });
+  }
+
+  /** Returns the container's groups. A process joins them by writing its pid into their `cgroup.procs`. */
+  directories(pod: string, container: string): string[] {
+    return this.#roots.map((root) => `${root}/${this.#name}/${pod}/${container}`);
+  }
+
+  /** Returns the path of the container's groups below their hierarchies: OCI's `cgroupsPath`. */
+  path(pod: string, container: string): string {
+    return `${this.#parent}/${this.#name}/${pod}/${container}`;
+  }
+
+  /** Returns the container's groups by the mount points of their hierarchies. */
+  mounts(pod: string, container: string): Record<string, string> {
+    const path = this.path(pod, container);
+    return Object.fromEntries(
+      this.directories(pod, container).map((folder) => [folder.slice(0, -path.length), folder]),
+    );
+  }
+
+  /** Creates the container's groups, or changes their limits. Rejects with RuntimeError if that fails. */
+  async create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
+    try {
+      await this.#create(pod, container, limits);
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      throw new RuntimeError(`cannot set up the control group ${this.#name}/${pod}/${container}: ${why}`);
+    }
+  }
+
+  async #create(pod: string, container: string, limits: LinuxContainerResources): Promise<void> {
+    const pods = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
+    for (const directory of pods) await mkdir(directory, { recursive: true });
+    if (this.version === 2) await enable(pods[0] ?? '');
+    for (const directory of pods) await set(`${directory}/pids.max`, podPidsMax);
+    for (const directory of this.directories(pod, container)) {
+      await mkdir(directory, { recursive: true });
+      await (this.version === 1 ? limitsOfV1(directory, limits) : limitsOfV2(directory, limits));
+    }
+  }
+
+  /** Returns how many processes of the container the kernel's OOM killer has ended. */
+  async oomKills(pod: string, container: string): Promise<number> {
+    const file = this.version === 1 ? 'memory.oom_control' : 'memory.events';
+    return Number(/^oom_kill (\d+)$/m.exec(await this.#read(pod, container, file))?.[1] ?? 0);
+  }
+
+  async use(pod: string, container: string): Promise<CgroupUse> {
+    const read = (file: string) => this.#read(pod, container, file);
+    const processes = (await this.pids(pod, container)).length;
+    const isVersion1 = this.version === 1;
+    const total = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
+    // The working set as cAdvisor computes it: without pages that can be reclaimed immediately.
+    const idle = isVersion1 ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
+    const memoryBytes = Math.max(0, total - Number(idle.exec(await read('memory.stat'))?.[1] ?? 0));
+    const cpuNanoSeconds = isVersion1
+      ? Number(await read('cpuacct.usage'))
+      : Number(/^usage_usec (\d+)$/m.exec(await read('cpu.stat'))?.[1] ?? 0) * 1000;
+    return { cpuNanoSeconds, memoryBytes, processes };
+  }
+
+  details(pod: string, container: string): Promise<ContainerDetails> {
+    return cgroupDetails(this.version, (file) => this.#read(pod, container, file));
+  }
+
+  async pids(pod: string, container: string): Promise<number[]> {
+    return (await this.#read(pod, container, 'cgroup.procs')).split('\n').slice(0, -1).map(Number);
+  }
+
+  /** Removes the group of a pod or container, whose processes must have ended. Idempotent. */
+  async remove(pod: string, container?: string): Promise<void> {
+    const below = container === undefined ? pod : `${pod}/${container}`;
+    await this.#removeEverywhere(`${this.#name}/${below}`);
+  }
+
+  /** Removes all groups of this node. Idempotent. */
+  async removeAll(): Promise<void> {
+    await this.#removeEverywhere(this.#name);
+  }
+
+  /** runc makes the groups also in the hierarchies of version 1 that have no limits here. */
+  async #removeEverywhere(group: string): Promise<void> {
+    const entries = this.version === 2 ? [] : await readdir(mountPoint, { withFileTypes: true });
+    const hierarchies = entries
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `${mountPoint}/${name}${this.#parent}`);
+    for (const root of new Set([...this.#roots, ...hierarchies]))
+      if (await exists(`${root}/${group}`)) await this.#removeTree(`${root}/${group}`);
+  }
+
+  async #removeTree(directory: string): Promise<void> {
+    // Somebody else may be removing the same group.
+    const entries = await readdir(directory, { withFileTypes: true }).catch((error) => {
+      if (codeOf(error) !== 'ENOENT') throw error;
+      return [];
+    });
+    for (const entry of entries)
+      if (entry.isDirectory()) await this.#removeTree(`${directory}/${entry.name}`);
+    // A killed process stays in its group until its parent has waited for it. Unknown
+    // processes in the group are killed here.
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        await rmdir(directory);
+        return;
+      } catch (error) {
+        if (codeOf(error) === 'ENOENT') return;
+        if (codeOf(error) !== 'EBUSY' || attempt === removeAttempts) throw error;
+        await killAll(directory);
+        await this.#sleep(25);
+      }
+    }
+  }
+
+  /** Reads the file from the hierarchy that has it. Returns '' if the group no longer exists. */
+  async #read(pod: string, container: string, file: string): Promise<string> {
+    for (const directory of this.directories(pod, container)) {
+      try {
+        return await readFile(`${directory}/${file}`, 'utf8');
+      } catch (error) {
+        // ENODEV: the group was removed while the file was open.
+        if (!['ENOENT', 'ENODEV'].includes(codeOf(error))) throw error;
+      }
+    }
+    return '';
+  }
+}
+
+function unlessThere(error: unknown): void {
+  if (codeOf(error) !== 'EEXIST') throw error;
+}
+
+async function killAll(directory: string): Promise<void> {
+  const pids = await readFile(`${directory}/cgroup.procs`, 'utf8').catch(() => '');
+  for (const pid of pids.split('\n').filter((line) => line !== '' && line !== '0')) {
+    try {
+      kill(Number(pid), 'SIGKILL');
+    } catch {
+      // ESRCH: the process has already ended.
+    }
+  }
+}
+
+async function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Returns those of the controllers for limits that a group of version 2 has. */
+async function controllersOf(directory: string): Promise<string[]> {
+  const all = (await readFile(`${directory}/cgroup.controllers`, 'utf8')).trim().split(' ');
+  return ['cpu', 'memory', 'pids'].filter((controller) => all.includes(controller));
+}
+
+/** Enables the controllers for the groups below this one (cgroups(7), cgroup.subtree_control). */
+async function enable(directory: string): Promise<void> {
+  const controllers = await controllersOf(directory);
+  await writeFile(
+    `${directory}/cgroup.subtree_control`,
+    controllers.map((controller) => `+${controller}`).join(' '),
+  );
+}
+
+/**
+ * Writes the file if it exists here. In version 1 each hierarchy has only the files of its own controller.
+ */
+async function set(path: string, value: string | number): Promise<void> {
+  if (await exists(path)) await writeFile(path, String(value));
+}
+
+async function limitsOfV1(directory: string, limits: LinuxContainerResources): Promise<void> {
+  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
+  // The limit with swap must never be lower than the limit without. To raise both,
+  // write the limit with swap first.
+  const memory = `${directory}/memory.limit_in_bytes`;
+  const files = [memory, `${directory}/memory.memsw.limit_in_bytes`];
+  const before = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
+  if (memoryBytes === 0 || memoryBytes > before) files.reverse();
+  for (const file of files) await set(file, memoryBytes === 0 ? -1 : memoryBytes);
+  await set(`${directory}/cpu.shares`, cpuShares);
+  await set(`${directory}/cpu.cfs_period_us`, cpuPeriod);
+  await set(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
+}
+
+async function limitsOfV2(directory: string, limits: LinuxContainerResources): Promise<void> {
+  const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
+  await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
+  await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
+  // If one process runs out of memory, end all processes of the container, like Kubernetes from 1.28 on.
+  await set(`${directory}/memory.oom.group`, 1);
+  // Convert 2 to 262,144 shares into a weight of 1 to 10,000 (KEP-2254).
+  await set(`${directory}/cpu.weight`, Math.floor(1 + ((cpuShares - 2) * 9_999) / 262_142));
+  await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
+}
+
+/** Says which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */
+export function unlimitedBy(cgroups: Cgroups | string): string | undefined {
+  if (typeof cgroups === 'string')
+    return `memory is only checked every second, CPU and processes are not limited: ${cgroups}`;
+  return cgroups.withoutCpu && `CPU is not limited: ${cgroups.withoutCpu}`;
+}

@@ -1,0 +1,42 @@
+import { readInterfaces } from '../../../machine/interfaces.adapter.js';
+import type { ContainerFile } from '../../container-file.js';
+import type { ContainerStats, PodSandboxStats, StatsRequest } from '../../cri-stats.js';
+import { processDetails } from '../../process/details.adapter.js';
+import { cgroupNameOf } from '../container.js';
+import type { SandboxFile } from '../records.js';
+import { type Cgroups, unlimited } from './cgroup.adapter.js';
+
+export function cgroupStats(
+  cgroups: Cgroups,
+  containers: readonly (readonly [id: string, file: ContainerFile])[],
+  { withDetails = false }: StatsRequest,
+): Promise<ContainerStats[]> {
+  return Promise.all(
+    containers.map(async ([id, { config, podSandboxId }]) => {
+      const group = cgroupNameOf(config);
+      const stats = { id, podSandboxId, name: config.name, ...(await cgroups.use(podSandboxId, group)) };
+      if (!withDetails) return stats;
+      const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimited;
+      // The groups have no controller for I/O, so that comes from the processes.
+      const { threads, readBytes, writtenBytes } = await processDetails(
+        await cgroups.pids(podSandboxId, group),
+      );
+      const details = {
+        threads,
+        readBytes,
+        writtenBytes,
+        memoryLimitBytes: memoryLimitInBytes,
+        ...(cgroups.withoutCpu === undefined ? cpuLimits : {}),
+        ...(await cgroups.details(podSandboxId, group)),
+      };
+      return { ...stats, details };
+    }),
+  );
+}
+
+export function sandboxStats(sandboxes: readonly SandboxFile[]): PodSandboxStats[] {
+  return sandboxes.flatMap(({ id, pause, hostNetwork }) => {
+    const interfaces = pause === undefined || hostNetwork ? undefined : readInterfaces(pause.pid);
+    return interfaces === undefined ? [] : [{ podSandboxId: id, interfaces }];
+  });
+}

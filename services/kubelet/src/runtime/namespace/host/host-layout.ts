@@ -1,0 +1,127 @@
+import type { World } from '@kubelab/world';
+import { isWithin, type MountEntry, mountTable } from '../../../machine/mount-table.adapter.js';
+import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
+import { runScriptFile } from '../shell.js';
+import { entriesOf, type FolderEntry } from './host.adapter.js';
+import type { Launcher } from './launcher.js';
+
+/**
+ * The folders of this machine that a container sees if its image has no files of its own: programs and their
+ * configuration.
+ */
+const shared = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/opt', '/sbin', '/usr'];
+
+/** A path of this machine in such a container: with a writable layer, copied, read-only, or as a link. */
+export interface HostPart {
+  readonly path: string;
+  readonly as: 'overlay' | 'copy' | 'readOnly' | 'link';
+  /** Only for links. */
+  readonly target: string;
+}
+
+/** Paths that such containers must not see, because root in a container could read them. */
+export interface PrivateFiles {
+  readonly files: readonly string[];
+  readonly directories: readonly string[];
+}
+
+/** Facts about this machine that root filesystems depend on. The kubelet collects them when it starts. */
+export interface HostLayout {
+  /** Further options for overlayfs; undefined if the data directory cannot hold writable layers. */
+  readonly overlayOptions: string | undefined;
+  readonly parts: readonly HostPart[];
+  readonly secret: PrivateFiles;
+}
+
+/**
+ * `scratch` is a path on the disk that holds the containers' layers. `alsoShared` are further folders that
+ * containers need: the catalogue of images, Node.js.
+ */
+export async function hostLayout(
+  world: World,
+  options: { readonly launcher: Launcher; readonly scratch: string; readonly alsoShared: readonly string[] },
+): Promise<HostLayout> {
+  const { launcher, scratch, alsoShared } = options;
+  const [overlayOptions, secret, mounts, top] = await Promise.all([
+    tryOverlay(world, launcher, scratch),
+    // The rest of /usr comes from packages, which anybody can download, and takes seconds to search.
+    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: alsoShared }),
+    mountTable(),
+    entriesOf('/'),
+  ]);
+  const entries = top.filter(({ path }) => shared.includes(path));
+  const parts = await Promise.all(
+    entries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
+  );
+  const outside = alsoShared
+    .filter((path) => !entries.some((entry) => isWithin(path, entry.path)))
+    .map((path): HostPart => ({ path, as: 'readOnly', target: '' }));
+  return { overlayOptions, secret, parts: [...parts.flat(), ...outside] };
+}
+
+/**
+ * A layer does not show what is mounted below its folder, and a user namespace refuses such a layer. So a
+ * folder with mounts, like /usr in WSL, is split into its entries, of which those with mounts are read-only.
+ */
+async function partsOf(
+  entry: FolderEntry,
+  mounts: readonly MountEntry[],
+  hasOverlay: boolean,
+): Promise<HostPart[]> {
+  const { path, type, target } = entry;
+  const whole = (as: HostPart['as']) => [{ path, as, target }];
+  const inner = mounts.filter((mount) => mount.path !== path && isWithin(mount.path, path));
+  if (type === 'link') return whole('link');
+  // Mount points in /etc are common, so it must be writable. It is small enough to copy.
+  if (path === '/etc')
+    return whole(hasOverlay && (inner.length === 0 || !isInUserNamespace()) ? 'overlay' : 'copy');
+  if (!hasOverlay || type !== 'folder') return whole('readOnly');
+  if (inner.length === 0) return whole('overlay');
+  return (await entriesOf(path)).map((child) => {
+    const isPlain = child.type === 'folder' && !inner.some((mount) => isWithin(mount.path, child.path));
+    return { ...child, as: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };
+  });
+}
+
+async function tryOverlay(world: World, launcher: Launcher, scratch: string): Promise<string | undefined> {
+  // In a user namespace, overlayfs needs its attributes in `user.*` to delete a folder of a lower layer.
+  const options = isInUserNamespace() ? ',userxattr' : '';
+  const layers = { lower: 'lower', upper: 'upper', work: 'work' };
+  await world.disk.remove(scratch);
+  await world.disk.makeDirectory(scratch);
+  const works = await launcher.tryStage(scratch, [
+    ...['root', ...Object.values(layers)].map((at) => ({ type: 'folder' as const, at })),
+    { type: 'overlay', at: 'root', ...layers, options, name: 'overlay', allowsDevices: false },
+  ]);
+  await world.disk.remove(scratch);
+  return works ? options : undefined;
+}
+
+/**
+ * Finds what other users may not read: files and folders in `configuration`, such as /etc/shadow and servers'
+ * keys, and folders in `programs`. The paths in `needed` stay visible.
+ */
+export async function privateFiles(
+  world: World,
+  where: {
+    readonly configuration: string;
+    readonly programs: readonly string[];
+    readonly needed: readonly string[];
+  },
+): Promise<PrivateFiles> {
+  const { configuration, programs, needed } = where;
+  const text = await runScriptFile(
+    world,
+    'find-private-files.sh',
+    [configuration, ...programs],
+    'looking for private files',
+  );
+  // The output is cut at a limit, so the text after the last zero byte is no path.
+  const found = text.split('\0').slice(0, -1);
+  const of = (type: string) =>
+    found
+      .filter((line) => line.startsWith(type))
+      .map((line) => line.slice(1))
+      .filter((path) => !needed.some((other) => isWithin(other, path) || isWithin(path, other)));
+  return { files: of('f'), directories: of('d') };
+}

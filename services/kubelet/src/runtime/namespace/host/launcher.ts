@@ -1,0 +1,62 @@
+import { createHash } from 'node:crypto';
+import {
+  type Architecture,
+  isArchitecture,
+  launcherExecutable,
+  type StageStep,
+  stagePlan,
+} from '@kubelab/launcher';
+import type { World } from '@kubelab/world';
+import { RuntimeError } from '../../cri.js';
+import { writeScratch } from '../../process/files.js';
+
+const limits = { timeoutMs: 60_000, outputBytesMax: 4_096 };
+
+/** The executable of packages/launcher in a node's data directory. */
+export class Launcher {
+  readonly architecture: Architecture;
+  readonly #world: World;
+  readonly #path: string;
+
+  private constructor(world: World, architecture: Architecture, path: string) {
+    this.architecture = architecture;
+    this.#world = world;
+    this.#path = path;
+  }
+
+  /** Rejects with RuntimeError if there is no launcher for this machine. */
+  static async install(
+    world: World,
+    { architecture, directory }: { readonly architecture: string; readonly directory: string },
+  ): Promise<Launcher> {
+    if (!isArchitecture(architecture))
+      throw new RuntimeError(`containers need an x86-64 or ARM64 processor, and this one is ${architecture}`);
+    const executable = launcherExecutable(architecture);
+    // Running pods keep the file of their version.
+    const path = `${directory}/launcher-${createHash('sha256').update(executable).digest('hex').slice(0, 12)}`;
+    await world.disk.makeDirectory(directory);
+    if (!(await world.disk.exists(path))) await world.disk.writeFileAtomic(path, executable, { mode: 0o755 });
+    return new Launcher(world, architecture, path);
+  }
+
+  /** Writes a plan to a new file, and returns the command that runs it. */
+  async command(file: string, plan: Uint8Array): Promise<[program: string, file: string]> {
+    await this.#world.disk.remove(file);
+    await writeScratch(this.#world, file, plan);
+    return [this.#path, file];
+  }
+
+  /** Returns whether the kernel allows these steps in the folder. */
+  async tryStage(directory: string, steps: readonly StageStep[]): Promise<boolean> {
+    const [command, ...args] = await this.command(
+      `${directory}/plan`,
+      stagePlan(this.architecture, { steps }, directory),
+    );
+    const ended = await this.#world.processes
+      .run({ command, args, env: {}, workingDirectory: directory, ...limits })
+      .catch((cause: unknown) => {
+        throw new RuntimeError(`${command} cannot run; is its disk mounted with noexec?`, { cause });
+      });
+    return ended.exitCode === 0;
+  }
+}

@@ -1,0 +1,35 @@
+import type { World } from '@kubelab/world';
+import { RuntimeError } from '../../cri.js';
+import { findProgram } from './preflight.js';
+
+/** The programs that can run a container's OCI bundle, in the order of preference. */
+export const ociRuntimeNames = ['crun', 'runc', 'built-in'] as const;
+export type OciRuntimeName = (typeof ociRuntimeNames)[number];
+
+export type OciRuntime =
+  | { readonly name: 'crun' | 'runc'; readonly path: string }
+  | { readonly name: 'built-in' };
+
+/** Ends each message about a missing OCI runtime. */
+export const installOciRuntime =
+  'install crun or runc (Debian, Ubuntu: sudo apt install crun; Fedora: sudo dnf install crun; Arch: sudo pacman -S crun)';
+
+/** Returns the runtimes that this machine has, in the order of preference. The built-in one is the last. */
+export async function findOciRuntimes(world: Pick<World, 'disk'>): Promise<OciRuntime[]> {
+  const found: OciRuntime[] = [];
+  for (const name of ['crun', 'runc'] as const) {
+    const path = await findProgram(world, name);
+    if (path !== undefined) found.push({ name, path });
+  }
+  return [...found, { name: 'built-in' }];
+}
+
+/** Returns the named runtime, or else the preferred one. Rejects with RuntimeError if it is not installed. */
+export async function chooseOciRuntime(
+  world: Pick<World, 'disk'>,
+  wanted: OciRuntimeName | undefined,
+): Promise<OciRuntime> {
+  const found = (await findOciRuntimes(world)).find(({ name }) => wanted === undefined || name === wanted);
+  if (found === undefined) throw new RuntimeError(`${wanted} is not installed; ${installOciRuntime}`);
+  return found;
+}

@@ -1,0 +1,64 @@
+import type { World } from '@kubelab/world';
+import { runScriptFile, systemPath } from '../shell.js';
+
+/** The programs that the namespace runtime needs, each with its package in Debian. */
+const packageOf = {
+  ip: 'iproute2',
+  unshare: 'util-linux',
+  nsenter: 'util-linux',
+  setpriv: 'util-linux',
+  mount: 'mount',
+  chroot: 'coreutils',
+  mkfifo: 'coreutils',
+  sha256sum: 'coreutils',
+  find: 'findutils',
+  ldd: 'libc-bin',
+  tar: 'tar',
+};
+export const neededPrograms: readonly string[] = Object.keys(packageOf);
+
+/**
+ * The checks of assets/preflight.sh:
+ * - `rights`: this process may make namespaces, mounts and interfaces.
+ * - `user-namespace`: it may do so in a user namespace.
+ * - `machine-network`, `machine-ipv6`: pods can be connected to the network of this process.
+ * - `ipv6`: the kernel has it, which is enough for a cluster with a network of its own.
+ * - `this-user`: `rights` and `machine-network` for root, `user-namespace` for others.
+ */
+export type Check = 'rights' | 'user-namespace' | 'machine-network' | 'machine-ipv6' | 'ipv6' | 'this-user';
+
+/** Returns the path at which the kubelet finds a program, or undefined if it is not installed. */
+export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): Promise<string | undefined> {
+  for (const folder of systemPath.split(':'))
+    if (await disk.exists(`${folder}/${name}`)) return `${folder}/${name}`;
+  return undefined;
+}
+
+/** Returns a line for each needed program that is not installed, or one that asks for Linux. */
+export async function missingPrograms(world: Pick<World, 'disk'>): Promise<string[]> {
+  if (!(await world.disk.exists('/proc/self/ns'))) return ['Linux'];
+  const lines = Object.entries(packageOf).map(async ([name, debian]) =>
+    (await findProgram(world, name)) === undefined ? [`the program ${name} (Debian: ${debian})`] : [],
+  );
+  return (await Promise.all(lines)).flat();
+}
+
+/** Returns the requirements that the checks find unmet, each with a solution. Rejects with RuntimeError. */
+export async function missingFor(world: World, checks: readonly Check[]): Promise<string[]> {
+  const output = await runScriptFile(world, 'preflight.sh', checks, 'the check of this machine');
+  return output.split('\n').filter((line) => line !== '');
+}
+
+/** Returns whether a seccomp filter, such as Docker's, forbids pivot_root(2). */
+export async function refusesPivotRoot(world: World): Promise<boolean> {
+  return (await runScriptFile(world, 'try-pivot-root.sh', [], 'trying pivot_root')).trim() === 'refused';
+}
+
+/**
+ * Returns the requirements of the namespace runtime that this machine does not meet, each with a solution.
+ * Empty if it can run: as root in this machine's network, as another user inside a user namespace.
+ */
+export async function missingForNamespaces(world: World): Promise<string[]> {
+  const programs = await missingPrograms(world);
+  return programs.length > 0 ? programs : missingFor(world, ['this-user']);
+}

@@ -1,0 +1,32 @@
+import { readdir, readFile } from 'node:fs/promises';
+import { kill } from 'node:process';
+import { rootfsMark } from '../rootfs.js';
+
+/** Limit of repeated searches, which find processes that were forked during the previous one. */
+const looksMax = 20;
+
+/**
+ * Kills every process whose root directory is that of the container in this folder. They can outlive the
+ * first one if the container shares its pid namespace.
+ */
+export async function killContainerProcesses(directory: string): Promise<void> {
+  // Without its last part, the mark also fits containers of versions before 0.6.
+  const mark = rootfsMark(directory).replace(/[^/]+$/, '');
+  const isOfContainer = async (pid: string) => {
+    const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+    return mounts.split('\n').some((line) => line.includes(mark) && line.split(' ')[4] === '/');
+  };
+  for (let look = 0; look < looksMax; look += 1) {
+    const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
+    const ours = await Promise.all(pids.map(isOfContainer));
+    const found = pids.filter((_, at) => ours[at]);
+    if (found.length === 0) return;
+    for (const pid of found) {
+      try {
+        kill(Number(pid), 'SIGKILL');
+      } catch {
+        // ESRCH: the process has already ended.
+      }
+    }
+  }
+}

@@ -1,0 +1,13 @@
+import type { World } from '@kubelab/world';
+import { RuntimeError } from '../../cri.js';
+import { runScriptFile } from '../shell.js';
+
+/** Returns why nftables cannot filter the connections of pods on this machine. Undefined: it can. */
+export async function packetFilterProblem(world: World): Promise<string | undefined> {
+  try {
+    return (await runScriptFile(world, 'try-packet-filter.sh', [], 'nft')).trim() || undefined;
+  } catch (error) {
+    if (!(error instanceof RuntimeError)) throw error;
+    return error.message;
+  }
+}

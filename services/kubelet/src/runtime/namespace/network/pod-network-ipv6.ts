@@ -1,0 +1,44 @@
+import type { World } from '@kubelab/world';
+import { addressAt } from '../../process/network.js';
+import { runScriptFile } from '../shell.js';
+
+/**
+ * The IPv6 side of a node's network. It works like that of IPv4 in pod-network.ts, which makes the
+ * interface and the veth pairs.
+ */
+export interface Ipv6Network {
+  /** The name of the node's own interface. */
+  readonly name: string;
+  readonly podCidr: string;
+}
+
+const gatewayOf = (podCidr: string) => addressAt(podCidr, 1) ?? '';
+
+/** Idempotent. The node's interface must exist. */
+export async function setUpIpv6(world: World, { name, podCidr }: Ipv6Network): Promise<void> {
+  await runScriptFile(
+    world,
+    'network-up-ipv6.sh',
+    [name, gatewayOf(podCidr), podCidr],
+    `IPv6 network ${name}`,
+  );
+}
+
+/** Idempotent. The node's interface takes its addresses along. */
+export async function removeIpv6(
+  world: World,
+  { name, podCidr, tables }: Ipv6Network & { readonly tables: readonly string[] },
+): Promise<void> {
+  const args = [name, gatewayOf(podCidr), podCidr, ...tables];
+  await runScriptFile(world, 'network-down-ipv6.sh', args, `IPv6 network ${name}`);
+}
+
+/** Adds an IPv6 address to a pod that has its veth pair. */
+export async function attachPodIpv6(
+  world: World,
+  { podCidr }: Ipv6Network,
+  pod: { readonly veth: string; readonly pid: number; readonly address: string },
+): Promise<void> {
+  const args = [pod.veth, String(pod.pid), pod.address, gatewayOf(podCidr)];
+  await runScriptFile(world, 'network-attach-ipv6.sh', args, `network of ${pod.address}`);
+}

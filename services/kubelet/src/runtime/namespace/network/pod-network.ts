@@ -1,0 +1,110 @@
+import { faultNames, filterTableName, serviceTableName } from '@kubelab/network-policy';
+import type { World } from '@kubelab/world';
+import { addressAt } from '../../process/network.js';
+import { runScriptFile } from '../shell.js';
+import { attachPodIpv6, removeIpv6, setUpIpv6 } from './pod-network-ipv6.js';
+
+/** Part of a record on disk (NodeFile). */
+export interface PodNetwork {
+  /** The name of the node's own interface, 11 characters. */
+  readonly name: string;
+  readonly podCidr: string;
+  /**
+   * The CIDR of Services if the kube-proxies of this machine listen on loopback, or '' if
+   * they have addresses of their own.
+   */
+  readonly serviceCidr: string;
+  /**
+   * The range of all nodes' pods, if each node has a network of its own. Without it, such a node cannot tell
+   * pods from other networks, and its pods keep their addresses everywhere.
+   */
+  readonly clusterCidr?: string | undefined;
+  /** The range of the pods' IPv6 addresses, in a cluster with both families. */
+  readonly ipv6Cidr?: string | undefined;
+}
+
+/**
+ * Each node of a machine has its own route to the shared Service addresses. Different metrics let one
+ * be removed without the others.
+ */
+const metricOf = (podCidr: string) => String(1000 + Number(podCidr.split('.')[2] ?? '0'));
+/** The pod CIDRs of a cluster's nodes on one machine share their first 16 bits (docs/ports.md). */
+const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =>
+  serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
+/** The pods of all clusters on one machine. */
+const podsOfMachine = '10.64.0.0/10';
+/** The destinations for which pods keep their addresses. Undefined: all. */
+const unmaskedOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
+  serviceCidr === '' ? clusterCidr : podsOfMachine;
+const gatewayOf = (podCidr: string) => addressAt(podCidr, 1) ?? '';
+
+const bytesOf = (address: string) =>
+  address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
+/** Names the machine's end after the pod's address, within the 15 characters that an interface may have. */
+const vethOf = (name: string, address: string) => `${name}${bytesOf(address).slice(2).join('')}`;
+
+/** Idempotent. */
+export async function setUpPodNetwork(world: World, network: PodNetwork): Promise<void> {
+  const { name, podCidr, serviceCidr } = network;
+  const args = [name, gatewayOf(podCidr), podCidr, serviceCidr, metricOf(podCidr), clusterCidrOf(network)];
+  await runScriptFile(world, 'network-up.sh', args, `network ${name}`);
+  await masquerade(world, network);
+  if (network.ipv6Cidr !== undefined) await setUpIpv6(world, { name, podCidr: network.ipv6Cidr });
+}
+
+/**
+ * Lets pods reach other networks with the machine's address. Returns the rule's nftables table, if any.
+ * Idempotent.
+ */
+export async function masquerade(world: World, network: PodNetwork): Promise<string | undefined> {
+  const { name, podCidr } = network;
+  const unmasked = unmaskedOf(network);
+  if (unmasked === undefined) return undefined;
+  const output = await runScriptFile(
+    world,
+    'network-masquerade.sh',
+    [name, podCidr, unmasked],
+    `network ${name}`,
+  );
+  return output.trim() || undefined;
+}
+
+/** Also removes kube-proxy's rules for NetworkPolicies, Services and faults. Idempotent. */
+export async function removePodNetwork(world: World, network: PodNetwork): Promise<void> {
+  const { name, podCidr, serviceCidr } = network;
+  const gateway = gatewayOf(podCidr);
+  const faults = faultNames(podCidr);
+  const tables = [filterTableName(podCidr), serviceTableName(gateway)];
+  const args = [name, gateway, podCidr, serviceCidr, metricOf(podCidr), clusterCidrOf(network)];
+  if (network.ipv6Cidr !== undefined) await removeIpv6(world, { name, podCidr: network.ipv6Cidr, tables });
+  await runScriptFile(
+    world,
+    'network-down.sh',
+    [...args, unmaskedOf(network) ?? podsOfMachine, faults.name, faults.routeTable, ...tables],
+    `network ${name}`,
+  );
+}
+
+/**
+ * Gives the network namespace of `pid` its address. Packets between pods are routed instead of bridged, so
+ * that packet filters see them. The MAC address is derived from the IP address.
+ */
+export async function attachPod(
+  world: World,
+  { name, podCidr, ipv6Cidr }: PodNetwork,
+  {
+    pid,
+    address,
+    ipv6,
+  }: { readonly pid: number; readonly address: string; readonly ipv6?: string | undefined },
+): Promise<void> {
+  const mac = ['0a', '58', ...bytesOf(address)].join(':');
+  const args = [vethOf(name, address), String(pid), mac, address, gatewayOf(podCidr)];
+  await runScriptFile(world, 'network-attach.sh', args, `network of ${address}`);
+  if (ipv6Cidr !== undefined && ipv6 !== undefined)
+    await attachPodIpv6(
+      world,
+      { name, podCidr: ipv6Cidr },
+      { veth: vethOf(name, address), pid, address: ipv6 },
+    );
+}

@@ -1,0 +1,63 @@
+import { fileURLToPath } from 'node:url';
+import type { World } from '@kubelab/world';
+import { RuntimeError, type TcpStreams } from '../../cri.js';
+import { connectTcp } from '../../process/tcp.adapter.js';
+import { systemPath } from '../shell.js';
+
+const relayPath = fileURLToPath(new URL('../../../../../assets/relay.cjs', import.meta.url));
+
+/**
+ * Connects to a port of a pod. Most servers listen on all addresses and can be reached at the pod's. For
+ * servers that listen only on loopback, a process in the pod's network namespace copies the data.
+ */
+export async function forwardTo(
+  world: World,
+  options: { readonly nodePath: string; readonly ip: string; readonly pid: number; readonly port: number },
+): Promise<TcpStreams> {
+  const { nodePath, ip, pid, port } = options;
+  try {
+    return await connectTcp(ip, port);
+  } catch (error) {
+    if (!(error instanceof RuntimeError) || !error.message.includes('connection refused')) throw error;
+  }
+  const child = await world.processes.interactive({
+    command: 'nsenter',
+    args: [`--net=/proc/${pid}/ns/net`, '--', nodePath, relayPath, String(port)],
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+  });
+  // The first byte tells whether the connection succeeded; the connection's data follows.
+  const chunks = child.stdout[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done === true || first.value[0] !== connected) {
+    child.kill('SIGKILL');
+    child.release();
+    throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
+  }
+  const rest = first.value.subarray(1);
+  const data = async function* (): AsyncGenerator<Uint8Array> {
+    if (rest.length > 0) yield rest;
+    for (;;) {
+      const next = await chunks.next();
+      if (next.done === true) break;
+      yield next.value;
+    }
+    // A broken connection ends the process immediately. After a normal end, the process waits
+    // for the other direction to end.
+    const ended = await Promise.race([child.exited, world.timers.sleep(brokenWaitMs)]);
+    if (ended !== undefined && ended.exitCode !== 0)
+      throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
+  };
+  return {
+    data: data(),
+    write: (bytes) => child.write(bytes),
+    end: () => child.endInput(),
+    close: () => {
+      child.kill('SIGKILL');
+      child.release();
+    },
+  };
+}
+
+const brokenWaitMs = 100;
+const connected = '+'.charCodeAt(0);

@@ -1,0 +1,61 @@
+import { PassThrough } from 'node:stream';
+import {
+  containerLogsMethod,
+  type HistoryMessage,
+  type KubeletMessage,
+  type LinesMessage,
+  linePrefixBytes,
+} from '@kubelab/history/container-logs';
+import { noBytes, type WireStream } from '@kubelab/wire';
+import { logShipmentService, type ShipmentParts } from '../../src/streaming/log-shipment.js';
+
+/** Returns the lines of a payload as `STREAM TEXT`, with one character for each byte. */
+export function linesOf(payload: Uint8Array = noBytes): string[] {
+  const lines = Buffer.from(payload).toString('latin1').split('\n').slice(0, -1);
+  return lines.map((line) => `${line[linePrefixBytes - 1]} ${line.slice(linePrefixBytes)}`);
+}
+
+/** Stands in for history-0. It keeps what it has got across connections. */
+export class LogCollector {
+  readonly messages: (LinesMessage & { readonly lines: readonly string[] })[] = [];
+
+  of(pod: string): LogCollector['messages'] {
+    return this.messages.filter(({ origin }) => origin.pod === pod);
+  }
+
+  lines(pod: string): string[] {
+    return this.of(pod).flatMap(({ lines }) => lines);
+  }
+
+  /** Returns the function that ends the connection. */
+  connect(parts: ShipmentParts): () => Promise<void> {
+    const answers = new PassThrough({ objectMode: true });
+    const answer = (head: HistoryMessage) => answers.write({ head, payload: noBytes });
+    const { signal } = new AbortController();
+    const stream: WireStream = {
+      send: ({ head, payload }) => {
+        if (answers.writableEnded) return false;
+        const message: KubeletMessage = Object(head);
+        const { id } = message;
+        const cursor = this.messages.findLast((known) => known.id === id)?.cursor ?? null;
+        if (message.type === 'lines') this.messages.push({ lines: linesOf(payload), ...message });
+        else answer(message.type === 'ask' ? { type: 'resume', id, cursor } : { type: 'stored', id });
+        return true;
+      },
+      writable: async () => {},
+      queuedBytes: 0,
+      end: () => {},
+      fail: (error) => answers.destroy(error),
+      signal,
+      [Symbol.asyncIterator]: () => answers[Symbol.asyncIterator](),
+    };
+    const peer = { commonName: 'kubelab:history', organizations: [] };
+    const context = { method: containerLogsMethod, peer, from: 'history-0', trace: undefined, signal };
+    const handler = logShipmentService(parts).stream?.[containerLogsMethod];
+    const served = handler?.(stream, { head: {}, payload: noBytes }, context);
+    return async () => {
+      answers.end();
+      await served;
+    };
+  }
+}

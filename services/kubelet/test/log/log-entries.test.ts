@@ -1,0 +1,69 @@
+import t from 'tap';
+import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } from '../../src/log/entry.js';
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const text = (data: Uint8Array) => new TextDecoder().decode(data);
+const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
+const encoded = (content: string) =>
+  new Uint8Array(Buffer.concat(encodeEntries('stdout', time, bytes(content))));
+
+t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
+  t.equal(time, '2026-01-02T03:04:05.678000000Z');
+  t.equal(text(encoded('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
+  const errors = Buffer.concat(encodeEntries('stderr', time, bytes('x\n')));
+  t.equal(text(errors), `${time} stderr F x\n`);
+  t.match(parseEntries(errors).entries, [{ time, stream: 'stderr', endsLine: true }]);
+  t.end();
+});
+
+t.test('messages are decoded to the same bytes, however they are split', (t) => {
+  const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
+  for (const size of [1, 7, 1_000, output.length]) {
+    let log = '';
+    for (let at = 0; at < output.length; at += size) log += text(encoded(output.slice(at, at + size)));
+    const { entries, bytes: used } = parseEntries(bytes(log));
+    t.equal(used, log.length);
+    t.equal(entries.map(({ content }) => text(content)).join(''), output);
+  }
+  const half = encoded('one\ntwo\n').subarray(0, -1);
+  t.equal(parseEntries(half).entries.length, 1, 'an entry that is being written is left for later');
+  t.end();
+});
+
+t.test('containerd writes shorter times, or times in another zone', (t) => {
+  const rows = [
+    ['2026-01-02T03:04:05.678Z', '2026-01-02T03:04:05.678000000Z'],
+    ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05.000000000Z'],
+    ['2026-01-02T05:04:05.123456789+02:00', '2026-01-02T03:04:05.123456789Z'],
+    ['2026-01-01T21:34:05.5-05:30', '2026-01-02T03:04:05.500000000Z'],
+  ];
+  const log = bytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
+  const { entries } = parseEntries(log);
+  t.same(
+    entries.map((entry) => [entry.time, entry.stream, text(entry.content)]),
+    rows.map(([, time]) => [time, 'stderr', 'said\n']),
+  );
+  t.equal(parseEntries(log.subarray(tailOffset(log, 1, true).offset)).entries.length, 1);
+  t.end();
+});
+
+t.test('tail counts lines, not log entries', (t) => {
+  const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
+  const last = (count: number, isEnd = true) => {
+    const { offset, left } = tailOffset(log, count, isEnd);
+    const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => text(content));
+    return [contents.join(''), left];
+  };
+  t.same(
+    [0, 1, 2, 3, 5].map((count) => last(count)),
+    [
+      ['', undefined],
+      ['cc', undefined],
+      ['bb\ncc', undefined],
+      ['a\nbb\ncc', 0],
+      ['a\nbb\ncc', 2],
+    ],
+  );
+  t.same(last(1, false), ['bb\ncc', undefined], 'the last line goes on in the next part');
+  t.end();
+});

@@ -1,0 +1,266 @@
+import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
+import type { Pod } from '@kubelab/api';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { encodeEntries, type LogStream, logTime } from '../../src/log/entry.js';
+import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
+import { removePart } from '../../src/log/parts.js';
+import { readStep } from '../../src/log/read-step.js';
+import { watchOnce } from '../../src/log/watch.adapter.js';
+import { describePod } from '../../src/streaming/log-origin.js';
+import { logShipmentService, type ShipmentParts } from '../../src/streaming/log-shipment.js';
+import { type ContainerLog, RemovedLogs } from '../../src/streaming/removed-logs.js';
+import { eventually, log, shellPod, world } from '../cluster.js';
+import { LogCollector, linesOf } from './log-collector.js';
+
+const entries = (stream: LogStream, text: string, timeMs = 1_000) =>
+  Buffer.concat(encodeEntries(stream, logTime(timeMs), Buffer.from(text, 'latin1')));
+
+function logOf(pod: string, path = `/${pod}/log`): ContainerLog {
+  const origin = {
+    namespace: 'default',
+    pod,
+    uid: pod,
+    container: 'main',
+    owners: [],
+    labels: {},
+    restarts: 0,
+  };
+  return { id: pod, path, origin, state: 'running' };
+}
+
+/** A node's logs on a simulated disk, whose writes are reported like those of a real one. */
+function simulatedNode({ isWatched = true } = {}) {
+  const simulation = createSimulation({ seed: 1 });
+  const own = simulation.world('node-1');
+  const watches = new Map<string, () => void>();
+  const listeners = new Set<(log: ContainerLog) => void>();
+  const logs = new Map<string, ContainerLog>();
+  const counts = { reads: 0 };
+  const list: typeof own.disk.list = (path) => {
+    counts.reads += 1;
+    return own.disk.list(path);
+  };
+  const disk = new Proxy(own.disk, {
+    get: (target, name) => (name === 'list' ? list : Reflect.get(target, name).bind(target)),
+  });
+  const parts: ShipmentParts = {
+    world: { ...own, disk },
+    log,
+    catalogue: {
+      follow: (listener) => {
+        listeners.add(listener);
+        for (const known of logs.values()) listener(known);
+        return () => void listeners.delete(listener);
+      },
+      originOf: ({ origin }) => origin,
+      release: async ({ id }) => void logs.delete(id),
+    },
+    watchOnce: (path, changed) => {
+      if (!isWatched) return undefined;
+      watches.set(path, changed);
+      return () => void watches.delete(path);
+    },
+  };
+  const run = async <T>(work: Promise<T>): Promise<T> => {
+    let isDone = false;
+    const done = work.finally(() => {
+      isDone = true;
+    });
+    await simulation.run({ untilMs: Number.POSITIVE_INFINITY, until: () => isDone });
+    return done;
+  };
+  const setState = (pod: string, state: ContainerLog['state']) => {
+    const known = Object.assign(logs.get(pod) ?? logOf(pod), { state });
+    logs.set(pod, known);
+    for (const listener of listeners) listener(known);
+  };
+  const append = async (pod: string, data: Uint8Array, part: number) => {
+    await own.disk.makeDirectory(`/${pod}/log`);
+    const file = await own.disk.open(`/${pod}/log/${part}`, { create: true });
+    await file.write(await file.size(), [data]);
+    await file.close();
+    if (!logs.has(pod)) setState(pod, 'running');
+    watches.get(`/${pod}/log`)?.();
+  };
+  return {
+    world: own,
+    parts,
+    logs,
+    watches,
+    counts,
+    run,
+    setState,
+    wait: (delayMs: number) => run(own.timers.sleep(delayMs)),
+    write: (pod: string, text: string, part = 0) =>
+      run(append(pod, entries('stdout', text, own.clock.nowMs()), part)),
+  };
+}
+
+t.test('a reader that resumes after any entry joins the same lines of both streams', (t) => {
+  const pieces = ['stdout a', 'stderr x', 'stdout b\nc', 'stderr y\nz', 'stdout \xff\r\n\n', 'stderr \n'];
+  const data = Buffer.concat(
+    pieces.map((piece) => entries(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),
+  );
+  const expected = ['o ab', 'e xy', 'o c\xff', 'o ', 'e z'];
+  for (let cut = 0; cut <= data.length; cut += 7) {
+    const lines: string[] = [];
+    let position = '';
+    for (const end of [cut, cut + 50, data.length]) {
+      const joiner = new LineJoiner(position);
+      joiner.read(data.subarray(joiner.place.offset, end), 0);
+      lines.push(...linesOf(joiner.take()?.payload));
+      position = joiner.position;
+    }
+    if (lines.join() !== expected.join()) t.same(lines, expected, `cut at ${cut}`);
+  }
+  t.pass('every cut');
+  t.end();
+});
+
+t.test("containerd's times, endless lines and damaged entries", (t) => {
+  const joiner = new LineJoiner();
+  joiner.read(
+    Buffer.from('2026-01-02T05:04:05.67+02:00 stderr F zone\n2026-01-02T03:04:06Z stdout F\nrest\n'),
+    0,
+  );
+  const { payload, fromMs, toMs } = joiner.take() ?? {};
+  t.same(linesOf(payload), ['e zone', 'o ', 'o rest']);
+  t.same([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
+  joiner.read(entries('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
+  t.same(
+    linesOf(joiner.take()?.payload).map(({ length }) => length - 2),
+    [lineBytesMax, lineBytesMax, 5],
+  );
+  t.end();
+});
+
+t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
+  const node = simulatedNode();
+  const collector = new LogCollector();
+  for (let pod = 0; pod < 100; pod++) await node.write(`pod-${pod}`, 'started\n');
+  const disconnect = collector.connect(node.parts);
+  await node.wait(5_000);
+  t.equal(collector.messages.length, 100);
+  node.counts.reads = 0;
+  await node.wait(3_600_000);
+  await node.write('pod-7', 'awake\n');
+  await node.wait(300);
+  t.same(collector.lines('pod-7'), ['o started', 'o awake']);
+  t.equal(node.counts.reads, 1);
+  await node.run(disconnect());
+  t.equal(node.watches.size, 0);
+});
+
+t.test('a log that cannot be watched is polled, and an unfinished line waits for its end', async (t) => {
+  const node = simulatedNode({ isWatched: false });
+  const collector = new LogCollector();
+  collector.connect(node.parts);
+  await node.write('web', 'loading');
+  await node.wait(3_000);
+  await node.write('web', ' done\nprompt>');
+  await node.wait(300);
+  t.same(collector.lines('web'), ['o loading done']);
+  await node.wait(5_000);
+  await node.write('web', 'last');
+  node.setState('web', 'ended');
+  await node.wait(300);
+  t.same(collector.lines('web'), ['o loading done', 'o prompt>', 'o last']);
+});
+
+t.test(
+  'after a disconnection the files are followed, and the lines of deleted ones are counted',
+  async (t) => {
+    const node = simulatedNode();
+    const collector = new LogCollector();
+    await node.write('web', '1\n2\n');
+    const disconnect = collector.connect(node.parts);
+    await node.wait(300);
+    await node.run(disconnect());
+    for (const [part, text] of ['3\n', '4\n5\n6\n', '7\nsplit', ' over files\n'].entries())
+      await node.write('web', text, part);
+    for (const part of [0, 1]) await node.run(removePart(node.world, '/web/log', part));
+    node.setState('web', 'removed');
+    collector.connect(node.parts);
+    await node.wait(300);
+    t.same(collector.lines('web'), ['o 1', 'o 2', 'o 7', 'o split over files']);
+    t.same(collector.messages.map(({ dropped }) => dropped).filter(Boolean), [4]);
+    t.equal(node.logs.size, 0, 'the log is released');
+  },
+);
+
+t.test('the backlog of a flood does not delay other pods', async (t) => {
+  const node = simulatedNode();
+  const collector = new LogCollector();
+  await node.write('flood', `${'x'.repeat(999)}\n`.repeat(4_000));
+  collector.connect(node.parts);
+  await node.wait(250);
+  await node.write('quiet', 'hello\n');
+  await node.wait(300);
+  t.same(collector.lines('quiet'), ['o hello']);
+  t.ok(collector.lines('flood').length < 4_000);
+  await node.wait(1_000);
+  t.equal(collector.lines('flood').length, 4_000);
+});
+
+t.test('a watch reports the first write to a real log, and not its reading', async (t) => {
+  const folder = t.testdir({ 0: '' });
+  t.equal(
+    watchOnce(`${folder}/absent`, () => t.fail('changed')),
+    undefined,
+  );
+  if (process.platform !== 'linux') return;
+  let changes = 0;
+  t.ok(watchOnce(folder, () => (changes += 1)));
+  await readStep(world, folder, new LineJoiner());
+  await world.timers.sleep(20);
+  t.equal(changes, 0);
+  appendFileSync(`${folder}/0`, 'a');
+  writeFileSync(`${folder}/1`, 'b');
+  await eventually('the write is reported', () => changes > 0);
+  t.equal(changes, 1);
+});
+
+t.test('only operators may read the logs', (t) => {
+  const { authorize } = logShipmentService(simulatedNode().parts);
+  t.throws(() => authorize?.({ commonName: 'alice', organizations: [] }, 'kubelet.logs'), {
+    code: 'permissionDenied',
+  });
+  t.end();
+});
+
+t.test(
+  'logs of removed containers outlive the kubelet, and beyond 64 MiB the largest loses lines',
+  async (t) => {
+    const directory = t.testdir({ small: { log: { 0: entries('stdout', 'kept\n') } }, large: { log: {} } });
+    const part = entries('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
+    for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
+    const before = new RemovedLogs(world, log, `${directory}/removed`);
+    for (const pod of ['small', 'large']) await before.add(logOf(pod, `${directory}/${pod}/log`));
+    const after = new RemovedLogs(world, log, `${directory}/removed`);
+    await after.load();
+    await after.trim();
+    t.same(
+      after.list().map(({ origin }) => origin.pod),
+      ['large', 'small'],
+    );
+    t.same(readdirSync(`${directory}/removed/large/log`), ['1', '2']);
+    t.same(readdirSync(`${directory}/removed/small/log`), ['0']);
+    t.equal(
+      Buffer.from(await world.disk.readFile(`${directory}/removed/large/log.removed`)).toString(),
+      '1 2300\n',
+    );
+  },
+);
+
+t.test("a pod's owners include the Deployment of its ReplicaSet", (t) => {
+  const ownersOf = (kind: string, labels: Record<string, string>) => {
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web-7d4f', uid: 'u', controller: true }];
+    const pod: Pod = { ...shellPod('web', ''), metadata: { name: 'web', labels, ownerReferences } };
+    return describePod(pod).owners;
+  };
+  t.same(ownersOf('ReplicaSet', { 'pod-template-hash': '7d4f' }), ['replicaset/web-7d4f', 'deployment/web']);
+  t.same(ownersOf('ReplicaSet', {}), ['replicaset/web-7d4f']);
+  t.same(ownersOf('StatefulSet', { 'pod-template-hash': '7d4f' }), ['statefulset/web-7d4f']);
+  t.end();
+});

@@ -1,0 +1,155 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import t, { type Test } from 'tap';
+import { countLines } from '../../src/log/entry.js';
+import { readRemovedParts } from '../../src/log/parts.js';
+import { LogReader, logTail } from '../../src/log/reader.js';
+import { logPartsMax } from '../../src/log/writer.adapter.js';
+import { endLogWriter, LogWriterProcess, logDrained } from '../../src/runtime/log-writer.js';
+import { readRecord } from '../../src/runtime/process/files.js';
+import { shimCommand } from '../../src/runtime/shim.js';
+import { freshDirectory, log, world } from '../cluster.js';
+
+/** logDrained() waits for a second at most, and the writer may be slow on a busy machine. */
+async function drained(directory: string): Promise<void> {
+  for (let tries = 0; existsSync(`${directory}/stdout`) || existsSync(`${directory}/stderr`); tries += 1) {
+    if (tries === 90) throw new Error(`the log writer has not removed the pipes in ${directory}`);
+    await logDrained(world, directory);
+  }
+}
+
+/** Resolves when the writer has closed its pipes. On a busy machine, that is long after the signal. */
+async function killWriter(dataDirectory: string): Promise<void> {
+  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
+  if (known === undefined) throw new Error('no log writer runs');
+  process.kill(known.pid, 'SIGKILL');
+  while (existsSync(`/proc/${known.pid}`)) await world.timers.sleep(5);
+}
+
+async function writerOf(t: Test) {
+  const dataDirectory = freshDirectory();
+  const writer = new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath });
+  await writer.ensure();
+  t.teardown(async () => {
+    await endLogWriter(world, dataDirectory);
+    rmSync(dataDirectory, { recursive: true });
+  });
+  let count = 0;
+  /** Starts a container's command in the same way as the runtimes. */
+  const run = (script: string, env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) => {
+    count += 1;
+    const directory = `${dataDirectory}/pods/p/containers/c_${count}`;
+    mkdirSync(directory, { recursive: true });
+    const shim = shimCommand({ directory, input: '', logWriter: writer.control }, ['/bin/sh', '-c', script]);
+    const child = spawn(shim.command, shim.args, {
+      env,
+      detached: true,
+      stdio: 'ignore',
+    });
+    const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+    return { directory, ended };
+  };
+  return { dataDirectory, writer, run };
+}
+
+t.test('after the end of a container, its complete output is there, separated by stream', async (t) => {
+  const { run } = await writerOf(t);
+  const { directory, ended } = run('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
+  await ended;
+  await drained(directory);
+  const reader = new LogReader(world, `${directory}/log`);
+  t.teardown(() => reader.close());
+  const entries = await reader.next();
+  const lines = entries.map(({ stream, content }) => `${stream} ${Buffer.from(content).toString()}`);
+  t.same(
+    lines.filter((line) => line.startsWith('stdout')),
+    ['stdout one\n', 'stdout three\n', 'stdout four'],
+    'who opens its output anew, as /dev/stdout, does not begin the log anew',
+  );
+  t.same(
+    lines.filter((line) => line.startsWith('stderr')),
+    ['stderr two\n'],
+  );
+});
+
+t.test('environment variables of the container and its shim are separate', async (t) => {
+  const { run } = await writerOf(t);
+  const { directory, ended } = run('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
+  await ended;
+  t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
+  await drained(directory);
+  t.equal(await logTail(world, `${directory}/log`, 1), '/nowhere  mine\n');
+});
+
+t.test('when a log writer is killed, another one continues without losing lines', async (t) => {
+  const { dataDirectory, writer, run } = await writerOf(t);
+  const go = `${dataDirectory}/go`;
+  const { directory, ended } = run(`echo before; while [ ! -e ${go} ]; do sleep 0.02; done; echo after`);
+  const text = () => logTail(world, `${directory}/log`, 10);
+  while ((await text()) !== 'before\n') await world.timers.sleep(10);
+  await killWriter(dataDirectory);
+  const second = run('echo said while nobody wrote');
+  appendFileSync(go, '');
+  await world.timers.sleep(200);
+  await writer.ensure();
+  await Promise.all([ended, second.ended]);
+  await Promise.all([directory, second.directory].map(drained));
+  t.equal(await text(), 'before\nafter\n');
+  t.equal(await logTail(world, `${second.directory}/log`, 10), 'said while nobody wrote\n');
+});
+
+t.test('a new log writer removes the pipes of a container that ended while the old one died', async (t) => {
+  const { dataDirectory, writer } = await writerOf(t);
+  await killWriter(dataDirectory);
+  const directory = `${dataDirectory}/pods/p/containers/ended_0`;
+  mkdirSync(directory, { recursive: true });
+  execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: directory });
+  appendFileSync(`${directory}/piped`, '');
+  await writer.ensure();
+  await drained(directory);
+  t.same(readdirSync(directory), ['log', 'piped']);
+});
+
+t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
+  const { run } = await writerOf(t);
+  const lines = 130_000;
+  const { directory, ended } = run(`seq -f '%099g' ${lines}`);
+  await ended;
+  await drained(directory);
+  t.same(readdirSync(`${directory}/log`), ['0', '1']);
+  const reader = new LogReader(world, `${directory}/log`);
+  let count = 0;
+  for (let found = await reader.next(); found.length > 0; found = await reader.next())
+    for (const { content, endsLine } of found) {
+      if (endsLine) count += 1;
+      if (endsLine && content.length === 100 && Number(Buffer.from(content).toString()) !== count)
+        t.fail('lost');
+    }
+  await reader.close();
+  t.equal(count, lines);
+  const last = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
+  t.same([Number(last[0]), last.length], [2, lines]);
+  const written = 4_000;
+  const more = run(`seq -f '%016000g' ${written}`);
+  await more.ended;
+  await drained(more.directory);
+  const kept = readdirSync(`${more.directory}/log`).map((name) =>
+    readFileSync(`${more.directory}/log/${name}`),
+  );
+  t.equal(kept.length, logPartsMax);
+  const removed = await readRemovedParts(world, `${more.directory}/log`);
+  t.equal(removed.lines + countLines(Buffer.concat(kept)).lines, written, 'the deleted lines are counted');
+});
+
+t.test('a log writer ends when its node was removed', async (t) => {
+  const { dataDirectory } = await writerOf(t);
+  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
+  rmSync(`${dataDirectory}/logs/control`);
+  const alive = () => existsSync(`/proc/${known?.pid}`) && !isZombie(known?.pid ?? 0);
+  for (let n = 0; n < 200 && alive(); n += 1) await world.timers.sleep(25);
+  t.notOk(alive());
+});
+
+function isZombie(pid: number): boolean {
+  return execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).startsWith('Z');
+}

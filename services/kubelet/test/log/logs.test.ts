@@ -1,0 +1,142 @@
+import { noBytes, WireError } from '@kubelab/wire';
+import t from 'tap';
+import { encodeEntries, logTime } from '../../src/log/entry.js';
+import { containerLogs, type LogParts } from '../../src/streaming/logs.js';
+import {
+  eventually,
+  freshDirectory,
+  main,
+  PodApi,
+  shellPod,
+  startKubelet,
+  type TestKubelet,
+  world,
+} from '../cluster.js';
+
+const emptyRun = {
+  id: 'c',
+  podSandboxId: 'p',
+  name: 'main',
+  attempt: 0,
+  image: 'busybox',
+  state: 'CONTAINER_RUNNING' as const,
+  createdAtMs: 0,
+  startedAtMs: 0,
+  finishedAtMs: 0,
+  exitCode: 0,
+  reason: '',
+  message: '',
+};
+
+t.test('the previous run is found, even if the next one starts meanwhile', async (t) => {
+  const logPath = `${freshDirectory()}-log`;
+  t.teardown(() => world.disk.remove(logPath));
+  await world.disk.makeDirectory(logPath);
+  const entries = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
+  await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(entries));
+  let waiting: string | undefined = 'CrashLoopBackOff';
+  const ended = { ...emptyRun, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
+  const runtime = {
+    ListContainers: async () => {
+      await world.timers.sleep(1);
+      waiting = undefined;
+      return [ended];
+    },
+    ContainerStatus: async () => ended,
+  };
+  const previous = await ask({ runtime, waitingOf: () => waiting }, 'crashes', { previous: 'true' });
+  t.same(previous, { text: 'first\n', error: undefined });
+});
+
+interface Reply {
+  readonly text: string;
+  readonly error: string | undefined;
+}
+
+const partsOf = ({ runtime, loop }: TestKubelet) => ({
+  runtime,
+  waitingOf: (uid: string, name: string) => loop.manager.waitingOf(uid, name),
+});
+
+async function ask(parts: Omit<LogParts, 'world'>, pod: string, options: object = {}): Promise<Reply> {
+  const handler = containerLogs({ world, ...parts });
+  let text = '';
+  const controller = new AbortController();
+  const stream = {
+    send: ({ payload }: { readonly payload: Uint8Array }) => {
+      text += new TextDecoder().decode(payload);
+      return true;
+    },
+    queuedBytes: 0,
+    signal: controller.signal,
+    writable: async () => undefined,
+    end: () => undefined,
+    fail: () => undefined,
+    close: () => undefined,
+    [Symbol.asyncIterator]: async function* () {},
+  };
+  const head = { namespace: 'default', pod, uid: `uid-${pod}`, container: 'main', ...options };
+  const { signal } = controller;
+  const peer = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
+  const context = { signal, peer, from: 'test', method: 'kubelet.containerLogs', trace: undefined };
+  try {
+    await handler(stream, { head, payload: noBytes }, context);
+    return { text, error: undefined };
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return { text, error: error.message };
+  }
+}
+
+t.test('kubectl logs and its options', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  const script = 'echo one; echo two >&2; while [ ! -e go ]; do sleep 0.05; done; echo three; exec sleep 60';
+  api.putPod(shellPod('talks', script));
+  api.putPod(shellPod('crashes', 'echo first; exit 1'));
+  api.putPod(shellPod('unpulled', 'true', {}, { image: 'absent' }));
+  api.putPod(shellPod('calm', 'exec sleep 30'));
+  const logs = (options: object = {}) => ask(partsOf(kubelet), 'talks', options);
+  while ((await logs()).text.length < 8) await world.timers.sleep(50);
+  await world.timers.sleep(1_100);
+  const [talks] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'talks');
+  await world.disk.writeFileAtomic(`${talks?.directory}/go`, '');
+  while ((await logs()).text.length < 14) await world.timers.sleep(50);
+
+  t.equal((await logs()).text, 'one\ntwo\nthree\n');
+  t.equal((await logs({ tailLines: '2' })).text, 'two\nthree\n');
+  t.equal((await logs({ limitBytes: '5' })).text, 'one\nt');
+  t.equal((await logs({ stream: 'Stderr' })).text, 'two\n');
+  t.equal((await logs({ stream: 'Stdout' })).text, 'one\nthree\n');
+  const stamped = (await logs({ timestamps: 'true' })).text;
+  t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
+  const at = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
+  const [first = 0, , third = 0] = at;
+  t.ok(third - first >= 1_000, 'the third came later');
+  t.equal((await logs({ sinceTime: new Date(first + 500).toISOString() })).text, 'three\n');
+  t.equal((await logs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
+  const tailed = { sinceTime: new Date(first + 500).toISOString(), tailLines: '2', timestamps: 'true' };
+  t.match((await logs(tailed)).text, /^\S+Z three\n$/, 'the last lines first, of those the recent');
+  t.match((await logs({ sinceTime: 'x' })).error, /is not a time/);
+  t.match((await logs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);
+
+  await eventually(
+    'it crashed',
+    () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
+  );
+  const previous = await ask(partsOf(kubelet), 'crashes', { previous: 'true' });
+  t.same(previous, { text: 'first\n', error: undefined }, 'what ended is previous while it waits');
+  t.equal(
+    (await ask(partsOf(kubelet), 'calm', { previous: 'true' })).error,
+    'previous terminated container "main" in pod "calm" not found',
+  );
+  await eventually(
+    'unpulled',
+    () => main(api.pod('unpulled'))?.state?.waiting?.reason === 'ImagePullBackOff',
+  );
+  t.equal(
+    (await ask(partsOf(kubelet), 'unpulled')).error,
+    'container "main" in pod "unpulled" is waiting to start: trying and failing to pull image',
+  );
+});

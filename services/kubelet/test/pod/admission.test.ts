@@ -1,0 +1,135 @@
+import type { Pod } from '@kubelab/api';
+import { Client } from '@kubelab/client';
+import t from 'tap';
+import { Admission } from '../../src/pod/admission/admission.js';
+import { Allocations } from '../../src/pod/admission/resize.js';
+import type { PodMemory } from '../../src/pod/memory.js';
+import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
+
+/** Pods that were created with a spec.nodeName, although the node cannot run them. */
+const node = { cpu: '2', memory: '1Gi', pods: '3' };
+const asks = (requests: object) => ({
+  containers: [{ name: 'main', image: 'web', resources: { requests } }],
+});
+const listens = (port: object) => ({
+  containers: [{ name: 'main', image: 'web', ports: [{ containerPort: 80, hostPort: 8080, ...port }] }],
+});
+const outcome = (kubelet: VirtualKubelet, name: string) => {
+  const { phase, reason, message } = kubelet.pod(name)?.status ?? {};
+  return [phase, reason, message];
+};
+const running = ['Running', undefined, undefined];
+const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was rejected: ${why}`];
+
+t.test('a host port is used by one pod only', async (t) => {
+  const kubelet = virtualKubelet(node);
+  t.teardown(() => kubelet.stop());
+  kubelet.add('one', listens({}));
+  kubelet.add('two', listens({ hostIP: '127.0.0.1' }));
+  kubelet.add('udp', listens({ protocol: 'UDP' }));
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'one'), running);
+  t.same(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
+  t.same(outcome(kubelet, 'udp'), running);
+  t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
+  t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
+  kubelet.remove('one', 0);
+  await kubelet.pass(1_000);
+  t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays so');
+  kubelet.add('next', listens({}));
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'next'), running, 'the port is free');
+});
+
+t.test('the requests of a pod must fit beside those of the other pods', async (t) => {
+  const kubelet = virtualKubelet(node);
+  t.teardown(() => kubelet.stop());
+  kubelet.add('one', asks({ cpu: '1500m' }));
+  await kubelet.pass(1_000);
+  kubelet.add('cpu', asks({ cpu: '1' }));
+  kubelet.add('memory', asks({ memory: '2Gi' }));
+  kubelet.add('critical', { ...asks({ cpu: '1' }), priority: 2_000_000_000 });
+  await kubelet.pass(1_000);
+  const short = "Node didn't have enough resource:";
+  t.same(
+    outcome(kubelet, 'cpu'),
+    rejected('OutOfcpu', `${short} cpu, requested: 1000, used: 1500, capacity: 2000`),
+  );
+  t.same(
+    outcome(kubelet, 'memory'),
+    rejected('OutOfmemory', `${short} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
+  );
+  t.same(outcome(kubelet, 'critical'), running);
+  kubelet.add('third', {});
+  await kubelet.pass(1_000);
+  kubelet.add('fourth', {});
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'third'), running, 'a pod without requests fits on a full node');
+  t.same(
+    outcome(kubelet, 'fourth'),
+    rejected('OutOfpods', `${short} pods, requested: 1, used: 3, capacity: 3`),
+  );
+});
+
+t.test('ended pods do not count', async (t) => {
+  const kubelet = virtualKubelet(node);
+  t.teardown(() => kubelet.stop());
+  const ends = { 'main.hollow.kubelab.dev/run-duration': '1s' };
+  kubelet.add('one', { ...asks({ cpu: '2' }), restartPolicy: 'Never' }, ends);
+  await kubelet.pass(5_000);
+  t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
+  kubelet.add('two', asks({ cpu: '2' }));
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'two'), running);
+});
+
+t.test('the latest labels of the node must match the selector', async (t) => {
+  const kubelet = virtualKubelet(node);
+  t.teardown(() => kubelet.stop());
+  const label = (disk: string) =>
+    kubelet.api.put('nodes', {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: 'node-1', labels: { disk } },
+    });
+  label('slow');
+  kubelet.add('one', { nodeSelector: { disk: 'fast' } });
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
+  label('fast');
+  kubelet.add('two', { nodeSelector: { disk: 'fast' } });
+  await kubelet.pass(1_000);
+  t.same(outcome(kubelet, 'two'), running);
+  label('slow');
+  await kubelet.pass(60_000);
+  t.same(outcome(kubelet, 'two'), running, 'a running pod stays');
+});
+
+t.test('running pods stay on their node after a restart of the kubelet', async (t) => {
+  const kubelet = virtualKubelet(node);
+  t.teardown(() => kubelet.stop());
+  await kubelet.runtime.RunPodSandbox({
+    name: 'old',
+    namespace: 'default',
+    uid: 'uid-old',
+    hostNetwork: false,
+    annotations: {},
+  });
+  const pod = (name: string): Pod => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace: 'default', uid: `uid-${name}` },
+    spec: listens({}),
+  });
+  const admission = new Admission({
+    client: new Client(kubelet.api),
+    runtime: kubelet.runtime,
+    pods: { get: (key) => pod(key.replace('default/', '')) },
+    allocations: new Allocations(node, () => {}),
+    allocatable: node,
+    events: { record: () => {} },
+  });
+  const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+  await admission.admit(pod('new'), memory);
+  t.equal(memory.failed?.reason, 'NodePorts', 'although this kubelet has not admitted the old pod');
+});

@@ -1,0 +1,42 @@
+import t from 'tap';
+import { endLogWriter } from '../../src/runtime/log-writer.js';
+import { freshDirectory, openProcessRuntime, world } from '../cluster.js';
+
+t.test(
+  'a container that is stopped while it starts does not wait for the end of its grace period',
+  async (t) => {
+    const directory = freshDirectory();
+    await world.disk.makeDirectory(`${directory}/images/busybox`);
+    const image = JSON.stringify({ entrypoint: ['sh'], env: {}, workingDir: '' });
+    await world.disk.writeFileAtomic(`${directory}/images/busybox/image.json`, image);
+    const runtime = await openProcessRuntime(directory);
+    t.teardown(async () => {
+      await runtime.RemovePodSandbox('uid');
+      await endLogWriter(world, `${directory}/node`);
+      await world.disk.remove(directory);
+    });
+    const pod = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
+    const { id: sandbox } = await runtime.RunPodSandbox(pod);
+    for (let attempt = 0; attempt < 5; attempt += 1) {
+      const id = await runtime.CreateContainer(sandbox, {
+        name: 'main',
+        attempt,
+        image: 'busybox',
+        command: ['sleep', '300'],
+        args: [],
+        workingDir: undefined,
+        envs: {},
+        mounts: [],
+        annotations: {},
+        stdin: false,
+        stdinOnce: false,
+        tty: false,
+      });
+      await runtime.StartContainer(id);
+      const startedMs = world.clock.monotonicMs();
+      await runtime.StopContainer(id, 60_000);
+      t.ok(world.clock.monotonicMs() - startedMs < 50_000);
+      t.equal((await runtime.ContainerStatus(id))?.state, 'CONTAINER_EXITED');
+    }
+  },
+);

@@ -1,0 +1,144 @@
+import type { Container, PodSpec, Volume } from '@kubelab/api';
+import type { PodApi } from '../pod-api.js';
+
+interface Place {
+  /** A folder that exists. */
+  readonly directory: string;
+  /** The port of an HTTP server on 127.0.0.1. */
+  readonly port: number;
+  /** Whether the container `main` asks for more CPU than at first. */
+  readonly isResized: boolean;
+}
+
+const image = 'busybox';
+const sleep = ['sleep', '60'];
+const items = () => [{ key: 'key', path: 'key' }];
+const fieldRef = () => ({ fieldPath: 'metadata.name' });
+
+/**
+ * Returns pods by name that together have an object of every supported type of the schema, so that a kubelet
+ * has a reason to read every field. Stores the objects that they refer to.
+ */
+export function everyFieldPods(api: PodApi, place: Place): Record<string, PodSpec> {
+  putSources(api, place);
+  const volumes = volumesOf(place);
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
+  const profiles = () => ({
+    appArmorProfile: { type: 'Unconfined' },
+    seccompProfile: { type: 'Unconfined' },
+    windowsOptions: {},
+  });
+  return {
+    running: {
+      hostNetwork: true,
+      volumes,
+      securityContext: { fsGroup: 2000, ...profiles() },
+      dnsConfig: { options: [{ name: 'ndots' }] },
+      hostAliases: [{ ip: '127.0.0.1' }],
+      containers: [{ ...mainContainer(place), volumeMounts }, ...probedContainers(place)],
+      ephemeralContainers: [{ name: 'debug', image, command: sleep }],
+    },
+    gated: {
+      readinessGates: [{ conditionType: 'example.com/gate' }],
+      containers: [{ name: 'main', image, command: sleep }],
+    },
+    ending: {
+      restartPolicy: 'Never',
+      containers: [{ name: 'main', image, command: ['false'], restartPolicyRules }],
+    },
+    pulling: {
+      imagePullSecrets: [{ name: 'source' }],
+      containers: [{ name: 'main', image: 'absent' }],
+    },
+    filtered: {
+      securityContext: { seccompProfile: { type: 'Localhost' } },
+      containers: [{ name: 'main', image, ports: [{ containerPort: 80, hostPort: 80 }] }],
+    },
+    tuned: { securityContext: { sysctls: [{ name: 'a', value: '1' }] }, containers: [] },
+  };
+}
+
+function mainContainer({ isResized }: Place): Container {
+  const key = () => ({ name: 'source', key: 'absent', optional: true });
+  return {
+    name: 'main',
+    image,
+    command: sleep,
+    securityContext: { capabilities: {}, windowsOptions: {} },
+    resources: { requests: { cpu: isResized ? '200m' : '100m' } },
+    resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }],
+    lifecycle: { postStart: { sleep: { seconds: 0 } } },
+    envFrom: [
+      { configMapRef: { name: 'source' } },
+      { configMapRef: { name: 'absent', optional: true } },
+      { secretRef: { name: 'absent', optional: true } },
+    ],
+    env: [
+      { name: 'A' },
+      { name: 'B', valueFrom: { fieldRef: fieldRef() } },
+      { name: 'C', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } },
+      { name: 'D', valueFrom: { configMapKeyRef: key() } },
+      { name: 'E', valueFrom: { secretKeyRef: key() } },
+    ],
+  };
+}
+
+function probedContainers({ port }: Place): Container[] {
+  const httpGet = { port: 'web', httpHeaders: [{ name: 'A', value: 'b' }] };
+  const ports = [{ name: 'web', containerPort: port }];
+  const failing = { exec: { command: ['false'] }, failureThreshold: 1 };
+  return [
+    {
+      name: 'http',
+      image,
+      command: sleep,
+      ports,
+      readinessProbe: { httpGet },
+      livenessProbe: { tcpSocket: { port } },
+    },
+    {
+      name: 'other',
+      image,
+      command: sleep,
+      readinessProbe: { grpc: { port } },
+      livenessProbe: failing,
+      lifecycle: {},
+    },
+  ];
+}
+
+function volumesOf({ directory }: Place): Volume[] {
+  const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: fieldRef() }] });
+  const sources = [
+    { configMap: { name: 'source', items: items() } },
+    { secret: { name: 'source', items: items() } },
+    { downwardAPI: downwardAPI() },
+    { serviceAccountToken: { path: 'token' } },
+  ];
+  return [
+    { name: 'config', configMap: { name: 'source', items: items() } },
+    { name: 'secret', secret: { secretName: 'source', items: items() } },
+    { name: 'about', downwardAPI: downwardAPI() },
+    { name: 'projected', projected: { sources } },
+    { name: 'empty', emptyDir: { medium: 'Memory' } },
+    { name: 'host', hostPath: { path: directory } },
+    { name: 'claim', persistentVolumeClaim: { claimName: 'source' } },
+  ];
+}
+
+function putSources(api: PodApi, { directory }: Place): void {
+  const put = (resource: string, kind: string, more: object, name = 'source') => {
+    const metadata = kind === 'PersistentVolume' ? { name } : { name, namespace: 'default' };
+    api.put(resource, { apiVersion: 'v1', kind, metadata, ...more });
+  };
+  put('configmaps', 'ConfigMap', { data: { key: '' } });
+  put('secrets', 'Secret', { data: { key: '' } });
+  put('persistentvolumeclaims', 'PersistentVolumeClaim', {
+    spec: { volumeName: 'source' },
+    status: { phase: 'Bound' },
+  });
+  put('persistentvolumes', 'PersistentVolume', { spec: { local: { path: `${directory}/images` } } });
+  const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
+  put('serviceaccounts', 'ServiceAccount', { status }, 'default');
+}

@@ -1,0 +1,124 @@
+import type { Container, PodSpec } from '@kubelab/api';
+import t from 'tap';
+import { type PodAction, planPod } from '../../src/pod/plan.js';
+import type { ContainerView } from '../../src/pod/status/status.js';
+import type { ContainerStatus } from '../../src/runtime/cri.js';
+
+const states = {
+  created: 'CONTAINER_CREATED',
+  running: 'CONTAINER_RUNNING',
+  exited: 'CONTAINER_EXITED',
+} as const;
+type Run = `${string} ${number} ${keyof typeof states}` | `${string} ${number} exited ${number}`;
+
+/** A run as text: `main 2 exited 1` is the third run of `main`, which ended with exit code 1. */
+function runOf(text: Run): ContainerStatus {
+  const [name = '', attempt = '', state = '', exitCode = '0'] = text.split(' ');
+  return {
+    id: text,
+    podSandboxId: 'u',
+    name,
+    attempt: Number(attempt),
+    image: 'x',
+    exitCode: Number(exitCode),
+    state: Object.entries(states).find(([word]) => word === state)?.[1] ?? 'CONTAINER_CREATED',
+    createdAtMs: 0,
+    startedAtMs: 0,
+    finishedAtMs: 0,
+    reason: '',
+    message: '',
+    logPath: '',
+  };
+}
+const sidecar = (name: string): Container => ({ name, restartPolicy: 'Always' });
+const named = (...names: string[]): Container[] => names.map((name) => ({ name }));
+
+const textOf = (action: PodAction): string => {
+  if (action.do === 'complete') return 'complete';
+  const named = `${action.do} ${action.container.name}`;
+  if (action.do === 'remove') return `${named} ${action.run.attempt}`;
+  if (action.do !== 'start') return named;
+  const after = action.after === undefined ? '' : ` after ${action.after.attempt}`;
+  return `${named} ${action.attempt}${after}`;
+};
+
+/**
+ * Returns the plan as text: `start main 1 after 0`, `check main`, `remove main 0`, `finish main`, `complete`.
+ */
+function planned(spec: Partial<PodSpec>, runs: readonly Run[], notStarted: readonly string[] = []): string[] {
+  const metadata = { name: 'p', uid: 'u' };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: named('main'), ...spec } };
+  const views = new Map<string, ContainerView>();
+  for (const run of runs.map(runOf).sort((a, b) => b.attempt - a.attempt)) {
+    const started = !notStarted.includes(run.name);
+    views.set(run.name, { runs: [...(views.get(run.name)?.runs ?? []), run], started, ready: started });
+  }
+  return planPod(pod, views).map(textOf);
+}
+
+t.test('the plan of a pod follows from its spec and the runs of its containers', async (t) => {
+  const never = { restartPolicy: 'Never' };
+  const onFailure = { restartPolicy: 'OnFailure' };
+  const init = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
+  const rows: [name: string, spec: Partial<PodSpec>, runs: Run[], plan: string[]][] = [
+    ['a new pod', {}, [], ['start main 0']],
+    ['two containers', { containers: named('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
+    ['created, but not started', {}, ['main 3 created'], ['start main 3']],
+    ['ended: back-off', {}, ['main 0 exited'], ['start main 1 after 0']],
+    ['failed, with OnFailure', onFailure, ['main 0 exited 1'], ['start main 1 after 0']],
+    ['succeeded, with OnFailure', onFailure, ['main 0 exited'], ['finish main', 'complete']],
+    ['failed, with Never', never, ['main 0 exited 1'], ['finish main', 'complete']],
+    [
+      'one of two has ended',
+      { ...never, containers: named('a', 'b') },
+      ['a 0 exited', 'b 0 running'],
+      ['finish a', 'check b'],
+    ],
+    [
+      'old runs',
+      {},
+      ['main 0 exited', 'main 1 exited', 'main 2 exited', 'main 3 running'],
+      ['remove main 1', 'remove main 0', 'check main'],
+    ],
+    ['the first init container', init, [], ['start one 0']],
+    ['it runs', init, ['one 0 running'], ['check one']],
+    ['it failed', init, ['one 0 exited 1'], ['start one 1 after 0']],
+    ['it failed, with Never', { ...init, ...never }, ['one 0 exited 1'], ['finish one']],
+    ['then the sidecar', init, ['one 0 exited'], ['start side 0']],
+    ['the next init container', init, ['one 0 exited', 'side 0 running'], ['check side', 'start two 0']],
+    [
+      'a sidecar that ended delays the next',
+      init,
+      ['one 0 exited', 'side 0 exited'],
+      ['start side 1 after 0'],
+    ],
+    ['initialized', init, ['one 0 exited', 'side 0 running', 'two 0 exited'], ['check side', 'start main 0']],
+    [
+      'once the pod has run, a sidecar that ended only concerns itself',
+      init,
+      ['one 0 exited', 'side 0 exited 1', 'two 0 exited', 'main 0 running'],
+      ['start side 1 after 0', 'check main'],
+    ],
+    [
+      'a job is complete while its sidecar runs',
+      { ...init, ...never },
+      ['one 0 exited', 'side 0 running', 'two 0 exited', 'main 0 exited'],
+      ['finish main', 'complete'],
+    ],
+    [
+      'an ephemeral container waits for nobody, and is not restarted',
+      { ...init, ephemeralContainers: named('debug') },
+      [],
+      ['start debug 0', 'start one 0'],
+    ],
+    [
+      'an ephemeral container has ended',
+      { ephemeralContainers: named('debug') },
+      ['debug 0 exited 1', 'main 0 running'],
+      ['finish debug', 'check main'],
+    ],
+  ];
+  for (const [name, spec, runs, plan] of rows) t.same(planned(spec, runs), plan, name);
+  const starting = planned(init, ['one 0 exited', 'side 0 running'], ['side']);
+  t.same(starting, ['check side'], 'a sidecar whose startup probe has not succeeded delays the next');
+});

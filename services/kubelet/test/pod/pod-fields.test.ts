@@ -1,0 +1,297 @@
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { type Container, type FieldType, objectType, type Pod, type PodSpec } from '@kubelab/api';
+import { Client, WorkQueue } from '@kubelab/client';
+import t, { type Test } from 'tap';
+import { stopAllPods } from '../../src/cleanup.js';
+import { Backoff } from '../../src/pod/containers/backoff.js';
+import { PodManager } from '../../src/pod/manager.js';
+import { podDns } from '../../src/pod/sources/dns.js';
+import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
+import { catalogue, freshDirectory, log, openProcessRuntime, PodApi, world } from '../cluster.js';
+import { writeOciLayout } from '../runtime-suite/oci-layout.js';
+import { everyFieldPods } from './every-field-pods.js';
+
+/*
+ * No field of a pod may be ignored silently. These tests take the fields from the API's schema. A field
+ * passes if a running kubelet is seen to read it, if a pod that has it is refused with an Event, or if a
+ * table accounts for it. Fields are named TYPE.FIELD.
+ */
+
+const core = 'io.k8s.api.core.v1.';
+const scheduler = 'services/scheduler/src';
+const admission = 'services/apiserver/src/admission/plugins';
+
+/** Fields that another component carries out, with everything below them, and the file that reads them. */
+const elsewhere: Readonly<Record<string, string>> = {
+  'PodSpec.affinity': `${scheduler}/framework/pod-info.ts`,
+  'PodSpec.automountServiceAccountToken': `${admission}/token-volume.ts`,
+  'PodSpec.preemptionPolicy': `${scheduler}/plugins/default-preemption.ts`,
+  'PodSpec.priorityClassName': `${admission}/priority.ts`,
+  'PodSpec.schedulerName': `${scheduler}/scheduler.ts`,
+  'PodSpec.schedulingGates': `${scheduler}/plugins/scheduling-gates.ts`,
+  'PodSpec.serviceAccount': 'packages/api/src/defaults.ts',
+  'PodSpec.tolerations': `${scheduler}/plugins/taint-toleration.ts`,
+  'PodSpec.topologySpreadConstraints': `${scheduler}/plugins/spread-constraints.ts`,
+  'EphemeralVolumeSource.volumeClaimTemplate':
+    'services/controller-manager/src/controllers/volumes/ephemeral-volume.ts',
+};
+
+/** Fields that have no effect on a Linux node of Kubernetes either. */
+const withoutEffect = [
+  'ObjectFieldSelector.apiVersion',
+  // It applies only together with SELinux options, which are refused.
+  'PodSecurityContext.seLinuxChangePolicy',
+  'WindowsSecurityContextOptions.gmsaCredentialSpec',
+  'WindowsSecurityContextOptions.gmsaCredentialSpecName',
+  'WindowsSecurityContextOptions.runAsUserName',
+];
+
+const container = (more: Partial<Container>): Partial<PodSpec> => ({
+  containers: [{ name: 'main', image: 'busybox', command: ['true'], ...more }],
+});
+const mounted = (source: object): Partial<PodSpec> => ({
+  volumes: [{ name: 'v', ...source }],
+  ...container({ volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
+});
+const supportedVolumes = [
+  'configMap',
+  'downwardAPI',
+  'emptyDir',
+  'ephemeral',
+  'hostPath',
+  'persistentVolumeClaim',
+  'projected',
+  'secret',
+];
+const otherVolumes = [...objectType(`${core}Volume`).keys()].filter(
+  (name) => name !== 'name' && !supportedVolumes.includes(name),
+);
+
+/** Fields that are refused, with everything below them: a pod that has the field, and its event. */
+const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+  'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
+
+  'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
+  'ResourceRequirements.claims': [container({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
+  'Container.volumeDevices': [
+    container({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
+    'block devices',
+  ],
+  'Lifecycle.stopSignal': [container({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
+  'EnvVarSource.fileKeyRef': [
+    container({
+      env: [{ name: 'A', valueFrom: { fileKeyRef: { key: 'A', path: 'env', volumeName: 'v' } } }],
+    }),
+    'fileKeyRef',
+  ],
+  'PodSecurityContext.seLinuxOptions': [{ securityContext: { seLinuxOptions: { level: 's0' } } }, 'SELinux'],
+  'SecurityContext.seLinuxOptions': [
+    container({ securityContext: { seLinuxOptions: { type: 't' } } }),
+    'SELinux',
+  ],
+  'WindowsSecurityContextOptions.hostProcess': [
+    { securityContext: { windowsOptions: { hostProcess: true } } },
+    'hostProcess',
+  ],
+  ...Object.fromEntries(
+    otherVolumes.map((name) => [`Volume.${name}`, [mounted({ [name]: {} }), `supported: ${name}`]]),
+  ),
+  ...Object.fromEntries(
+    ['clusterTrustBundle', 'podCertificate'].map((name) => [
+      `VolumeProjection.${name}`,
+      [mounted({ projected: { sources: [{ [name]: {} }] } }), `supported: ${name}`],
+    ]),
+  ),
+};
+
+/** Values that are refused, of fields that otherwise work. */
+const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
+  [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
+  [container({ restartPolicyRules: [{ action: 'RestartAllContainers' }] }), 'restartPolicyRules'],
+  [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
+  [mounted({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
+  [
+    {
+      resources: { limits: { memory: '1Gi' } },
+      containers: ['a', 'b'].map((name) => ({ name, image: 'busybox' })),
+    },
+    'spec.resources',
+  ],
+];
+
+/** The kubelet runs ephemeral containers with the code of the others. */
+function fieldName(type: string, field: string): string {
+  const short = type.slice(core.length);
+  const isShared = short === 'EphemeralContainer' && objectType(`${core}Container`).has(field);
+  return `${isShared ? 'Container' : short}.${field}`;
+}
+
+function fieldsBelow(type: FieldType, found = new Set<string>()): Set<string> {
+  if (type.is === 'list' || type.is === 'map') return fieldsBelow(type.of, found);
+  if (type.is === 'object')
+    for (const field of objectType(type.name).values()) {
+      const name = fieldName(type.name, field.name);
+      found.add(name);
+      if (!(name in elsewhere) && !(name in refused)) fieldsBelow(field.type, found);
+    }
+  return found;
+}
+
+/** Adds the fields that are read by name to `reads`. Copying or serializing an object reads none of them. */
+function observed<T>(value: T, type: FieldType, reads: Set<string>): T {
+  if (typeof value !== 'object' || value === null) return value;
+  if (type.is === 'list' && Array.isArray(value))
+    return Object.assign(
+      value,
+      value.map((item) => observed(item, type.of, reads)),
+    );
+  if (type.is !== 'object') return value;
+  const fields = objectType(type.name);
+  for (const [name, inner] of Object.entries(value)) {
+    const field = fields.get(name);
+    if (field !== undefined) Reflect.set(value, name, observed(inner, field.type, reads));
+  }
+  // Spread and JSON.stringify ask for the descriptor of each key before they get its value.
+  const enumerated = new Set<string | symbol>();
+  return new Proxy(value, {
+    getOwnPropertyDescriptor: (target, key) => {
+      enumerated.add(key);
+      return Reflect.getOwnPropertyDescriptor(target, key);
+    },
+    get: (target, key) => {
+      if (!enumerated.delete(key) && typeof key === 'string') reads.add(fieldName(type.name, key));
+      return Reflect.get(target, key);
+    },
+  });
+}
+
+/** Starts a pod manager with the process runtime, which is given the pods themselves instead of copies. */
+async function startManager(t: Test) {
+  const directory = freshDirectory();
+  await catalogue(world, `${directory}/images`);
+  const runtime = await openProcessRuntime(directory);
+  const run = world.random.id(8).replaceAll('_', '-');
+  const api = new PodApi();
+  const pods = new Map<string, Pod>();
+  const events = new Map<string, string[]>();
+  const queue = new WorkQueue(world);
+  const manager = new PodManager({
+    world,
+    log,
+    runtime,
+    pods,
+    queue,
+    client: new Client(api),
+    events: {
+      record: ({ metadata: { name = '' } }, { type, reason, message }) =>
+        void events.set(name, [...new Set(events.get(name)).add(`${type} ${reason} ${message}`)]),
+    },
+    services: {
+      list: () => [{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'default' } }],
+    },
+    backoff: new Backoff(10_000),
+    nodeIp: '127.0.0.1',
+    allocatable: { cpu: '2', memory: '1Gi' },
+    dnsOf: async (pod) => podDns(pod, { servers: [], domain: 'cluster.local' }, ''),
+  });
+  t.teardown(async () => {
+    queue.stop();
+    await stopAllPods(world, { dataDirectory: `${directory}/node` });
+    await world.disk.remove(directory);
+  });
+  const reconcile = (name: string, spec: PodSpec) => {
+    const metadata = { name, namespace: 'default', uid: `${run}-${name}` };
+    pods.set(`default/${name}`, { apiVersion: 'v1', kind: 'Pod', metadata, spec });
+    return manager.reconcile(`default/${name}`, { trace: undefined });
+  };
+  return { directory, api, events, reconcile };
+}
+
+t.test('every field of a pod is read by the kubelet, or accounted for', async (t) => {
+  const { directory, api, events, reconcile } = await startManager(t);
+  const server = createServer((_request, response) => response.end());
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const port = Number(Reflect.get(Object(server.address()), 'port'));
+  const type = { is: 'object', name: `${core}PodSpec` } as const;
+  const all = fieldsBelow(type);
+  t.ok(all.size > 250, 'the schema is found');
+  const listed = [...Object.keys(elsewhere), ...Object.keys(refused), ...withoutEffect];
+  t.same(
+    listed.filter((name) => !all.has(name)),
+    [],
+    'the tables only have fields that exist',
+  );
+  const reads = new Set<string>();
+  const unread = () => [...all].filter((name) => !reads.has(name) && !listed.includes(name));
+  const untilMs = world.clock.monotonicMs() + 10_000;
+  for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < untilMs; round += 1) {
+    for (const [name, spec] of Object.entries(everyFieldPods(api, { directory, port, isResized: round > 0 })))
+      await reconcile(name, observed(spec, type, reads));
+    await world.timers.sleep(20);
+  }
+  t.same(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
+  t.same(
+    withoutEffect.filter((name) => reads.has(name)),
+    [],
+    'fields that have an effect after all',
+  );
+});
+
+t.test('the components that carry out other fields read them', async (t) => {
+  for (const [field, path] of Object.entries(elsewhere)) {
+    const source = await readFile(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
+    const code = source.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
+    t.match(code, new RegExp(`\\b${field.split('.')[1]}\\b`), `${path} reads ${field}`);
+  }
+});
+
+t.test('a pod with a field that is not supported gets a warning, and does not start', async (t) => {
+  const { events, reconcile } = await startManager(t);
+  for (const [at, [spec, text]] of [...Object.values(refused), ...refusedValues].entries()) {
+    const name = `refused-${at}`;
+    await reconcile(name, { containers: [], ...container({}), ...spec });
+    const found = events.get(name) ?? [];
+    const isRefused = found.some((event) => event.startsWith('Warning') && event.includes(text));
+    t.ok(isRefused && !found.some((event) => event.includes('Started')), text, { found });
+  }
+});
+
+t.test('every field of an image’s configuration that affects a container reaches the runtime', async (t) => {
+  // Kubernetes ignores the OCI specification's other fields on Linux: ExposedPorts, Labels and ArgsEscaped.
+  const fields = {
+    User: '7',
+    Env: ['A=b'],
+    Entrypoint: ['a'],
+    Cmd: ['b'],
+    Volumes: { '/data': {} },
+    WorkingDir: '/work',
+    StopSignal: 'SIGQUIT',
+  };
+  const directory = t.testdir();
+  const folders = {
+    imageDirectory: `${directory}/images`,
+    imageStore: `${directory}/store`,
+    toolsDirectory: directory,
+  };
+  const options = {
+    world,
+    registries: undefined,
+    nodePath: process.execPath,
+    architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+    ...folders,
+  };
+  const imageWith = (name: string, config: object) => {
+    writeOciLayout(`${folders.imageDirectory}/${name}`, { tag: 'latest', config, layers: [] });
+    return new NamespaceImages(options).present(name);
+  };
+  const settingsOf = async (name: string, config: object) => ({
+    ...(await imageWith(name, config)),
+    imageRef: '',
+  });
+  const plain = await settingsOf('plain', {});
+  t.strictSame(await settingsOf('same', { Labels: { a: 'b' } }), plain);
+  for (const [field, value] of Object.entries(fields))
+    t.strictNotSame(await settingsOf(field.toLowerCase(), { [field]: value }), plain, field);
+});

@@ -1,0 +1,180 @@
+import t from 'tap';
+import { RuntimeError } from '../../src/runtime/cri.js';
+import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from '../cluster.js';
+
+const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
+
+t.test('the actions of a kubelet for a pod continue the trace of the causing write', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  await eventually('synced', () => kubelet.loop.synced);
+  api.putPod(shellPod('traced', 'sleep 30'), trace);
+  await eventually('it runs', () => main(api.pod('traced'))?.state?.running !== undefined);
+  const [status] = api.writes.filter(({ request }) => request.path.endsWith('/status'));
+  t.equal(status?.request.trace?.split('-')[1], trace.split('-')[1]);
+  const [event] = api.writes.filter(({ body }) => body.kind === 'Event');
+  t.equal(event?.request.trace?.split('-')[1], trace.split('-')[1]);
+});
+
+t.test('a restarted kubelet finds running containers, and reports how the others ended', async (t) => {
+  const directory = freshDirectory();
+  const api = new PodApi();
+  const first = await startKubelet(directory, api);
+  const never = { restartPolicy: 'Never' };
+  api.putPod(shellPod('lives', 'echo $$; sleep 30'));
+  api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', never));
+  const running = (name: string) => () => main(api.pod(name))?.state?.running;
+  const started = await eventually('lives runs', running('lives'));
+  await eventually('ends runs', running('ends'));
+  const before = await first.runtime.ListContainers('uid-lives');
+  await first.stop();
+
+  const [sandbox] = (await first.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
+  t.ok(sandbox);
+  await world.disk.writeFileAtomic(`${sandbox?.directory}/end`, '');
+  const exit = `${sandbox?.directory}/containers/main_0/exit`;
+  while (!(await world.disk.exists(exit))) await world.timers.sleep(25);
+
+  const second = await startKubelet(directory, api);
+  t.teardown(() => second.destroy());
+  const ended = await eventually('told', () => main(api.pod('ends'))?.state?.terminated);
+  t.match(ended, { exitCode: 3, reason: 'Error' });
+  t.equal(api.pod('ends')?.status?.phase, 'Failed');
+  t.equal(main(api.pod('ends'))?.restartCount, 0);
+  const after = await second.runtime.ListContainers('uid-lives');
+  t.same(after, before, 'the same run, not started again');
+  t.equal(main(api.pod('lives'))?.restartCount, 0);
+  t.same(main(api.pod('lives'))?.state?.running, started);
+});
+
+t.test('container starts are counted and measured', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  await eventually('synced', () => kubelet.loop.synced);
+  const value = (name: string) =>
+    Number(
+      kubelet.metrics
+        .text()
+        .split('\n')
+        .find((line) => line.startsWith(`${name} `))
+        ?.split(' ')[1],
+    );
+  await eventually('looked', () => value('kubelet_pleg_relist_duration_seconds_count') > 0);
+  const initContainers = [{ name: 'init', image: 'busybox', command: ['true'] }];
+  api.putPod(shellPod('counted', 'exec sleep 30', { initContainers }));
+  const started = 'kubelet_started_containers_total{container_type=';
+  await eventually('main is counted', () => value(`${started}"container"}`) === 1);
+  t.equal(value(`${started}"init_container"}`), 1);
+  t.equal(value('kubelet_started_pods_total'), 1);
+  await eventually('told', () => value('kubelet_pod_start_duration_seconds_count') === 1);
+  t.ok(value('kubelet_pod_worker_duration_seconds_count{operation_type="sync"}') > 0);
+});
+
+t.test('a restarted kubelet keeps the back-offs of the previous process', async (t) => {
+  const directory = freshDirectory();
+  const api = new PodApi();
+  const first = await startKubelet(directory, api);
+  api.putPod(shellPod('crashes', 'exit 1'));
+  const backsOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
+  await eventually('it backs off', backsOff);
+  await first.stop();
+  const second = await startKubelet(directory, api);
+  t.teardown(() => second.destroy());
+  await world.timers.sleep(1_500);
+  t.match(main(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
+  t.equal((await second.runtime.ListContainers()).length, 2, 'the first run, and the one after it');
+});
+
+t.test('hooks, deadlines and pull policies', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  const exec = (script: string) => ({ exec: { command: ['sh', '-c', script] } });
+
+  t.test('postStart runs together with the container, preStop before SIGTERM', async (t) => {
+    const lifecycle = { postStart: exec('echo started > post'), preStop: exec('echo ending > pre') };
+    const script = 'trap "cat post pre > both; exit 0" TERM; while :; do sleep 0.05; done';
+    const pod = shellPod('hooked', script, { restartPolicy: 'Never' }, { lifecycle });
+    api.putPod(pod);
+    await eventually('it runs', () => main(api.pod('hooked'))?.ready);
+    const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'hooked');
+    const [run] = await kubelet.runtime.ListContainers('uid-hooked');
+    t.ok(sandbox && run);
+    t.equal(new TextDecoder().decode(await world.disk.readFile(`${sandbox?.directory}/post`)), 'started\n');
+    const current = api.pod('hooked') ?? pod;
+    api.putPod({
+      ...current,
+      metadata: {
+        ...current.metadata,
+        deletionTimestamp: '2026-01-01T00:00:00Z',
+        deletionGracePeriodSeconds: 3,
+      },
+    });
+    await eventually('it is gone', () => api.pod('hooked') === undefined);
+    const last = api.writes.filter(({ request }) => request.path.endsWith('hooked/status')).at(-1);
+    t.match(last?.body, { status: { containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] } });
+  });
+
+  t.test('if postStart fails, the container ends', async (t) => {
+    const lifecycle = { postStart: exec('exit 7') };
+    api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
+    await eventually('told', () => api.reasons().includes('FailedPostStartHook'));
+    const waiting = () => main(api.pod('unhooked'))?.state?.waiting;
+    t.match(await eventually('waits', waiting), { reason: 'PostStartHookError', message: /exited with 7/ });
+  });
+
+  t.test('a pod that is active for too long fails', async (t) => {
+    api.putPod(shellPod('late', 'exec sleep 30', { activeDeadlineSeconds: 1 }));
+    await eventually('it failed', () => api.pod('late')?.status?.phase === 'Failed');
+    t.match(api.pod('late')?.status, {
+      reason: 'DeadlineExceeded',
+      message: 'Pod was active on the node longer than the specified deadline',
+    });
+    t.match(main(api.pod('late'))?.state, { terminated: { exitCode: 143 } });
+  });
+
+  t.test('an image that must not be pulled, and a missing one', async (t) => {
+    api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
+    api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
+    const waiting = (name: string) => () => main(api.pod(name))?.state?.waiting;
+    t.same(await eventually('never', waiting('never')), {
+      reason: 'ErrImageNeverPull',
+      message: 'Container image "absent" is not present with pull policy of Never',
+    });
+    const backoff = await eventually('backs off', () => {
+      const state = waiting('absent')();
+      return state?.reason === 'ImagePullBackOff' && state;
+    });
+    t.match(
+      backoff.message,
+      /^Back-off pulling image "absent": ErrImagePull: failed to pull and unpack image/,
+    );
+    t.equal(api.pod('absent')?.status?.phase, 'Pending');
+    const writes = api.writes.length;
+    await world.timers.sleep(700);
+    t.equal(api.writes.length, writes, 'nothing is written while it backs off');
+    const pulls = api.writes.filter(({ body }) => body.message === 'Pulling image "absent"');
+    t.equal(pulls.length, 1, 'one pull until the back-off is over');
+  });
+});
+
+t.test('a container whose status cannot be read right after its start has not failed', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  const { runtime } = kubelet;
+  const status = runtime.ContainerStatus.bind(runtime);
+  let refusals = 0;
+  runtime.ContainerStatus = async (id) => {
+    if (refusals > 0) return status(id);
+    refusals += 1;
+    throw new RuntimeError('context deadline exceeded');
+  };
+  const readinessProbe = { exec: { command: ['true'] }, periodSeconds: 1 };
+  api.putPod(shellPod('busy', 'exec sleep 60', {}, { readinessProbe }));
+  await eventually('the pod is ready', () => main(api.pod('busy'))?.ready === true);
+  t.equal(refusals, 1);
+  t.notOk(api.reasons().includes('Failed'));
+});

@@ -1,0 +1,150 @@
+import type { Container, Pod } from '@kubelab/api';
+import t from 'tap';
+import { resizeProblem, resizeStep } from '../../src/pod/admission/resize.js';
+import { linuxResources } from '../../src/pod/containers/linux-config.js';
+import { virtualKubelet } from '../virtual-kubelet.js';
+
+/** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported amounts. */
+const asks = (cpu: string, memory = '64Mi', more: object = {}) => ({
+  containers: [
+    { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...more },
+  ],
+});
+const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
+const conditionOf = (pod: Pod | undefined, type: string) =>
+  pod?.status?.conditions?.find((condition) => condition.type === type);
+const node = { cpu: '2', memory: '1Gi' };
+
+t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
+  const kubelet = virtualKubelet(node);
+  kubelet.add('web', asks('500m'));
+  await kubelet.pass(1_000);
+  t.match(main(kubelet.pod('web')), {
+    allocatedResources: { cpu: '500m', memory: '64Mi' },
+    resources: { requests: { cpu: '500m', memory: '64Mi' }, limits: { memory: '64Mi' } },
+  });
+  kubelet.change('web', asks('1500m', '128Mi'));
+  await kubelet.pass(1_000);
+  const reported = main(kubelet.pod('web'));
+  t.match(reported, {
+    restartCount: 0,
+    allocatedResources: { cpu: '1500m', memory: '128Mi' },
+    resources: { requests: { cpu: '1500m', memory: '128Mi' }, limits: { memory: '128Mi' } },
+  });
+  t.match(
+    kubelet.runtime.calls.filter((line) => line.includes(' update ')),
+    [/update main_0 cpu 0 memory 134217728$/],
+    'the runtime was told once',
+  );
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined);
+  kubelet.stop();
+});
+
+t.test('resources that the node never has make a resize Infeasible; the pod continues', async (t) => {
+  const kubelet = virtualKubelet(node);
+  kubelet.add('web', asks('500m'));
+  await kubelet.pass(1_000);
+  kubelet.change('web', asks('3'));
+  await kubelet.pass(1_000);
+  t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
+    status: 'True',
+    reason: 'Infeasible',
+    message: "Node didn't have enough capacity: cpu, requested: 3000, capacity: 2000",
+  });
+  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
+  t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
+  kubelet.change('web', asks('600m'));
+  await kubelet.pass(1_000);
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'told no more');
+  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
+  kubelet.stop();
+});
+
+t.test('resources that another pod uses make a resize Deferred until they are free', async (t) => {
+  const kubelet = virtualKubelet(node);
+  kubelet.add('web', asks('500m'));
+  kubelet.add('other', asks('1'));
+  await kubelet.pass(1_000);
+  kubelet.change('web', asks('1500m'));
+  await kubelet.pass(1_000);
+  t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
+    reason: 'Deferred',
+    message: "Node didn't have enough resource: cpu, requested: 1500, used: 1000, capacity: 2000",
+  });
+  kubelet.remove('other', 1);
+  await kubelet.pass(5_000);
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
+  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '1500m' }, restartCount: 0 });
+  kubelet.stop();
+});
+
+t.test(
+  'RestartContainer: the container is started again with the new amounts, whatever its policy',
+  async (t) => {
+    for (const restartPolicy of ['Always', 'OnFailure']) {
+      const kubelet = virtualKubelet(node);
+      const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+      kubelet.add('web', { ...asks('500m', '64Mi', { resizePolicy }), restartPolicy });
+      await kubelet.pass(1_000);
+      kubelet.change('web', asks('700m', '64Mi', { resizePolicy }));
+      await kubelet.pass(1_000);
+      t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'cpu changes without');
+      kubelet.change('web', asks('700m', '96Mi', { resizePolicy }));
+      await kubelet.pass(1_000);
+      t.match(main(kubelet.pod('web')), {
+        restartCount: 1,
+        state: { running: {} },
+        resources: { limits: { memory: '96Mi' } },
+      });
+      t.ok(kubelet.events().includes('Killing: Container main resize requires restart'));
+      t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined);
+      kubelet.stop();
+    }
+  },
+);
+
+t.test('if the runtime cannot resize, the resize stays in progress with its error', async (t) => {
+  const kubelet = virtualKubelet(node);
+  kubelet.add('web', asks('500m'));
+  await kubelet.pass(1_000);
+  kubelet.runtime.refusal = 'no such cgroup';
+  kubelet.change('web', asks('700m'));
+  await kubelet.pass(1_000);
+  t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
+    status: 'True',
+    reason: 'Error',
+    message: 'no such cgroup',
+  });
+  t.match(main(kubelet.pod('web')), {
+    allocatedResources: { cpu: '700m' },
+    resources: { requests: { cpu: '500m' } },
+  });
+  kubelet.runtime.refusal = undefined;
+  await kubelet.pass(60_000);
+  t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined, 'tried again');
+  kubelet.stop();
+});
+
+t.test('the rules by themselves', async (t) => {
+  const wanted = { milliCpu: 1000, memoryBytes: 100 };
+  const allocatable = { cpu: '2', memory: '100' };
+  t.equal(resizeProblem(wanted, { others: [], allocatable }), undefined);
+  t.equal(resizeProblem(wanted, { others: [], allocatable: {} }), undefined, 'no bound is known');
+  t.match(resizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { others: [], allocatable }), {
+    reason: 'Infeasible',
+    message: /memory, requested: 200, capacity: 100/,
+  });
+  t.match(resizeProblem(wanted, { others: [{ milliCpu: 0, memoryBytes: 1 }], allocatable }), {
+    reason: 'Deferred',
+    message: /memory, requested: 100, used: 1, capacity: 100/,
+  });
+  const container: Container = { name: 'c', resources: { limits: { cpu: '500m', memory: '1Gi' } } };
+  t.same(linuxResources(container), {
+    cpuPeriod: 100_000,
+    cpuQuota: 50_000,
+    cpuShares: 512,
+    memoryLimitInBytes: 2 ** 30,
+  });
+  t.equal(resizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'by value');
+});

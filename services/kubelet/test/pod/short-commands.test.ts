@@ -1,0 +1,54 @@
+import { rm } from 'node:fs/promises';
+import t from 'tap';
+import { endLogWriter, LogWriterProcess } from '../../src/runtime/log-writer.js';
+import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
+import { catalogue, freshDirectory, log, world } from '../cluster.js';
+
+t.test('a command that ended before its process was observed counts as run', async (t) => {
+  const directory = freshDirectory();
+  t.teardown(async () => {
+    await endLogWriter(world, `${directory}/node`);
+    await rm(directory, { recursive: true, force: true });
+  });
+  await catalogue(world, `${directory}/images`);
+  const { spawn, interactive, isAlive, signal, run } = world.processes;
+  const reference = async (pid: number) => {
+    const process = await world.processes.reference(pid);
+    while (process !== undefined && (await isAlive(process))) await world.timers.sleep(5);
+    return undefined;
+  };
+  // The test's world would wait for the end of this process.
+  const dataDirectory = `${directory}/node`;
+  await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensure();
+  const runtime = await ProcessRuntime.open({
+    world: { ...world, processes: { spawn, interactive, reference, isAlive, signal, run } },
+    log,
+    dataDirectory,
+    imageDirectory: `${directory}/images`,
+    podCidr: '127.64.78.0/24',
+    nodeIp: '127.0.0.1',
+    network: 'loopback',
+    path: '/usr/local/bin:/usr/bin:/bin',
+    nodePath: process.execPath,
+    preloadPath: '/nonexistent/preload.cjs',
+  });
+  const pod = { name: 'p', namespace: 'default', uid: 'u', hostNetwork: false, annotations: {} };
+  const sandbox = await runtime.RunPodSandbox(pod);
+  const id = await runtime.CreateContainer(sandbox.id, {
+    name: 'main',
+    attempt: 0,
+    image: 'busybox',
+    command: ['sh', '-c', 'exit 3'],
+    args: [],
+    workingDir: undefined,
+    envs: {},
+    mounts: [],
+    annotations: {},
+    stdin: false,
+    stdinOnce: false,
+    tty: false,
+  });
+  t.equal((await runtime.ContainerStatus(id))?.state, 'CONTAINER_CREATED');
+  await runtime.StartContainer(id);
+  t.match(await runtime.ContainerStatus(id), { state: 'CONTAINER_EXITED', exitCode: 3 });
+});

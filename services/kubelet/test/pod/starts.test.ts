@@ -1,0 +1,22 @@
+import t from 'tap';
+import { Starts } from '../../src/pod/starts.js';
+
+t.test('running work is finished; afterwards nothing starts, and nobody is informed', async (t) => {
+  const starts = new Starts();
+  const seen: string[] = [];
+  let finish = () => {};
+  const slow = starts.run(async () => {
+    await new Promise<void>((done) => {
+      finish = done;
+    });
+    seen.push('begun before');
+  });
+  const fails = starts.run(() => Promise.reject(new Error('no such image')));
+  const closed = starts.close().then(() => seen.push('closed'));
+  const late = starts.run(async () => seen.push('begun after')).then(() => seen.push('answered'));
+  await t.rejects(fails, /no such image/);
+  finish();
+  await Promise.all([slow, closed]);
+  await Promise.race([late, new Promise((done) => setImmediate(done))]);
+  t.same(seen, ['begun before', 'closed']);
+});

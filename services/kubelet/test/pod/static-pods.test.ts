@@ -1,0 +1,195 @@
+import { type Pod, podKind } from '@kubelab/api';
+import { Client, Informer } from '@kubelab/client';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { StaticPods } from '../../src/pod/static/static-pods.js';
+import { StatusReporter } from '../../src/pod/status/report.js';
+import { PodApi } from '../pod-api.js';
+
+const manifest = (image: string) => `apiVersion: v1
+kind: Pod
+metadata: { name: web, labels: { app: web } }
+spec:
+  containers: [{ name: main, image: ${image} }]
+`;
+const key = 'default/web-node-1';
+const name = 'web-node-1';
+
+async function setUp() {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('node-1');
+  const api = new PodApi();
+  api.put('nodes', {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'node-1', uid: 'node-uid' },
+  });
+  const warnings: string[] = [];
+  const { log } = silentTelemetry(world, 'kubelet', 'node-1');
+  log.warn = (fields: object) => void warnings.push(String(Reflect.get(fields, 'error')));
+  const client = new Client(api);
+  const pods = new Informer<Pod>(client, podKind, { world, log });
+  const changes: string[] = [];
+  const changed = (of: string) => void changes.push(of);
+  const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, changed };
+  const statics = new StaticPods(options);
+  const pass = async (ms: number) => {
+    simulation.schedule(ms, () => {});
+    await simulation.run({ untilMs: simulation.nowMs + ms });
+  };
+  /** Disk operations take virtual time too. */
+  const during = async (work: Promise<unknown>) => {
+    await pass(100);
+    await work;
+  };
+  await during(world.disk.makeDirectory('/manifests'));
+  const write = (name: string, text: string) =>
+    during(world.disk.writeFileAtomic(`/manifests/${name}`, text));
+  const remove = (name: string) => during(world.disk.remove(`/manifests/${name}`));
+  return { options, api, pods, statics, changes, pass, write, remove, warnings, disk: world.disk };
+}
+
+t.test(
+  'a manifest file is a pod of the node, with and without an apiserver, which gets a mirror pod',
+  async (t) => {
+    const { api, pods, statics, changes, pass, write } = await setUp();
+    api.refuse = () => 503;
+    pods.start();
+    await write('web.yaml', manifest('one'));
+    await write('notes.txt', 'not for us');
+    statics.start();
+    await pass(3_000);
+    t.same(changes, [key]);
+    const pod = statics.get(key);
+    t.match(pod, {
+      metadata: { name: 'web-node-1', namespace: 'default', labels: { app: 'web' } },
+      spec: {
+        nodeName: 'node-1',
+        restartPolicy: 'Always',
+        tolerations: [{ effect: 'NoExecute', operator: 'Exists' }],
+      },
+    });
+    api.refuse = undefined;
+    await pass(10_000);
+    t.match(api.pod(name)?.metadata, {
+      annotations: {
+        'kubernetes.io/config.mirror': pod?.metadata.uid,
+        'kubernetes.io/config.source': 'file',
+      },
+      ownerReferences: [{ kind: 'Node', name: 'node-1', uid: 'node-uid', controller: true }],
+    });
+    const mirrorUid = api.pod(name)?.metadata.uid ?? '';
+    t.not(mirrorUid, pod?.metadata.uid);
+    t.equal(statics.runtimeUid(mirrorUid), pod?.metadata.uid, 'logs and commands find the pod by its mirror');
+    t.equal(statics.runtimeUid('other'), 'other');
+    statics.stop();
+    pods.stop();
+  },
+);
+
+t.test('a deleted mirror pod is created again without a restart, with the status of its pod', async (t) => {
+  const { api, pods, statics, changes, pass, write } = await setUp();
+  pods.start();
+  await write('web.yaml', manifest('one'));
+  statics.start();
+  await pass(5_000);
+  api.changePod(name, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
+  await pass(100);
+  t.equal(statics.get(key)?.status?.phase, 'Running');
+  api.deletePod(name, 0);
+  await pass(100);
+  t.equal(statics.get(key)?.metadata.deletionTimestamp, undefined);
+  await pass(5_000);
+  t.ok(api.pod(name));
+  t.equal(api.pod(name)?.metadata.deletionTimestamp, undefined);
+  t.same(changes, [key], 'the file is as it was');
+  statics.stop();
+  pods.stop();
+});
+
+t.test('a changed manifest is a new pod; a mirror pod without a manifest is deleted, not run', async (t) => {
+  const { api, pods, statics, changes, pass, write, remove } = await setUp();
+  pods.start();
+  await write('web.yaml', manifest('one'));
+  statics.start();
+  await pass(5_000);
+  const first = statics.get(key)?.metadata.uid;
+  await write('web.yaml', manifest('two'));
+  await pass(5_000);
+  const second = statics.get(key);
+  t.not(second?.metadata.uid, first);
+  t.equal(api.pod(name)?.spec?.containers[0]?.image, 'two');
+  await write('web.yaml', 'kind: [broken');
+  await pass(5_000);
+  t.equal(statics.get(key), undefined, 'what cannot be read is no pod');
+  await write('web.yaml', manifest('two'));
+  await pass(5_000);
+  t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'the same file is the same pod');
+  await remove('web.yaml');
+  await pass(2_000);
+  t.equal(statics.get(key), undefined);
+  await pass(3_000);
+  t.equal(api.pod(name), undefined);
+  t.equal(changes.length, 5);
+  statics.stop();
+  pods.stop();
+});
+
+t.test(
+  'each name without a leading dot is read, and a wrong file is logged once and affects no other',
+  async (t) => {
+    const { api, pods, statics, changes, pass, write, warnings, disk } = await setUp();
+    const named = (pod: string, image = 'nginx') => manifest(image).replace('name: web', `name: ${pod}`);
+    void disk.makeDirectory('/manifests/folder');
+    await write('a.yaml', named('a', 'busybox, command: [sleep, 999]'));
+    await write('b.yaml', named('b', 'busybox, ports: [{ containerPort: 70000 }]'));
+    await write('c.yaml', named('refused, namespace: absent'));
+    await write('upper.YAML', named('upper'));
+    await write('plain', named('plain'));
+    await write('.hidden.yaml', named('hidden'));
+    await write('web.bak', manifest('old'));
+    await write('web.yaml', manifest('new'));
+    api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
+    pods.start();
+    statics.start();
+    await pass(10_000);
+    t.same(
+      changes,
+      ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
+    );
+    t.equal(api.pod(name)?.spec?.containers[0]?.image, 'new');
+    t.ok(api.pod('upper-node-1'));
+    t.equal(warnings.length, 5, warnings.join('\n'));
+    t.match(warnings, [
+      /^\/manifests\/a\.yaml, line 5: .*cannot unmarshal number .*command/,
+      /^\/manifests\/b\.yaml, line 5: spec\.containers\[0\]\.ports\[0\]\.containerPort: Invalid value: 70000/,
+      /^\/manifests\/folder: not a regular file/,
+      /^\/manifests\/web\.bak: another file defines the pod default\/web-node-1/,
+    ]);
+    statics.stop();
+    pods.stop();
+  },
+);
+
+t.test(
+  'a static pod waits only briefly for the write of its status, because the API may need it',
+  async (t) => {
+    const { options, api, statics, pass, write } = await setUp();
+    await write('web.yaml', manifest('one'));
+    statics.start();
+    await pass(3_000);
+    statics.stop();
+    const requests = t.capture(api, 'request', api.request);
+    const runtime = { ListContainers: async () => [] };
+    const reporter = new StatusReporter({
+      ...options,
+      runtime,
+      nodeIp: '127.32.0.1',
+      resizePending: () => undefined,
+    });
+    const memory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+    for (const pod of [statics.get(key) ?? []].flat()) await reporter.report(pod, memory, undefined);
+    t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
+  },
+);

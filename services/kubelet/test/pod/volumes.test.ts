@@ -1,0 +1,409 @@
+import {
+  chmod,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import type { Container, Pod, Volume } from '@kubelab/api';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import type { EnvSources } from '../../src/pod/sources/env.js';
+import { mountsOf } from '../../src/pod/spec.js';
+import { NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
+import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
+import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from '../cluster.js';
+
+const world = createRealWorld({ host: 'volumes-test' });
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+/** The sources of a pod's values, which the test can change. */
+class Sources implements EnvSources {
+  readonly objects = new Map<string, Record<string, Uint8Array>>();
+  readonly claims = new Map<string, object>();
+  readonly volumes = new Map<string, object>();
+  readonly services = [];
+  readonly podIp = '10.0.0.9';
+  readonly hostIp = '10.0.0.1';
+  readonly allocatable = { cpu: '4', memory: '8Gi' };
+  files = async (kind: string, name: string) => this.objects.get(`${kind}/${name}`);
+  configMap = async () => undefined;
+  secret = async () => undefined;
+  claim = async (name: string) => this.#object(this.claims.get(name), name);
+  persistentVolume = async (name: string) => this.#object(this.volumes.get(name), name);
+  serviceAccountToken = async ({ audience }: { audience?: string | undefined }) => `token for ${audience}`;
+
+  #object(found: object | undefined, name: string) {
+    return found === undefined ? undefined : { apiVersion: 'v1', kind: 'X', metadata: { name }, ...found };
+  }
+}
+
+async function setUp(t: { teardown(run: () => unknown): void }) {
+  const directory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const sources = new Sources();
+  const sandbox = {
+    id: 'u',
+    uid: 'u',
+    name: 'web',
+    namespace: 'default',
+    hostNetwork: false,
+    annotations: {},
+    ip: '10.0.0.9',
+    directory,
+    createdAtMs: 0,
+  };
+  const mount = async (volume: Volume, labels: Record<string, string> = {}) => {
+    const limits = { resources: { limits: { cpu: '500m' } } };
+    const pod: Pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web', namespace: 'default', uid: 'u', labels },
+      spec: { containers: [{ name: 'main', ...limits }], volumes: [volume] },
+    };
+    return (await setUpVolumes(world, pod, sandbox, sources)).get(volume.name) ?? '';
+  };
+  return { directory, sources, sandbox, mount };
+}
+
+t.test('a ConfigMap volume has a link for each key, and is replaced as a whole', async (t) => {
+  const { sources, mount } = await setUp(t);
+  const volume = { name: 'config', configMap: { name: 'app' } };
+  sources.objects.set('configmap/app', {
+    color: bytes('red'),
+    size: bytes('1'),
+    raw: new Uint8Array([0, 255]),
+  });
+  const at = await mount(volume);
+  t.same(
+    (await readdir(at)).filter((name) => !name.startsWith('..')),
+    ['color', 'raw', 'size'],
+  );
+  t.equal(await readlink(`${at}/color`), '..data/color');
+  t.same([...(await readFile(`${at}/raw`))], [0, 255]);
+  const first = await readlink(`${at}/..data`);
+  await mount(volume);
+  t.equal(await readlink(`${at}/..data`), first, 'nothing changed, nothing is touched');
+  sources.objects.set('configmap/app', { color: bytes('blue') });
+  await mount(volume);
+  t.equal(await readFile(`${at}/color`, 'utf8'), 'blue');
+  t.not(await readlink(`${at}/..data`), first);
+  t.same(
+    (await readdir(at)).length,
+    3,
+    `the version before and what is no more are gone: ${await readdir(at)}`,
+  );
+});
+
+t.test('a link that a container left in a volume does not cause deletions elsewhere', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const volume = { name: 'config', configMap: { name: 'colors' } };
+  sources.objects.set('configmap/colors', { sky: bytes('blue') });
+  const path = await mount(volume);
+  await mkdir(`${directory}/elsewhere`);
+  await writeFile(`${directory}/elsewhere/precious`, 'kept');
+  await rm(`${path}/..data`);
+  await symlink('../../elsewhere', `${path}/..data`);
+  sources.objects.set('configmap/colors', { sky: bytes('grey') });
+  await mount(volume);
+  t.equal(await readFile(`${path}/sky`, 'utf8'), 'grey');
+  t.equal(await readFile(`${directory}/elsewhere/precious`, 'utf8'), 'kept');
+});
+
+t.test('volumes can be mounted inside a ConfigMap volume, also after it has changed', async (t) => {
+  const { directory, sources, sandbox } = await setUp(t);
+  const at = (name: string, mountPath: string, subPath?: string) => ({
+    name,
+    mountPath,
+    ...(subPath === undefined ? {} : { subPath }),
+  });
+  const volumeMounts = [
+    at('config', '/etc/app/'),
+    at('cache', '/etc/app/var/cache'),
+    at('more', '/etc/app/more.conf', 'sky'),
+    at('more', '/etc/app/sky', 'sky'),
+    at('cache', '/etc/application'),
+  ];
+  const pod: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'default', uid: 'u' },
+    spec: {
+      containers: [{ name: 'main', volumeMounts }],
+      volumes: [
+        { name: 'config', configMap: { name: 'colors' } },
+        { name: 'more', configMap: { name: 'colors' } },
+        { name: 'cache', emptyDir: {} },
+      ],
+    },
+  };
+  for (const color of ['blue', 'grey']) {
+    sources.objects.set('configmap/colors', { sky: bytes(color) });
+    const path = (await setUpVolumes(world, pod, sandbox, sources)).get('config') ?? '';
+    t.ok((await stat(`${path}/var/cache`)).isDirectory());
+    t.ok((await stat(`${path}/more.conf`)).isFile());
+    t.equal(await readFile(`${path}/sky`, 'utf8'), color);
+    t.same(
+      (await readdir(path)).filter((name) => !name.startsWith('..')),
+      ['more.conf', 'sky', 'var'],
+    );
+  }
+  t.same(
+    (await readdir(`${directory}/volumes/more`)).filter((name) => !name.startsWith('..')),
+    ['sky'],
+  );
+});
+
+t.test('items, file modes, missing keys', async (t) => {
+  const { sources, mount } = await setUp(t);
+  sources.objects.set('secret/db', { user: bytes('u'), password: bytes('p') });
+  const items = [
+    { key: 'user', path: 'a/name' },
+    { key: 'password', path: 'a/word', mode: 0o400 },
+  ];
+  const at = await mount({ name: 'v', secret: { secretName: 'db', items, defaultMode: 0o640 } });
+  const mode = async (path: string) => (await stat(`${at}/${path}`)).mode & 0o777;
+  t.same([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
+  t.same(await readdir(`${at}/a`), ['name', 'word']);
+  const all = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
+  t.equal(await readFile(`${all}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
+  const dotted = await mount({
+    name: 'd',
+    secret: { secretName: 'db', items: [{ key: 'user', path: './a//b' }] },
+  });
+  t.equal(await readFile(`${dotted}/a/b`, 'utf8'), 'u');
+  const wrong = [
+    [{ configMap: { name: 'none' } }, 'configmap "none" not found'],
+    [
+      { secret: { secretName: 'db', items: [{ key: 'x', path: 'x' }] } },
+      'references non-existent secret key: x',
+    ],
+    [{ secret: { secretName: 'db', items: [{ key: 'user', path: '../x' }] } }, 'invalid path: "../x"'],
+    [{ iscsi: { iqn: 'i', lun: 0, targetPortal: 'p' } }, 'this kind of volume is not supported'],
+  ] as const;
+  for (const [volume, why] of wrong)
+    await t.rejects(mount({ name: 'w', ...structuredClone(volume) } as Volume), {
+      name: 'ConfigError',
+      message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${why}`),
+    });
+  const optional = await mount({ name: 'o', configMap: { name: 'none', optional: true } });
+  t.same(
+    (await readdir(optional)).filter((name) => !name.startsWith('..')),
+    [],
+  );
+});
+
+t.test('projected volumes combine sources, and follow changes of the pod', async (t) => {
+  const { sources, mount } = await setUp(t);
+  sources.objects.set('configmap/ca', { 'ca.crt': bytes('CA') });
+  const limit = { containerName: 'main', resource: 'limits.cpu', divisor: '1m' };
+  const memory = { containerName: 'main', resource: 'limits.memory', divisor: '1Gi' };
+  const projected = {
+    sources: [
+      { configMap: { name: 'ca' } },
+      { serviceAccountToken: { audience: 'vault', path: 'token' } },
+      {
+        downwardAPI: {
+          items: [
+            { path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } },
+            { path: 'cpu', resourceFieldRef: limit },
+            { path: 'memory', resourceFieldRef: memory },
+          ],
+        },
+      },
+    ],
+  };
+  const at = await mount({ name: 'p', projected }, { app: 'web' });
+  const read = (name: string) => readFile(`${at}/${name}`, 'utf8');
+  t.same(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(read)), [
+    'CA',
+    'token for vault',
+    'app="web"',
+    '500',
+    '8',
+  ]);
+  t.equal((await stat(`${at}/token`)).mode & 0o777, 0o644);
+  await mount({ name: 'p', projected }, { tier: 'db', app: 'other' });
+  t.equal(await read('labels'), 'app="other"\ntier="db"', 'sorted by key');
+});
+
+t.test('hostPath types', async (t) => {
+  const { directory, mount } = await setUp(t);
+  await writeFile(`${directory}/file`, '');
+  const at = (path: string, type?: string) =>
+    mount({ name: 'h', hostPath: { path: `${directory}/${path}`, ...(type === undefined ? {} : { type }) } });
+  t.equal(await at('absent'), `${directory}/absent`, 'without a type nothing is looked at');
+  const refused = [
+    ['absent', 'Directory', 'is not a directory'],
+    ['file', 'Directory', 'is not a directory'],
+    ['file', 'DirectoryOrCreate', 'is not a directory'],
+    ['', 'File', 'is not a file'],
+    ['file', 'Socket', 'is not a socket file'],
+    ['file', 'Nonsense', 'is not of a known type'],
+  ] as const;
+  for (const [path, type, why] of refused)
+    await t.rejects(at(path, type), { message: new RegExp(`hostPath type check failed: .*${why}`) }, type);
+  await t.rejects(at('file/below', 'DirectoryOrCreate'), {
+    name: 'ConfigError',
+    message: /ENOTDIR.* mkdir /,
+  });
+  const belowProc = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
+  await t.rejects(mount(belowProc), { name: 'ConfigError', message: / mkdir / });
+  await at('made/deep', 'DirectoryOrCreate');
+  t.ok((await stat(`${directory}/made/deep`)).isDirectory());
+  await at('touched', 'FileOrCreate');
+  t.ok((await stat(`${directory}/touched`)).isFile());
+});
+
+t.test('claims are bound to a volume of this machine, or the reason is reported', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const volume = { name: 'data', persistentVolumeClaim: { claimName: 'disk' } };
+  await t.rejects(mount(volume), { message: /persistentvolumeclaim "disk" not found/ });
+  sources.claims.set('disk', { spec: {}, status: { phase: 'Pending' } });
+  await t.rejects(mount(volume), { message: 'error processing PVC default/disk: PVC is not bound' });
+  sources.claims.set('disk', { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } });
+  sources.volumes.set('pv-1', { spec: { local: { path: `${directory}/none` } } });
+  await t.rejects(mount(volume), { message: /is not a directory/ });
+  sources.volumes.set('pv-1', { spec: { hostPath: { path: `${directory}/pv`, type: 'DirectoryOrCreate' } } });
+  t.equal(await mount(volume), `${directory}/pv`);
+  const bound = { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } };
+  sources.claims.set('web-scratch', bound);
+  await t.rejects(mount({ name: 'scratch', ephemeral: {} }), { message: /pod is not owner/ });
+  sources.claims.set('web-scratch', { ...bound, metadata: { ownerReferences: [{ uid: 'u' }] } });
+  t.equal(
+    await mount({ name: 'scratch', ephemeral: {} }),
+    `${directory}/pv`,
+    'of the pod and volume by name',
+  );
+  for (const spec of [{ volumeMode: 'Block' }, { mountOptions: ['noexec'] }]) {
+    sources.volumes.set('pv-1', { spec: { local: { path: directory }, ...spec } });
+    await t.rejects(mount(volume), { message: /(Block is|mountOptions are) not supported/ });
+  }
+});
+
+t.test('claims of the local provisioner are open to pods and closed to the machine', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
+  const claim = (path: string) => {
+    const metadata = { name: 'pv', annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } };
+    sources.claims.set('disk', { spec: { volumeName: 'pv' }, status: { phase: 'Bound' } });
+    sources.volumes.set('pv', { metadata, spec: { hostPath: { path: `${directory}/${path}` } } });
+    return mount({ name: 'data', persistentVolumeClaim: { claimName: 'disk' } });
+  };
+  for (const path of ['old', 'old/pvc-1', 'old/pvc-postgres', 'shared', 'shared/photos']) {
+    await mkdir(`${directory}/${path}`);
+    await chmod(`${directory}/${path}`, path.endsWith('postgres') ? 0o700 : 0o755);
+  }
+  await claim('old/pvc-2');
+  const older = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
+  t.same(await Promise.all(older.map(mode)), [0o700, 0o777, 0o777, 0o700], 'the folder of an older version');
+  await chmod(`${directory}/old/pvc-2`, 0o755);
+  await claim('old/pvc-2');
+  t.equal(await mode('old/pvc-2'), 0o755, 'a mode that a pod chose stays');
+  await claim('shared/pvc-3');
+  t.same([await mode('shared'), await mode('shared/pvc-3')], [0o755, 0o755], 'a folder with other files');
+});
+
+t.test('claims of the local provisioner follow a moved or copied data folder', async (t) => {
+  const { directory, sources, sandbox } = await setUp(t);
+  const pod = shellPod('web', '', {
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }],
+  });
+  const folderOf = async (name: string, more: object = {}) => {
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local', ...more };
+    const spec = { hostPath: { path: `${directory}/old/${name}` } };
+    sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
+    sources.volumes.set(name, { metadata: { name, annotations }, spec });
+    const found = await setUpVolumes(world, pod, sandbox, sources, {
+      localVolumeDirectory: `${directory}/new`,
+    });
+    return found.get('data')?.slice(directory.length);
+  };
+  for (const path of ['new/pvc-moved', 'new/pvc-copied', 'old/pvc-copied'])
+    await mkdir(`${directory}/${path}`, { recursive: true });
+  t.equal(await folderOf('pvc-moved'), '/new/pvc-moved');
+  t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
+  t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
+  t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
+});
+
+t.test('links in the node’s /var/log follow a rotation, and go with the last collector', async (t) => {
+  const { directory, sandbox: plain } = await setUp(t);
+  const sandbox = { ...plain, directory: `${directory}/pods/u` };
+  const logPath = `${sandbox.directory}/log`;
+  await mkdir(logPath, { recursive: true });
+  const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
+  const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
+  const logs = new NodeLogs();
+  for (const part of ['9', '10']) {
+    await writeFile(`${logPath}/${part}`, part);
+    await logs.update([collector], [sandbox], [run]);
+    t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), part);
+  }
+  t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
+  await new NodeLogs().update([], [sandbox], [run]);
+  t.same((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
+});
+
+t.test('modes of volumes do not depend on the umask', async (t) => {
+  const { directory, sources, mount } = await setUp(t);
+  const before = process.umask(0o077);
+  t.teardown(() => void process.umask(before));
+  sources.objects.set('configmap/app', { key: bytes('') });
+  await mount({ name: 'c', configMap: { name: 'app', items: [{ key: 'key', path: 'a/b/key' }] } });
+  await mount({ name: 'h', hostPath: { path: `${directory}/made/deep`, type: 'DirectoryOrCreate' } });
+  for (const path of ['volumes/c', 'volumes/c/a', 'volumes/c/a/b', 'made', 'made/deep'])
+    t.equal((await stat(`${directory}/${path}`)).mode & 0o777, 0o755, path);
+});
+
+t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
+  const mount = (more: object): Container => ({
+    name: 'c',
+    volumeMounts: [{ name: 'v', mountPath: '/m', ...more }],
+  });
+  const of = (more: object, volume: object = { emptyDir: {} }) =>
+    mountsOf(mount(more), [{ name: 'v', ...volume }], new Map([['v', '/host']]), { POD: 'web' });
+  for (const volume of [{ configMap: {} }, { secret: {} }, { downwardAPI: {} }, { projected: {} }])
+    t.match(
+      of({ readOnly: false }, volume),
+      [{ readonly: true }],
+      'containers never write what the kubelet writes',
+    );
+  t.same(of({}), [{ containerPath: '/m', hostPath: '/host' }]);
+  t.same(of({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
+  t.same(of({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
+  t.throws(() => of({ subPathExpr: '$(POD)/$(NONE)' }), { message: 'missing value for NONE' });
+  t.match(of({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
+  t.match(of({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);
+  t.match(of({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
+  const ifPossible = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
+  for (const recursiveReadOnlyMounts of [true, false]) {
+    const [found] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
+    t.equal(found?.recursiveReadOnly === true, recursiveReadOnlyMounts);
+  }
+  for (const subPath of ['../x', 'a/../../x', '/etc'])
+    t.throws(() => of({ subPath }), { name: 'ConfigError' });
+});
+
+t.test('termination messages of containers', async (t) => {
+  const api = new PodApi();
+  const kubelet = await startKubelet(freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  const never = { restartPolicy: 'Never' };
+  const falls = { terminationMessagePolicy: 'FallbackToLogsOnError' };
+  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', never, falls));
+  api.putPod(shellPod('logs', 'echo one; echo two; exit 4', never, falls));
+  api.putPod(shellPod('fine', 'echo one', never, falls));
+  api.putPod(shellPod('own', 'echo mine > /tmp/why', never, { terminationMessagePath: '/tmp/why' }));
+  const ended = (name: string) => eventually(`${name} ended`, () => main(api.pod(name))?.state?.terminated);
+  t.match(await ended('writes'), { exitCode: 3, message: 'bye\n' });
+  t.match(await ended('logs'), { exitCode: 4, message: 'one\ntwo\n' });
+  t.equal((await ended('fine')).message, undefined);
+  t.match(await ended('own'), { exitCode: 0, message: 'mine\n' });
+});

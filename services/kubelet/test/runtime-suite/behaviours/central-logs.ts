@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { watchOnce } from '../../../src/log/watch.adapter.js';
+import { log } from '../../cluster.js';
+import { LogCollector } from '../../log/log-collector.js';
+import type { Behaviour } from '../behaviour.js';
+import { script, TestPod, world } from '../harness.js';
+
+export const centralLogs: readonly Behaviour[] = [
+  {
+    name: 'history-0 gets the output of init, ephemeral and restarted containers, also of a deleted pod',
+    run: async (node) => {
+      const volumeMounts = [{ name: 'state', mountPath: '/state' }];
+      const main = `if [ ! -e "$0/ran" ]; then : > "$0/ran"; echo crash >&2; exit 1; fi
+        trap 'printf bye; exit' TERM; printf 'caf\\351 '; echo au lait; while :; do sleep 0.1; done 2>/dev/null`;
+      const spec = {
+        initContainers: [script('echo prepared', { name: 'init' })],
+        containers: [{ name: 'main', command: ['sh', '-c', main, '/state'], volumeMounts }],
+        volumes: [{ name: 'state', emptyDir: {} }],
+        terminationGracePeriodSeconds: 60,
+      };
+      const collector = new LogCollector();
+      const connect = () => collector.connect({ world, log, catalogue: node.kubelet.logs, watchOnce });
+      const pod = TestPod.create(node, 'central-logs', spec, { labels: { app: 'cafe' } });
+      const has = (line: string) => pod.until(line, () => collector.lines(pod.name).includes(line));
+      let disconnect = connect();
+      try {
+        await has('o caf\xe9 au lait');
+        const ephemeralContainers = [{ image: 'busybox', ...script('echo debug', { name: 'debugger' }) }];
+        node.api.changePod(pod.name, (known) => ({
+          ...known,
+          spec: { containers: [], ...known.spec, ephemeralContainers },
+        }));
+        await has('o debug');
+        await disconnect();
+        await pod.delete(60);
+        await pod.until('removed', () => !existsSync(`${node.directory}/node/pods/uid-${pod.name}`));
+        disconnect = connect();
+        await has('o bye');
+      } finally {
+        await disconnect();
+      }
+      const found = collector
+        .of(pod.name)
+        .flatMap(({ origin, lines }) =>
+          lines.map((line) => `${origin.labels.app} ${origin.container} ${origin.restarts} ${line}`),
+        );
+      assert.deepEqual(found.sort(), [
+        'cafe debugger 0 o debug',
+        'cafe init 0 o prepared',
+        'cafe main 0 e crash',
+        'cafe main 1 o bye',
+        'cafe main 1 o caf\xe9 au lait',
+      ]);
+    },
+  },
+];

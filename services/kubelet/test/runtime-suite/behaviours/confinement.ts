@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
+import type { Behaviour } from '../behaviour.js';
+import { script, TestPod, world } from '../harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+const strict = {
+  securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
+};
+
+/** Protection of the machine from containers: user namespaces and filters of system calls. */
+export const confinement: readonly Behaviour[] = [
+  {
+    name: 'hostUsers: false: root in the pod is an unprivileged user of the machine, and owns its volumes',
+    refused: {
+      process: /hostUsers: false asks for a user namespace/,
+      cri: /hostUsers: false is not supported/,
+    },
+    refusedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
+    run: async (node) => {
+      const look = [
+        'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
+        'stat -c "%u:%g %n" /usr /data /etc/hosts /data/new',
+        'echo complete; exec sleep 300',
+      ];
+      const own = (name: string) =>
+        create(node, name, {
+          hostUsers: false,
+          volumes: [{ name: 'data', emptyDir: {} }],
+          containers: [script(look.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] })],
+        });
+      const pods = [own('users-1'), own('users-2')] as const;
+      const firstIds = new Set<string>();
+      for (const pod of pods) {
+        await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
+        // The file system of this machine cannot map ids, which the event must say.
+        if (pod.events().some((text) => /needs (idmapped mounts|overlayfs)/.test(text))) return;
+        const text = await pod.says('complete');
+        assert.match(text, /0:0 \/usr\n0:0 \/data\n0:0 \/etc\/hosts\n7:8 \/data\/new\n/);
+        const [, first = ''] = /^ *0 +(\d+) +65536\n/.exec(text) ?? [];
+        assert.ok(Number(first) >= 65_536, text);
+        firstIds.add(first);
+        assert.equal((await pod.exec('id', '-u')).trim(), '0');
+        const { uid } = await stat(`${node.directory}/node/pods/uid-${pod.name}/volumes/data/new`);
+        assert.equal(uid, 7, 'the volume keeps the ids of the pod');
+      }
+      assert.equal(firstIds.size, 2, 'each pod has its own range');
+    },
+  },
+  {
+    name: 'seccompProfile RuntimeDefault: system calls are filtered, and capabilities allow more of them',
+    not: { process: 'the process runtime sets no filters' },
+    run: async (node) => {
+      const look = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
+      const profiled = (type: string, add: readonly string[]) => ({
+        securityContext: { seccompProfile: { type }, capabilities: { add: [...add] } },
+      });
+      const run = (name: string, type: string, add: readonly string[]) =>
+        create(node, name, { ...never, containers: [script(look, profiled(type, add))] }).output();
+      const [filtered, admin, free] = await Promise.all([
+        run('filtered', 'RuntimeDefault', []),
+        run('admin', 'RuntimeDefault', ['SYS_ADMIN']),
+        run('free', 'Unconfined', ['SYS_ADMIN']),
+      ]);
+      assert.match(filtered, /Seccomp:\s+2/);
+      assert.doesNotMatch(filtered, /unshared/);
+      assert.match(admin, /Seccomp:\s+2[\s\S]*unshared/);
+      const served = create(node, 'served', {
+        containers: [script('exec sleep 300', profiled('RuntimeDefault', []))],
+      });
+      await served.ready();
+      assert.match(await served.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
+      assert.match(free, /Seccomp:\s+0[\s\S]*unshared/);
+    },
+  },
+  {
+    name: 'RuntimeDefault answers unknown system calls with ENOSYS, so that programs fall back to older ones',
+    not: { process: 'the process runtime sets no filters' },
+    run: async (node) => {
+      const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
+      const command = ['perl', '-e', 'syscall(999); print $! + 0'];
+      const pod = create(node, 'unknown-call', {
+        ...never,
+        containers: [{ name: 'main', command, securityContext }],
+      });
+      assert.equal(await pod.output(), '38');
+    },
+  },
+  {
+    name: 'a localhost seccomp profile: the node’s file decides',
+    refused: { process: /seccomp profile "strict.json" cannot be had/ },
+    refusedPod: (node, name) => create(node, name, { containers: [script('true', strict)] }),
+    run: async (node) => {
+      const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
+      const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [rules] };
+      await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
+      await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
+      const tries = script('mkdir /tmp/new 2>&1; echo "code $?"', strict);
+      const pod = create(node, 'strict', { ...never, containers: [tries] });
+      assert.match(await pod.output(), /Read-only file system[\s\S]*code 1/);
+    },
+  },
+];

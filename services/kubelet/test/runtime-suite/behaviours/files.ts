@@ -1,0 +1,360 @@
+import assert from 'node:assert/strict';
+import type { KubeObject } from '@kubelab/api';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+
+function put(node: Node, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
+  const object: KubeObject & { data: Record<string, string> } = {
+    apiVersion: 'v1',
+    kind: kind === 'secrets' ? 'Secret' : 'ConfigMap',
+    metadata: { name, namespace: 'default' },
+    data:
+      kind === 'configmaps'
+        ? values
+        : Object.fromEntries(
+            Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
+          ),
+  };
+  node.api.put(kind, object);
+}
+
+/** Tests of volumes, environment, logs, and commands in running containers. */
+export const files: readonly Behaviour[] = [
+  {
+    name: 'command and args replace those of the image, whose environment stays',
+    run: async (node) => {
+      const of = (name: string, more: object) =>
+        create(node, name, { ...never, containers: [{ name: 'main', image: 'greeting', ...more }] });
+      const args = of('args', { args: ['a b', '$(X)', '$$(X)'], env: [{ name: 'X', value: 'one' }] });
+      const command = of('command', { command: ['sh', '-c', 'echo "$GREETING" $0'], args: ['zero'] });
+      assert.equal(await args.output(), 'image: hello a b one $(X)\n');
+      assert.equal(await command.output(), 'hello zero\n');
+    },
+  },
+  {
+    name: 'env: literals, references, ConfigMaps, Secrets, the downward API, names with dots',
+    run: async (node) => {
+      put(node, 'configmaps', 'colours', { sky: 'blue' });
+      put(node, 'secrets', 'keys', { key: 's3cret' });
+      const pod = create(node, 'env', {
+        ...never,
+        hostname: 'box',
+        serviceAccountName: 'default',
+        containers: [
+          {
+            name: 'main',
+            command: ['env'],
+            env: [
+              { name: 'A', value: 'one' },
+              { name: 'B', value: '$(A)-two' },
+              { name: 'dotted.name', value: 'kept as is' },
+              { name: 'SKY', valueFrom: { configMapKeyRef: { name: 'colours', key: 'sky' } } },
+              { name: 'KEY', valueFrom: { secretKeyRef: { name: 'keys', key: 'key' } } },
+              { name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+              { name: 'ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
+              { name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } },
+            ],
+            envFrom: [{ prefix: 'ALL_', configMapRef: { name: 'colours' } }],
+            resources: { limits: { cpu: '2', memory: '256Mi' } },
+          },
+        ],
+      });
+      const lines = (await pod.output()).split('\n');
+      for (const line of [
+        'A=one',
+        'B=one-two',
+        'dotted.name=kept as is',
+        'SKY=blue',
+        'KEY=s3cret',
+        'NAME=env',
+        'CPU=2',
+        'ALL_sky=blue',
+        'HOSTNAME=box',
+        `ADDRESS=${pod.pod?.status?.podIP}`,
+      ])
+        assert.ok(lines.includes(line), `${line} in ${lines.join(' ')}`);
+    },
+  },
+  {
+    name: 'emptyDir: shared by the pod’s containers, kept when they restart, deleted with the pod',
+    run: async (node) => {
+      const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+      const pod = create(node, 'empty-dir', {
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          { ...script('echo written >file; exec sleep 60', mounted), name: 'writer' },
+          script('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', mounted),
+        ],
+      });
+      await pod.says('written\n');
+      const [sandbox] = (await node.kubelet.runtime.ListPodSandbox()).filter(
+        ({ name }) => name === 'empty-dir',
+      );
+      await pod.delete();
+      await world.timers.sleep(100);
+      await pod.until('gone', () => true);
+      for (let n = 0; n < 100 && (await world.disk.exists(sandbox?.directory ?? '/')); n += 1)
+        await world.timers.sleep(50);
+      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'nothing of it is on disk');
+    },
+  },
+  {
+    name: 'emptyDir of medium Memory: a tmpfs, deleted when the pod has ended',
+    run: async (node) => {
+      const pod = create(node, uniqueName('in-memory'), {
+        ...never,
+        volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
+        containers: [
+          script('echo kept >file && cat file && stat -f -c %T .', {
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            workingDir: '/data',
+          }),
+        ],
+      });
+      assert.equal(await pod.output(), 'kept\ntmpfs\n');
+      const left = async () => (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
+      for (let n = 0; n < 100 && (await left()); n += 1) await world.timers.sleep(50);
+      assert.ok(!(await left()), 'a pod that is over holds no memory');
+    },
+  },
+  {
+    name: 'ConfigMap, Secret, downward API and projected volumes, with their modes',
+    run: async (node) => {
+      put(node, 'configmaps', 'files', { 'a.conf': 'alpha' });
+      put(node, 'secrets', 'hidden', { word: 'hush' });
+      const fieldRef = { fieldPath: 'metadata.labels' };
+      const pod = create(
+        node,
+        'volumes',
+        {
+          ...never,
+          volumes: [
+            { name: 'config', configMap: { name: 'files' } },
+            { name: 'secret', secret: { secretName: 'hidden', defaultMode: 0o400 } },
+            {
+              name: 'both',
+              projected: { sources: [{ configMap: { name: 'files' } }, { secret: { name: 'hidden' } }] },
+            },
+            { name: 'about', downwardAPI: { items: [{ path: 'labels', fieldRef }] } },
+          ],
+          containers: [
+            {
+              name: 'main',
+              workingDir: '/secret',
+              command: ['sh', '-c', 'cat $0 $1; echo; ls $2; stat -L -c %a word; cat word'],
+              args: ['/etc/conf/a.conf', '/about/labels', '/both'],
+              volumeMounts: [
+                { name: 'config', mountPath: '/etc/conf' },
+                { name: 'secret', mountPath: '/secret', readOnly: true },
+                { name: 'both', mountPath: '/both' },
+                { name: 'about', mountPath: '/about' },
+              ],
+            },
+          ],
+        },
+        { labels: { app: 'web' } },
+      );
+      const text = await pod.output();
+      assert.match(text, /^alphaapp="web"\n*a\.conf\nword\n400\nhush$/);
+    },
+  },
+  {
+    name: 'hostPath, and subPath of a volume',
+    run: async (node) => {
+      const host = `${node.directory}/host`;
+      await world.disk.makeDirectory(`${host}/below/deep`);
+      await world.disk.writeFileAtomic(`${host}/below/deep/file`, 'from the host');
+      const pod = create(node, 'host-path', {
+        ...never,
+        volumes: [{ name: 'host', hostPath: { path: host, type: 'Directory' } }],
+        containers: [
+          {
+            name: 'main',
+            command: ['cp', '/deep/file', '/all/answer'],
+            volumeMounts: [
+              { name: 'host', mountPath: '/deep', subPath: 'below/deep' },
+              { name: 'host', mountPath: '/all' },
+            ],
+          },
+        ],
+      });
+      assert.equal((await pod.terminated()).exitCode, 0);
+      assert.equal(new TextDecoder().decode(await world.disk.readFile(`${host}/answer`)), 'from the host');
+    },
+  },
+  {
+    name: 'a subPath cannot leave its volume through a link',
+    run: async (node) => {
+      const secret = `${node.directory}/not-the-pods`;
+      await world.disk.makeDirectory(secret);
+      const mount = { name: 'data', mountPath: '/data' };
+      const pod = create(node, 'sub-path-link', {
+        volumes: [{ name: 'data', emptyDir: {} }],
+        initContainers: [
+          { name: 'leaves', command: ['ln', '-s', secret, '/data/out'], volumeMounts: [mount] },
+          { name: 'stays', command: ['ln', '-s', '.', '/data/in'], volumeMounts: [mount] },
+        ],
+        containers: [
+          script('exec sleep 60', { volumeMounts: [{ ...mount, mountPath: '/in', subPath: 'in/new' }] }),
+          {
+            ...script('exec sleep 60', {
+              volumeMounts: [{ ...mount, mountPath: '/out', subPath: 'out/new' }],
+            }),
+            name: 'out',
+          },
+        ],
+      });
+      const waiting = await pod.until(
+        'refused',
+        () => pod.status('out')?.state?.waiting?.message !== undefined && pod.status('out')?.state?.waiting,
+      );
+      assert.match(waiting.message ?? '', /failed to prepare subPath .* leaves the volume/);
+      await pod.until('the other runs', () => pod.status()?.state?.running);
+      assert.deepEqual(await world.disk.list(secret), []);
+      await pod.delete(0);
+    },
+  },
+  {
+    name: 'mounted paths work everywhere, also within scripts and programs',
+    not: { process: 'only in words that begin with one; KUBELAB_MOUNTS lists all mounts' },
+    run: async (node) => {
+      const pod = create(node, 'mounted', {
+        ...never,
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script('echo here >/srv/a/b/file; cd /srv/a; cat b/file; cat /srv/a/b/../b/file', {
+            volumeMounts: [{ name: 'data', mountPath: '/srv/a/b' }],
+          }),
+        ],
+      });
+      assert.equal(await pod.output(), 'here\nhere\n');
+    },
+  },
+  {
+    name: 'readOnly mounts cannot be written to',
+    not: { process: 'a mount is another name of the same directory' },
+    run: async (node) => {
+      const pod = create(node, 'read-only', {
+        ...never,
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script('exec 2>&1; echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
+            volumeMounts: [{ name: 'data', mountPath: '/data', readOnly: true }],
+          }),
+        ],
+      });
+      assert.match(await pod.output(), /Read-only file system\nrefused\n1\n/);
+    },
+  },
+  {
+    name: 'the log contains all of stdout and stderr, also after the container has ended',
+    run: async (node) => {
+      const pod = create(node, 'logs', {
+        ...never,
+        containers: [script('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
+      });
+      // The two outputs are separate pipes: the order is kept within each, but not
+      // between them, as in Kubernetes.
+      const of = async (stream: string) =>
+        (await pod.output()).match(new RegExp(`${stream} \\d`, 'g'))?.join();
+      assert.equal(await of('out'), 'out 1,out 2,out 3');
+      assert.equal(await of('err'), 'err 1,err 2,err 3');
+      assert.match(await pod.output(), /last/);
+      const again = create(node, 'logs-again', {
+        ...never,
+        containers: [script('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
+      });
+      assert.equal(await again.output(), 'one\ntwo\nthree\nfour');
+    },
+  },
+  {
+    name: 'exec: input, both outputs, exit code, environment, working directory',
+    run: async (node) => {
+      const pod = create(node, 'exec', {
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script('exec sleep 60', {
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            workingDir: '/data',
+            env: [
+              { name: 'COLOUR', value: 'green' },
+              { name: 'dotted.name', value: 'kept' },
+            ],
+          }),
+        ],
+      });
+      await pod.ready();
+      const talk = await pod.talk([
+        'sh',
+        '-c',
+        'read line; echo "$line $COLOUR"; echo bad >&2; touch here; exit 7',
+      ]);
+      await talk.write(new TextEncoder().encode('hello\n'));
+      talk.endInput();
+      const [out, bad] = await Promise.all([textOf(talk.stdout), textOf(talk.stderr)]);
+      assert.deepEqual([out, bad, await talk.exited], ['hello green\n', 'bad\n', 7]);
+      assert.equal(await pod.exec('ls', '/data'), 'here\n');
+      assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
+      const missing = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);
+      await assert.rejects(missing, /executable file not found in \$PATH/);
+    },
+  },
+  {
+    name: 'exec at a terminal',
+    run: async (node) => {
+      const pod = create(node, 'exec-tty', { containers: [script('exec sleep 60')] });
+      await pod.ready();
+      const talk = await pod.talk(
+        [
+          'sh',
+          '-c',
+          'test -t 0 && test -t 1 && until /usr/bin/stty size | grep -v "^0 0"; do sleep 0.05; done; read line && echo "<$line>"; exit 3',
+        ],
+        true,
+      );
+      await talk.resize({ columns: 101, rows: 33 });
+      const output = textOf(talk.stdout);
+      await talk.write(new TextEncoder().encode('typed\n'));
+      assert.match(await output, /\d+ \d+[\s\S]*<typed>/);
+      assert.equal(await talk.exited, 3);
+      // A command may end before its terminal is served. Its output is complete, and ends.
+      for (let round = 0; round < 5; round += 1) {
+        const short = await pod.talk(['echo', 'short'], true);
+        assert.match(await textOf(short.stdout), /^short\r\n/);
+        short.close();
+      }
+    },
+  },
+  {
+    name: 'attach: the container’s input and output; stdinOnce closes the input after the first client',
+    run: async (node) => {
+      const pod = create(node, 'attach', {
+        ...never,
+        containers: [
+          script('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
+        ],
+      });
+      await pod.ready();
+      const streams = await node.kubelet.runtime.Attach(await pod.containerId());
+      const output = textOf(streams.stdout);
+      await streams.write(new TextEncoder().encode('one\ntwo\n'));
+      streams.endInput();
+      assert.equal(await output, '<one>\n<two>\nend\n');
+      assert.equal((await pod.terminated()).exitCode, 0);
+    },
+  },
+  {
+    name: 'a container at a terminal (tty)',
+    run: async (node) => {
+      const pod = create(node, 'tty', {
+        ...never,
+        containers: [script('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
+      });
+      assert.match(await pod.output(), /xterm/);
+      assert.equal((await pod.terminated()).exitCode, 6);
+    },
+  },
+];

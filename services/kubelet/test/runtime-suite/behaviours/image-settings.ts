@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import type { Container } from '@kubelab/api';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, script, TestPod, textOf } from '../harness.js';
+
+const not = { process: 'processes have no OCI images' };
+
+/** Starts a pod of the image of app-image.ts. */
+const app = (node: Node, name: string, container: Container, spec: object = {}) =>
+  TestPod.create(node, name, {
+    restartPolicy: 'Never',
+    containers: [{ image: 'app', ...container }],
+    ...spec,
+  });
+
+/** Tests of the settings and files of an image, together with those of the pod. */
+export const imageSettings: readonly Behaviour[] = [
+  {
+    name: 'an image’s USER and groups; runAsUser replaces its group too, and the main group is a supplementary one',
+    not,
+    run: async (node) => {
+      const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
+      const of = async (name: string, securityContext: object) => {
+        const text = await app(node, name, script(ids), { securityContext }).output();
+        return `${text.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(text)?.[1]}`;
+      };
+      const found = await Promise.all([
+        of('user-image', {}),
+        of('user-named', { runAsUser: 1000 }),
+        of('user-root', { runAsUser: 0 }),
+        of('user-groups', { runAsUser: 7, runAsGroup: 3000, fsGroup: 2000 }),
+      ]);
+      // containerd 2 adds the user's groups of the image also if USER names a group; containerd 1.6 does not.
+      assert.match(found[0] ?? '', /^1000 2000 \/home\/app; (50 )?2000$/);
+      assert.deepEqual(found.slice(1), [
+        '1000 1001 /home/app; 50 1001',
+        '0 0 /root; 0',
+        '7 3000 /; 2000 3000',
+      ]);
+    },
+  },
+  {
+    name: 'an image’s VOLUME has the image’s files, and is writable with readOnlyRootFilesystem',
+    not,
+    run: async (node) => {
+      const text =
+        'cat /data/seed; for at in /data /cache /opt; do touch $at/x 2>/dev/null && echo $at; done';
+      const securityContext = { readOnlyRootFilesystem: true, runAsUser: 0 };
+      assert.equal(
+        await app(node, 'image-volume', script(text, { securityContext })).output(),
+        'of the image\n/data\n/cache\n',
+      );
+    },
+  },
+  {
+    name: 'an image’s STOPSIGNAL asks its container to end',
+    not,
+    run: async (node) => {
+      const text = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
+      const pod = app(node, 'stop-signal', script(text));
+      await pod.says('up');
+      await pod.ready();
+      assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
+    },
+  },
+  {
+    name: 'a mountPath may lead through links of the image whose targets are missing',
+    not,
+    run: async (node) => {
+      const volumes = [
+        {
+          name: 'about',
+          downwardAPI: { items: [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }] },
+        },
+      ];
+      const volumeMounts = [{ name: 'about', mountPath: '/var/run/about' }];
+      const text = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
+      assert.equal(
+        await app(node, 'dangling', script(text, { volumeMounts }), { volumes }).output(),
+        'dangling',
+      );
+    },
+  },
+  {
+    name: 'a program’s file capabilities count if the container has them, also without privilege escalation',
+    not,
+    run: async (node) => {
+      const securityContext = {
+        allowPrivilegeEscalation: false,
+        capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] },
+      };
+      const effective = async (program: string) => {
+        const pod = app(node, program, {
+          name: 'main',
+          command: [program, '/proc/self/status'],
+          securityContext,
+        });
+        return /^CapEff:\s*(\w+)$/m.exec(await pod.output())?.[1];
+      };
+      assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(effective)), [
+        '0000000000000400',
+        '0000000000000000',
+      ]);
+    },
+  },
+  {
+    name: 'the command is executed as it is: its path may contain =, and a script needs #!',
+    not,
+    run: async (node) => {
+      const odd = app(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
+      const plain = app(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
+      const folder = app(node, 'folder-command', { name: 'main', command: ['/opt'] });
+      const absent = app(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
+      assert.equal(await odd.output(), 'script echo x\n');
+      assert.match(await plain.output(), /exec format error/i);
+      assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
+      assert.match((await folder.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
+      assert.match(
+        (await absent.terminated()).message ?? '',
+        /stat \/opt\/absent: no such file or directory/,
+      );
+    },
+  },
+  {
+    name: 'every user can open /dev/stdin, /dev/stdout and /dev/stderr: in containers, commands, probes, at terminals',
+    not,
+    run: async (node) => {
+      const readinessProbe = { exec: { command: ['sh', '-c', 'echo ok >/dev/stdout'] }, timeoutSeconds: 20 };
+      const pod = app(node, 'streams', script('echo up >/dev/stderr; exec sleep 60', { readinessProbe }));
+      const terminal = app(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
+      await pod.says('up');
+      await pod.ready();
+      const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
+      await piped.write(new TextEncoder().encode('through'));
+      piped.endInput();
+      assert.equal(await textOf(piped.stderr), 'through');
+      const typed = await pod.talk(['sh', '-c', 'tty >/dev/stderr'], true);
+      assert.match(await textOf(typed.stdout), /^\/dev\/pts\/\d+\r\n$/);
+      for (const streams of [piped, typed]) streams.close();
+      assert.match(await terminal.output(), /^\/dev\/pts\/0\r?\n$/);
+    },
+  },
+];

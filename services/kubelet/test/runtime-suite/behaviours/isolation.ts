@@ -1,0 +1,424 @@
+import assert from 'node:assert/strict';
+import { readlink } from 'node:fs/promises';
+import { get } from 'node:http';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+const oneNamespaceForAll = 'pods share that of the machine';
+const asKubelet = 'everything runs as the kubelet’s user';
+const serve = (answer: string, where = '') =>
+  `require('node:http').createServer((q, r) => r.end(${JSON.stringify(answer)})).listen(8080${where})`;
+
+function fetched(host: string, port = 8080): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const call = get({ host, port, agent: false, timeout: 5_000 }, (answer) => {
+      let text = '';
+      answer.on('data', (chunk) => {
+        text += String(chunk);
+      });
+      answer.on('end', () => resolve(text));
+    });
+    call.on('timeout', () => call.destroy(new Error(`no answer of ${host}:${port}`)));
+    call.on('error', reject);
+  });
+}
+
+async function eventuallyFetched(host: string): Promise<string> {
+  for (let attempt = 0; ; attempt += 1) {
+    try {
+      return await fetched(host);
+    } catch (error) {
+      if (attempt === 200) throw error;
+      await world.timers.sleep(50);
+    }
+  }
+}
+
+/** Tests of the pods' own network, processes, users and resources, and of rejected features. */
+export const isolation: readonly Behaviour[] = [
+  {
+    name: 'two pods listen on the same port, each at its own address',
+    run: async (node) => {
+      const pods = ['first', 'second'].map((name) =>
+        create(node, `port-${name}`, {
+          containers: [{ name: 'main', image: 'node', args: ['-e', serve(name)] }],
+        }),
+      );
+      for (const [at, pod] of pods.entries()) {
+        await pod.ready();
+        assert.equal(await eventuallyFetched(pod.pod?.status?.podIP ?? ''), ['first', 'second'][at]);
+      }
+    },
+  },
+  {
+    name: 'pods reach each other at their addresses',
+    run: async (node) => {
+      const server = create(node, 'server', {
+        containers: [{ name: 'main', image: 'node', args: ['-e', serve('hello')] }],
+      });
+      await server.ready();
+      const ask = `const go = () => require('node:http').get('http://${server.pod?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
+      const client = create(node, 'client', {
+        ...never,
+        containers: [{ name: 'main', image: 'node', args: ['-e', ask] }],
+      });
+      assert.equal(await client.output(), 'hello');
+    },
+  },
+  {
+    name: 'containers reach those of the same pod at localhost, but not others',
+    not: { process: 'all pods share the machine’s loopback interface' },
+    run: async (node) => {
+      const ask =
+        "const go = () => require('node:http').get('http://127.0.0.1:8080', (r) => r.on('data', (d) => console.log(String(d)))).on('error', () => setTimeout(go, 50)); go()";
+      const pod = create(node, 'localhost', {
+        containers: [
+          { name: 'server', image: 'node', args: ['-e', serve('inside', ", '127.0.0.1'")] },
+          { name: 'main', image: 'node', args: ['-e', `${ask}; setInterval(() => {}, 1000)`] },
+        ],
+      });
+      await pod.says('inside');
+      await assert.rejects(fetched(pod.pod?.status?.podIP ?? ''), /ECONNREFUSED/);
+    },
+  },
+  {
+    name: 'port-forward to a server that listens on all addresses',
+    run: async (node) => {
+      const pod = create(node, 'forward', {
+        containers: [{ name: 'main', image: 'node', args: ['-e', serve('forwarded')] }],
+      });
+      await pod.ready();
+      await eventuallyFetched(pod.pod?.status?.podIP ?? '');
+      assert.match(await forwarded(node, 'uid-forward'), /forwarded$/);
+    },
+  },
+  {
+    name: 'port-forward to a server that only listens on localhost',
+    not: { process: 'pods have no loopback interface of their own' },
+    run: async (node) => {
+      const pod = create(node, 'forward-inside', {
+        containers: [
+          {
+            name: 'main',
+            image: 'node',
+            args: ['-e', `${serve('from within', ", '127.0.0.1', () => console.log('up')")}`],
+          },
+        ],
+      });
+      await pod.says('up');
+      assert.match(await forwarded(node, 'uid-forward-inside'), /from within$/);
+      const refused = node.kubelet.runtime
+        .PortForward('uid-forward-inside', 9)
+        .then(({ data }) => textOf(data));
+      await assert.rejects(refused, /connection refused/i);
+    },
+  },
+  {
+    name: 'hostNetwork: the node’s address and interfaces',
+    run: async (node) => {
+      const pod = create(node, 'host-network', {
+        hostNetwork: true,
+        containers: [script('ls /sys/class/net; echo .; exec sleep 60')],
+      });
+      await pod.ready();
+      assert.equal(pod.pod?.status?.podIP, node.nodeIp);
+      if (node.name === 'namespace') assert.match(await pod.says('.'), /kl-[0-9a-f]{8}/);
+    },
+  },
+  {
+    name: 'a pod has its own interface with its address, and sees no other',
+    not: { process: oneNamespaceForAll },
+    run: async (node) => {
+      const pod = create(node, 'interfaces', {
+        ...never,
+        containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
+      });
+      const bits = node.name === 'cri' ? 24 : 32; // CNI's ptp plugin uses those of the range.
+      assert.equal(
+        (await pod.output()).replace(/ +/g, ' ').split(' brd')[0]?.split(' scope')[0],
+        `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${bits}`,
+      );
+    },
+  },
+  {
+    name: 'hostname, /etc/hosts with hostAliases, /etc/resolv.conf with dnsConfig',
+    not: { process: 'the variable HOSTNAME has the name; the files are the machine’s' },
+    run: async (node) => {
+      const pod = create(node, 'named', {
+        ...never,
+        hostname: 'box',
+        subdomain: 'lab',
+        hostAliases: [{ ip: '10.1.2.3', hostnames: ['db', 'db.local'] }],
+        dnsPolicy: 'None',
+        dnsConfig: {
+          nameservers: ['10.9.9.9'],
+          searches: ['a.local'],
+          options: [{ name: 'ndots', value: '2' }],
+        },
+        containers: [script('hostname; cat /etc/hostname /etc/resolv.conf /etc/hosts')],
+      });
+      const text = await pod.output();
+      assert.match(text, /^box\nbox\nnameserver 10\.9\.9\.9\nsearch a\.local\noptions ndots:2\n/);
+      assert.match(text, /^10\.1\.2\.3\tdb\tdb\.local$/m);
+      const { podIP } = pod.pod?.status ?? {};
+      assert.ok(text.includes(`${podIP}\tbox.lab.default.svc.cluster.local\tbox\n`), text);
+    },
+  },
+  {
+    name: 'a pid namespace for each container',
+    not: { process: oneNamespaceForAll },
+    run: async (node) => {
+      const pod = create(node, 'pids', {
+        ...never,
+        containers: [script('echo $$$$; ls /proc | grep -c "^[0-9]"')],
+      });
+      const [pid, count] = (await pod.output()).split('\n');
+      assert.equal(pid, '1');
+      assert.ok(Number(count) <= 4, `${count} processes`);
+    },
+  },
+  {
+    name: 'shareProcessNamespace: containers see each other, orphans are reaped',
+    refused: { process: /shareProcessNamespace asks for a pid namespace/ },
+    refusedPod: (node, name) =>
+      create(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
+    run: async (node) => {
+      const pod = create(node, 'shared-pids', {
+        shareProcessNamespace: true,
+        containers: [
+          { ...script('exec sleep 4242'), name: 'other' },
+          script(
+            'until pgrep -f "sleep 4242" >/dev/null; do sleep 0.05; done; (sh -c "sleep 0.1 & exit" &); sleep 0.5; echo zombies: $(ps -eo stat | grep -c "^Z"); trap "exit 0" TERM; while :; do sleep 0.05; done',
+          ),
+        ],
+      });
+      assert.match(await pod.says('zombies'), /zombies: 0/);
+      await pod.delete();
+    },
+  },
+  {
+    name: 'hostPID shows the machine’s processes',
+    run: async (node) => {
+      const pod = create(node, 'host-pid', {
+        ...never,
+        hostPID: true,
+        containers: [script('readlink /proc/self/ns/pid')],
+      });
+      assert.equal((await pod.output()).trim(), await readlink('/proc/self/ns/pid'));
+    },
+  },
+  {
+    name: '/dev/shm belongs to the pod and is shared by its containers',
+    not: { process: oneNamespaceForAll },
+    run: async (node) => {
+      const pod = create(node, 'shm', {
+        containers: [
+          { ...script('echo shared >/dev/shm/isolation; exec sleep 60'), name: 'writer' },
+          script(
+            'until [ -s /dev/shm/isolation ]; do sleep 0.05; done; cat /dev/shm/isolation; exec sleep 60',
+          ),
+        ],
+      });
+      await pod.says('shared');
+      assert.ok(!(await world.disk.exists('/dev/shm/isolation')));
+    },
+  },
+  {
+    name: 'a container has its own root file system; others do not see its changes',
+    not: { process: 'containers see and change the machine’s files' },
+    run: async (node) => {
+      const text =
+        'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
+      const pod = create(node, 'rootfs', { ...never, containers: [script(text)] });
+      assert.equal(await pod.output(), 'mine\n0\n0\n');
+      assert.ok(!(await world.disk.exists('/etc/isolation-kubelab')));
+    },
+  },
+  {
+    name: 'a device node that a container makes gives it no access to the machine’s devices',
+    not: { process: 'containers see and change the machine’s files' },
+    run: async (node) => {
+      // This is /dev/kmsg, which anybody may open for writing.
+      const text = `for at in /node /dev/node /data/node; do
+        mknod $at c 1 11 && echo made; (: >$at) 2>/dev/null || echo closed; done; echo >/dev/null`;
+      const pod = create(node, 'devices', {
+        ...never,
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script(text, {
+            securityContext: { capabilities: { add: ['MKNOD'] } },
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+          }),
+        ],
+      });
+      assert.equal(await pod.output(), 'made\nclosed\n'.repeat(3));
+    },
+  },
+  {
+    name: 'readOnlyRootFilesystem, with writable volumes',
+    not: { process: 'containers see and change the machine’s files' },
+    run: async (node) => {
+      const pod = create(node, uniqueName('read-only-root'), {
+        ...never,
+        volumes: [
+          { name: 'tmp', emptyDir: {} },
+          { name: 'opt', emptyDir: { medium: 'Memory' } },
+        ],
+        containers: [
+          script(
+            'for at in /x /etc/x /usr/x /tmp/x /opt/x; do touch $at 2>/dev/null && echo $at; done; echo done',
+            {
+              securityContext: { readOnlyRootFilesystem: true },
+              volumeMounts: [
+                { name: 'tmp', mountPath: '/tmp' },
+                { name: 'opt', mountPath: '/opt/' },
+              ],
+            },
+          ),
+        ],
+      });
+      assert.equal(await pod.output(), '/tmp/x\n/opt/x\ndone\n');
+    },
+  },
+  {
+    name: 'runAsUser, runAsGroup, supplementalGroups, fsGroup',
+    not: { process: asKubelet },
+    run: async (node) => {
+      const pod = create(node, 'users', {
+        ...never,
+        securityContext: { runAsUser: 1234, runAsGroup: 2345, supplementalGroups: [3456], fsGroup: 4567 },
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script(
+            'id -u; id -g; id -G; touch /data/file; stat -c %u:%g /data/file; touch /etc/x 2>/dev/null || echo no; echo out >/dev/stdout; echo why >/dev/termination-log',
+            {
+              volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            },
+          ),
+        ],
+      });
+      assert.equal(await pod.output(), '1234\n2345\n2345 3456 4567\n1234:4567\nno\nout\n');
+      assert.equal((await pod.terminated()).message, 'why\n');
+    },
+  },
+  {
+    name: 'runAsNonRoot refuses an image that runs as root',
+    not: { process: asKubelet },
+    run: async (node) => {
+      const pod = create(node, 'non-root', {
+        securityContext: { runAsNonRoot: true },
+        containers: [script('true')],
+      });
+      const waiting = await pod.until(
+        'waits',
+        () => pod.status()?.state?.waiting?.message !== undefined && pod.status()?.state?.waiting,
+      );
+      assert.equal(waiting.reason, 'CreateContainerConfigError');
+      assert.match(waiting.message ?? '', /container has runAsNonRoot and image will run as root/);
+      await pod.delete(0);
+    },
+  },
+  {
+    name: 'capabilities: the usual ones, add, drop; allowPrivilegeEscalation: false',
+    not: { process: asKubelet },
+    run: async (node) => {
+      const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';
+      const capabilities = (add: string[], drop: string[]) => ({
+        securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
+      });
+      const usual = create(node, 'caps-usual', { ...never, containers: [script(text)] });
+      const none = create(node, 'caps-none', {
+        ...never,
+        containers: [script(text, capabilities([], ['ALL']))],
+      });
+      const withOneCapability = create(node, 'caps-one', {
+        ...never,
+        containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
+      });
+      // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
+      const bits = node.name === 'cri' ? 'a80425fb' : 'a00425fb';
+      assert.match(await usual.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
+      assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
+      assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
+    },
+  },
+  {
+    name: 'sysctls of the pod’s own namespaces',
+    refused: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" asks for a network namespace/ },
+    refusedPod: (node, name) =>
+      create(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
+    run: async (node) => {
+      const pod = create(node, 'sysctls', {
+        ...never,
+        securityContext: { sysctls },
+        containers: [
+          script(
+            'cat /proc/sys/net/ipv4/ip_unprivileged_port_start; echo 1 >/proc/sys/net/ipv4/ip_forward || echo protected',
+          ),
+        ],
+      });
+      assert.match(await pod.output(), /^81\n[\s\S]*protected/m);
+    },
+  },
+  {
+    name: 'usage of CPU and memory is measured',
+    run: async (node) => {
+      const pod = create(node, 'usage', {
+        containers: [script('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
+      });
+      await pod.says('done');
+      await pod.ready();
+      const [stats] = (await node.kubelet.runtime.ListContainerStats()).filter(
+        ({ podSandboxId }) => podSandboxId === 'uid-usage',
+      );
+      assert.ok(
+        stats &&
+          stats.cpuNanoSeconds > 0 &&
+          stats.memoryBytes > 0 &&
+          (stats.processes > 0 || node.name === 'cri'),
+        JSON.stringify(stats),
+      );
+    },
+  },
+  {
+    name: 'mountPropagation: Bidirectional is refused',
+    not: { cri: 'the runtime supports it' },
+    refused: { process: /Bidirectional cannot be had/, namespace: /Bidirectional cannot be had/ },
+    refusedPod: (node, name) =>
+      create(node, name, {
+        volumes: [{ name: 'host', hostPath: { path: node.directory } }],
+        containers: [
+          script('true', {
+            volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'Bidirectional' }],
+          }),
+        ],
+      }),
+    run: async () => undefined,
+  },
+  {
+    name: 'SELinux options and block devices are refused',
+    refused: {
+      process: /SELinux options cannot be had/,
+      namespace: /SELinux options cannot be had/,
+      cri: /not supported: SELinux options/,
+    },
+    refusedPod: (node, name) =>
+      create(node, name, {
+        containers: [script('true', { securityContext: { seLinuxOptions: { level: 's0' } } })],
+      }),
+    run: async () => undefined,
+  },
+];
+
+const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '81' }];
+
+/** Returns the response to a request through a forwarded port. */
+async function forwarded(node: Node, sandbox: string): Promise<string> {
+  const streams = await node.kubelet.runtime.PortForward(sandbox, 8080);
+  await streams.write(new TextEncoder().encode('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'));
+  const text = await textOf(streams.data);
+  streams.close();
+  return text;
+}

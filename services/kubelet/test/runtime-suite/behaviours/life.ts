@@ -1,0 +1,325 @@
+import assert from 'node:assert/strict';
+import type { Behaviour } from '../behaviour.js';
+import { script, TestPod, world } from '../harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+const data = { volumes: [{ name: 'data', emptyDir: {} }] };
+/**
+ * Uses the working directory, because only the namespace runtime resolves mounted
+ * paths in the middle of a script.
+ */
+const inData = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+const sh = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
+const server = (answer: string, port = 8080) =>
+  `require('node:http').createServer((q, r) => r.end(${JSON.stringify(answer)})).listen(${port})`;
+
+/** Tests of lifecycle, restarts, probes, hooks and signals. */
+export const life: readonly Behaviour[] = [
+  {
+    name: 'a pod runs, is ready, and has an address of its node’s range',
+    run: async (node) => {
+      const pod = create(node, 'runs', { containers: [script('exec sleep 60')] });
+      await pod.ready();
+      assert.equal(pod.pod?.status?.phase, 'Running');
+      assert.match(
+        pod.pod?.status?.podIP ?? '',
+        node.name === 'process' ? /^127\.95\.\d+\.\d+$/ : /^10\.95\.\d+\.\d+$/,
+      );
+      const conditions = pod.pod?.status?.conditions ?? [];
+      for (const type of ['Initialized', 'Ready', 'ContainersReady'])
+        assert.equal(conditions.find((condition) => condition.type === type)?.status, 'True', type);
+      for (const reason of ['Pulled', 'Created', 'Started'])
+        assert.ok(
+          pod.events().some((event) => event.startsWith(reason)),
+          reason,
+        );
+    },
+  },
+  {
+    name: 'exit codes determine the status and the phase',
+    run: async (node) => {
+      const codes = [0, 3, 255];
+      // containerd notes the start after a container has started: a shorter one can end before that.
+      const pods = codes.map((code) =>
+        create(node, `exits-${code}`, { ...never, containers: [script(`sleep 0.5; exit ${code}`)] }),
+      );
+      for (const [at, pod] of pods.entries()) {
+        const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
+        assert.equal(exitCode, codes[at]);
+        assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
+        assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
+        await pod.until('over', () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
+      }
+    },
+  },
+  {
+    name: 'the exit code after a signal is 128 plus the signal’s number',
+    run: async (node) => {
+      const pod = create(node, 'signalled', {
+        ...never,
+        containers: [
+          script(
+            "sh -c 'kill -9 $$$$'; one=$?; sh -c 'kill -SEGV $$$$'; two=$?; [ $one$two = 137139 ] && exit 7",
+          ),
+        ],
+      });
+      assert.equal((await pod.terminated()).exitCode, 7);
+    },
+  },
+  {
+    name: 'restartPolicy OnFailure: until it succeeds',
+    run: async (node) => {
+      const pod = create(node, 'on-failure', {
+        ...data,
+        restartPolicy: 'OnFailure',
+        containers: [script('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inData)],
+      });
+      await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
+      assert.equal(pod.status()?.restartCount, 2);
+    },
+  },
+  {
+    name: 'restartPolicy Always: CrashLoopBackOff; lastState and the previous log show the run before',
+    run: async (node) => {
+      const pod = create(node, 'always', { containers: [script('echo run; exit 4')] });
+      await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
+      await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
+      await pod.until('again', () => (pod.status()?.restartCount ?? 0) >= 1);
+      assert.equal(pod.status()?.lastState?.terminated?.exitCode, 4);
+      assert.equal(await pod.log('main', (pod.status()?.restartCount ?? 1) - 1), 'run\n');
+      await pod.delete();
+    },
+  },
+  {
+    name: 'init containers run one after the other before all others',
+    run: async (node) => {
+      const init = (name: string, text: string) => ({ ...script(text, inData), name });
+      const pod = create(node, 'init', {
+        ...data,
+        ...never,
+        initContainers: [
+          init('one', 'echo 1 >>order; sleep 0.2; echo 1 >>order'),
+          init('two', 'echo 2 >>order'),
+        ],
+        containers: [script('cat order', inData)],
+      });
+      assert.equal(await pod.output(), '1\n1\n2\n');
+    },
+  },
+  {
+    name: 'a failed init container delays the pod; with restartPolicy Never the pod fails',
+    run: async (node) => {
+      const pod = create(node, 'init-fails', {
+        ...never,
+        initContainers: [{ ...script('exit 9'), name: 'bad' }],
+        containers: [script('echo never')],
+      });
+      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      assert.equal(pod.status('bad')?.state?.terminated?.exitCode, 9);
+      assert.equal(pod.status()?.state?.waiting?.reason, 'PodInitializing');
+    },
+  },
+  {
+    name: 'a sidecar (restartable init container) starts before the others and ends after them',
+    run: async (node) => {
+      const sidecar = {
+        ...script(
+          'trap "echo end >>order; exit 0" TERM; echo start >>order; while :; do sleep 0.05; done',
+          inData,
+        ),
+        name: 'side',
+        restartPolicy: 'Always',
+        startupProbe: {
+          ...sh('test -s order'),
+          periodSeconds: 1,
+          timeoutSeconds: 10,
+          failureThreshold: 60,
+        },
+      };
+      const pod = create(node, 'sidecar', {
+        ...data,
+        ...never,
+        initContainers: [sidecar],
+        containers: [script('echo main >>order; cat order', inData)],
+      });
+      assert.equal(await pod.output(), 'start\nmain\n');
+      await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
+      assert.equal(pod.status('side')?.state?.terminated?.exitCode, 0);
+    },
+  },
+  {
+    name: 'exec probes: startup runs first, readiness sets the condition, liveness restarts',
+    run: async (node) => {
+      const every = { periodSeconds: 1, failureThreshold: 60 };
+      const pod = create(node, 'probed', {
+        ...data,
+        containers: [
+          script('sleep 0.3; touch started; exec sleep 60', {
+            ...inData,
+            startupProbe: { ...sh('test -e started'), ...every },
+            readinessProbe: { ...sh('test -e ready'), ...every, failureThreshold: 1 },
+            livenessProbe: {
+              ...sh('test ! -e dead'),
+              periodSeconds: 1,
+              failureThreshold: 1,
+              terminationGracePeriodSeconds: 1,
+            },
+          }),
+        ],
+      });
+      await pod.until('started', () => pod.status()?.started === true);
+      assert.equal(pod.status()?.ready, false);
+      await pod.exec('touch', 'ready');
+      await pod.ready();
+      await pod.exec('touch', 'dead');
+      await pod.until('restarted', () => (pod.status()?.restartCount ?? 0) >= 1);
+      assert.ok(pod.events().some((event) => event.startsWith('Unhealthy Liveness probe failed')));
+      await pod.delete();
+    },
+  },
+  {
+    name: 'HTTP and TCP probes go to the pod’s address',
+    run: async (node) => {
+      const pod = create(node, 'probed-http', {
+        containers: [
+          {
+            name: 'main',
+            image: 'node',
+            args: ['-e', server('ok')],
+            readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 },
+            startupProbe: {
+              tcpSocket: { port: 8080 },
+              periodSeconds: 1,
+              timeoutSeconds: 5,
+              failureThreshold: 60,
+            },
+          },
+        ],
+      });
+      await pod.ready();
+    },
+  },
+  {
+    name: 'postStart runs beside the container, preStop before SIGTERM',
+    run: async (node) => {
+      const pod = create(node, 'hooked', {
+        ...data,
+        containers: [
+          script('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
+            ...inData,
+            lifecycle: { postStart: sh('echo post >>hooks'), preStop: sh('echo pre >>hooks') },
+          }),
+        ],
+      });
+      await pod.ready();
+      assert.equal(await pod.exec('cat', 'hooks'), 'post\n');
+      const [last] = await pod.delete(10);
+      assert.equal(last?.state?.terminated?.exitCode, 5);
+    },
+  },
+  {
+    name: 'SIGTERM goes to the container’s first process, whose exit code is reported',
+    run: async (node) => {
+      const pod = create(node, 'told', {
+        containers: [script('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
+      });
+      await pod.says('up');
+      await pod.ready();
+      const [last] = await pod.delete(10);
+      assert.equal(last?.state?.terminated?.exitCode, 42);
+    },
+  },
+  {
+    name: 'a container that ignores SIGTERM is killed after the grace period, with all its processes',
+    run: async (node) => {
+      const pod = create(node, 'deaf', {
+        containers: [script('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
+      });
+      await pod.says('up');
+      await pod.ready();
+      const startedMs = world.clock.monotonicMs();
+      const [last] = await pod.delete(1);
+      assert.equal(last?.state?.terminated?.exitCode, 137);
+      assert.ok(world.clock.monotonicMs() - startedMs >= 950, 'it has its grace');
+    },
+  },
+  {
+    name: 'the first process of a pid namespace only receives signals that it handles',
+    not: { process: 'a container is an ordinary process of the machine' },
+    run: async (node) => {
+      const pod = create(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
+      await pod.ready();
+      const [last] = await pod.delete(1);
+      assert.equal(last?.state?.terminated?.exitCode, 137, 'sleep(1) listens to none');
+    },
+  },
+  {
+    name: 'activeDeadlineSeconds ends the pod',
+    run: async (node) => {
+      const pod = create(node, 'late', {
+        activeDeadlineSeconds: 1,
+        containers: [script('trap "exit 0" TERM; while :; do sleep 0.05; done')],
+      });
+      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      assert.equal(pod.pod?.status?.reason, 'DeadlineExceeded');
+    },
+  },
+  {
+    name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
+    run: async (node) => {
+      const of = (name: string, text: string, more = {}) =>
+        create(node, name, { ...never, containers: [script(text, more)] });
+      const file = of('message', 'echo why >/dev/termination-log; exit 1');
+      const other = of('message-elsewhere', 'echo there >/tmp/said; exit 0', {
+        terminationMessagePath: '/tmp/said',
+      });
+      const log = of('message-log', 'echo the log; exit 1', {
+        terminationMessagePolicy: 'FallbackToLogsOnError',
+      });
+      assert.equal((await file.terminated()).message, 'why\n');
+      assert.equal((await other.terminated()).message, 'there\n');
+      assert.equal((await log.terminated()).message, 'the log\n');
+    },
+  },
+  {
+    name: 'a missing program: RunContainerError with runc’s text',
+    run: async (node) => {
+      const pod = create(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
+      // The back-off replaces this reason soon.
+      const waiting = await pod.until('waits', () =>
+        pod
+          .reported()
+          .map(({ state }) => state?.waiting)
+          .find((state) => state?.reason === 'RunContainerError'),
+      );
+      assert.match(waiting.message ?? '', /exec: "no-such-program": executable file not found in \$PATH/);
+      await pod.delete(0);
+    },
+  },
+  {
+    name: 'a missing program with restartPolicy Never: StartError, and the pod fails',
+    run: async (node) => {
+      const pod = create(node, 'absent-once', {
+        ...never,
+        containers: [{ name: 'main', command: ['no-such'] }],
+      });
+      const terminated = await pod.terminated();
+      assert.equal(terminated.exitCode, 128);
+      assert.equal(terminated.reason, 'StartError');
+      assert.match(terminated.message ?? '', /exec: "no-such": executable file not found/);
+      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+    },
+  },
+  {
+    name: 'a missing image: ErrImagePull, then ImagePullBackOff',
+    run: async (node) => {
+      const pod = create(node, 'no-image', { containers: [{ name: 'main', image: 'no-such-image' }] });
+      await pod.until('waits', () =>
+        /ErrImagePull|ImagePullBackOff/.test(pod.status()?.state?.waiting?.reason ?? ''),
+      );
+      assert.equal(pod.pod?.status?.phase, 'Pending');
+      await pod.delete(0);
+    },
+  },
+];

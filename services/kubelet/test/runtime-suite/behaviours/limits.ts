@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import type { Behaviour } from '../behaviour.js';
+import { script, TestPod, world } from '../harness.js';
+import { readPodPidsMax } from './pids.js';
+import { cadvisorOf } from './usage.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+const noGroups = 'the process runtime has no control groups';
+
+/** Tests of limits that control groups enforce. They run only where control groups can be written. */
+export const limits: readonly Behaviour[] = [
+  {
+    name: 'memory limits: OOMKilled, exit code 137',
+    not: { process: 'only checked every second, without control groups' },
+    run: async (node) => {
+      const hungry = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
+      const pod = create(node, 'oom', {
+        ...never,
+        containers: [
+          { name: 'main', image: 'node', args: ['-e', hungry], resources: { limits: { memory: '96Mi' } } },
+        ],
+      });
+      const { reason, exitCode } = await pod.terminated();
+      assert.deepEqual([reason, exitCode], ['OOMKilled', 137]);
+    },
+  },
+  {
+    name: 'a container reads its memory limit in /sys/fs/cgroup, and cannot change it',
+    not: { process: noGroups },
+    run: async (node) => {
+      const look = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
+        cat $file; (echo 200000000 >$file) 2>/dev/null || echo protected`;
+      const resources = { limits: { memory: '96Mi' } };
+      const pod = create(node, 'own-limit', { ...never, containers: [script(look, { resources })] });
+      const program = create(node, 'node-limit', {
+        ...never,
+        containers: [{ name: 'main', image: 'node', args: ['-p', 'process.constrainedMemory()'], resources }],
+      });
+      assert.equal(await pod.output(), `${96 * 2 ** 20}\nprotected\n`);
+      assert.equal(await program.output(), `${96 * 2 ** 20}\n`);
+    },
+  },
+  {
+    name: 'CPU limits: a container gets no more than its share of time',
+    not: { process: noGroups },
+    run: async (node) => {
+      const pod = create(node, 'cpu', {
+        containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
+        terminationGracePeriodSeconds: 0,
+      });
+      await pod.ready();
+      const used = async () =>
+        (await node.kubelet.runtime.ListContainerStats()).find(
+          ({ podSandboxId }) => podSandboxId === 'uid-cpu',
+        )?.cpuNanoSeconds ?? 0;
+      const [fromMs, from] = [world.clock.monotonicMs(), await used()];
+      await world.timers.sleep(1_500);
+      const tookMs = world.clock.monotonicMs() - fromMs;
+      // The quota is 5 ms in 100 ms. The cost of the start may fall into the first period.
+      assert.ok(
+        ((await used()) - from) / 1e6 < tookMs * 0.15 + 20,
+        `${((await used()) - from) / 1e6} of ${tookMs} ms`,
+      );
+      if (node.name === 'namespace') {
+        const value = await cadvisorOf(node, 'cpu');
+        assert.deepEqual([value('spec_cpu_quota'), value('spec_cpu_period')], [5_000, 100_000]);
+        assert.ok(
+          value('cpu_cfs_throttled_periods_total') > 0 && value('cpu_cfs_throttled_seconds_total') > 0,
+        );
+      }
+      await pod.delete(0);
+    },
+  },
+  {
+    name: 'process limits: a pod cannot use up the machine’s process ids',
+    not: { process: noGroups, cri: 'the runtime’s own configuration decides' },
+    run: async (node) => {
+      const pod = create(node, 'pid-limit', { containers: [script('exec sleep 60')] });
+      await pod.ready();
+      assert.equal(await readPodPidsMax(`${node.directory}/node`, 'uid-pid-limit'), '4096');
+    },
+  },
+];

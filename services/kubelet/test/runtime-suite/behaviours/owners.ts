@@ -1,0 +1,154 @@
+import assert from 'node:assert/strict';
+import { chmod, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
+import { localProvisioner, type PodSpec, provisionedByAnnotation, type Volume } from '@kubelab/api';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, script, TestPod } from '../harness.js';
+
+const not = { process: 'everything runs as the kubelet’s user' };
+
+/** Returns the output of a script that has the volume at /v. */
+function outputWith(
+  node: Node,
+  name: string,
+  text: string,
+  { volume, subPath, ...spec }: Partial<PodSpec> & { volume: Omit<Volume, 'name'>; subPath?: string },
+): Promise<string> {
+  const volumeMounts = [{ name: 'v', mountPath: '/v', ...(subPath === undefined ? {} : { subPath }) }];
+  return TestPod.create(node, name, {
+    restartPolicy: 'Never',
+    volumes: [{ name: 'v', ...volume }],
+    containers: [script(`exec 2>&1; cd /v; ${text}`, { volumeMounts })],
+    ...spec,
+  }).output();
+}
+
+/** Stores a volume and a claim that is bound to it. */
+export function boundClaim({ api }: Node, name: string, spec: object, annotations = {}) {
+  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations }, spec };
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace: 'default' },
+    spec: { volumeName: name },
+    status: { phase: 'Bound' },
+  };
+  api.put('persistentvolumes', volume);
+  api.put('persistentvolumeclaims', claim);
+  return { persistentVolumeClaim: { claimName: name } };
+}
+
+/** Tests of the owners and modes of files in volumes. The answers are those of Kubernetes' pkg/volume. */
+export const owners: readonly Behaviour[] = [
+  {
+    name: 'a token is readable for the image’s user; with runAsUser or fsGroup only for these',
+    not,
+    run: async (node) => {
+      // The test's API answers a TokenRequest with the fields of the stored object.
+      const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
+      const metadata = { name: 'default', namespace: 'default' };
+      const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata, status };
+      node.api.put('serviceaccounts', account);
+      const volume = { projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
+      const look = (name: string, spec: Partial<PodSpec>) =>
+        outputWith(node, name, 'stat -L -c "%u %g %a" token; test -r token || echo denied', {
+          volume,
+          ...spec,
+        });
+      const otherUser = script('true', { name: 'init', securityContext: { runAsUser: 7 } });
+      const found = await Promise.all([
+        look('token-any', {}),
+        look('token-user', { securityContext: { runAsUser: 1000 } }),
+        look('token-group', { securityContext: { fsGroup: 2000 } }),
+        look('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUser] }),
+      ]);
+      assert.deepEqual(found, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
+    },
+  },
+  {
+    name: 'files of a Secret belong to root and to fsGroup, which may read them',
+    not,
+    run: async (node) => {
+      const metadata = { name: 'tls', namespace: 'default' };
+      const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: btoa('hush') } };
+      node.api.put('secrets', secret);
+      const items = [{ key: 'key', path: 'tls/key' }];
+      const found = await outputWith(node, 'secret-owner', 'stat -L -c "%u %g %a" tls tls/key; cat tls/key', {
+        volume: { secret: { secretName: 'tls', items, defaultMode: 0o400 } },
+        securityContext: { runAsUser: 1000, fsGroup: 2000 },
+      });
+      assert.equal(found, '0 2000 2755\n0 2000 440\nhush');
+    },
+  },
+  {
+    name: 'every user of a pod can write to a claim of the local provisioner',
+    not,
+    run: async (node) => {
+      const hostPath = { path: `${node.directory}/volumes/pvc-open`, type: 'DirectoryOrCreate' };
+      const volume = boundClaim(
+        node,
+        'pvc-open',
+        { hostPath },
+        { [provisionedByAnnotation]: localProvisioner },
+      );
+      const securityContext = { runAsUser: 1000 };
+      assert.equal(
+        await outputWith(node, 'claim', 'touch x; stat -c %a .', { volume, securityContext }),
+        '777\n',
+      );
+      assert.equal((await stat(`${node.directory}/volumes`)).mode & 0o777, 0o700, 'closed to the machine');
+    },
+  },
+  {
+    name: 'fsGroup gets the files of a local volume, unless fsGroupChangePolicy finds that it has them',
+    not,
+    run: async (node) => {
+      const path = `${node.directory}/local`;
+      const outside = `${node.directory}/beside-local`;
+      await mkdir(path, { mode: 0o700 });
+      for (const file of [`${path}/old`, outside]) await writeFile(file, '', { mode: 0o600 });
+      await symlink(outside, `${path}/link`);
+      const volume = boundClaim(node, 'local', { local: { path } });
+      const look = async (fsGroupChangePolicy: string) => {
+        const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
+        const text = 'touch new; stat -c "%u %g %a" . old';
+        const found = await outputWith(node, `local-${node.pods.length}`, text, { volume, securityContext });
+        await node.dropPods();
+        return found;
+      };
+      assert.equal(await look('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
+      await chmod(`${path}/old`, 0o600);
+      assert.equal(await look('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
+      assert.equal(await look('Always'), '0 2000 2770\n0 2000 660\n');
+      const user = TestPod.create(node, 'local-user', {
+        securityContext: { fsGroup: 2000 },
+        volumes: [{ name: 'v', ...volume }],
+        containers: [
+          script('chmod 600 /v/old; echo changed; exec sleep 300', {
+            volumeMounts: [{ name: 'v', mountPath: '/v' }],
+          }),
+        ],
+      });
+      await user.says('changed');
+      assert.equal(await look('Always'), '0 2000 2770\n0 2000 600\n', 'not while another pod uses it');
+      const { gid, mode } = await stat(outside);
+      assert.deepEqual([gid, mode & 0o777], [0, 0o600], 'links are not followed');
+    },
+  },
+  {
+    name: 'a new subPath has the mode and the group of its volume',
+    not,
+    run: async (node) => {
+      const look = (name: string, securityContext: object) =>
+        outputWith(node, name, 'touch x; stat -c "%g %a" .', {
+          volume: { emptyDir: {} },
+          subPath: 'a/b',
+          securityContext,
+        });
+      const found = await Promise.all([
+        look('sub-path-user', { runAsUser: 1000 }),
+        look('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
+      ]);
+      assert.deepEqual(found, ['0 777\n', '2000 2777\n']);
+    },
+  },
+];

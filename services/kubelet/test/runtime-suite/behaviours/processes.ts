@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+import { hostDevices } from '../../../src/runtime/namespace/host/host.adapter.js';
+import type { Behaviour } from '../behaviour.js';
+import { script, TestPod } from '../harness.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+const ofMachine = 'a container is an ordinary process of the machine';
+
+/** Tests of the state in which a container's processes start, and of how they end. */
+export const processes: readonly Behaviour[] = [
+  {
+    name: 'a workingDir is created, and is only text',
+    not: { process: 'it must exist on the machine' },
+    run: async (node) => {
+      const odd = "/a\"b 'c' `id` $(id -u)";
+      const made = create(node, 'odd-folder', { ...never, containers: [script('pwd', { workingDir: odd })] });
+      const refused = create(node, 'no-folder', {
+        ...never,
+        containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
+      });
+      assert.equal(await made.output(), `${odd}\n`);
+      const { reason, message = '' } = await refused.terminated();
+      assert.equal(reason, 'StartError');
+      assert.doesNotMatch(message, /no0/);
+    },
+  },
+  {
+    name: 'a container’s environment reaches no program outside of it',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
+      const pod = create(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
+      await pod.ready();
+      const lines = (await pod.exec('echo', 'hi')).trim().split('\n');
+      // The container's own `echo` complains once, if it has a dynamic loader.
+      assert.deepEqual(
+        lines.filter((line) => !line.includes('library.so')),
+        ['hi'],
+      );
+      assert.ok(lines.length <= 2, lines.join('\n'));
+    },
+  },
+  {
+    name: 'a process starts with three descriptors, the umask 022, and no ignored or blocked signals',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const look = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
+      // The fourth descriptor is the folder that `ls` reads.
+      const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
+      const pod = create(node, 'start-state', { containers: [script(`${look}; exec sleep 60`)] });
+      assert.match(await pod.says('SigIgn'), expected);
+      await pod.ready();
+      assert.match(await pod.exec('sh', '-c', look), expected);
+    },
+  },
+  {
+    name: 'a process that a command leaves in the background stays; a command that takes too long is killed',
+    not: { process: 'a command is ended together with its processes' },
+    run: async (node) => {
+      const pod = create(node, 'background', { containers: [script('exec sleep 60')] });
+      await pod.ready();
+      const talk = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
+      assert.equal(await talk.exited, 0);
+      talk.close();
+      // containerd kills only the command's own process, and not those of its group.
+      const slow = await node.kubelet.runtime.ExecSync(
+        await pod.containerId(),
+        node.name === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
+        1_000,
+      );
+      assert.ok(slow.timedOut);
+      assert.match(await pod.exec('ps', '-eo', 'args'), /^(?![\s\S]*sleep 772)[\s\S]*sleep 771/);
+    },
+  },
+  {
+    name: 'a process that a hook leaves in the background can go on writing',
+    not: { process: 'the hook lasts as long as that process' },
+    run: async (node) => {
+      const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
+      const text = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
+      await create(node, 'hook-child', { containers: [script(text, { lifecycle: { postStart } })] }).says(
+        'written',
+      );
+    },
+  },
+  {
+    name: 'a container can close its terminal and open it again',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const text = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
+      const pod = create(node, 'reopened', { ...never, containers: [script(text, { tty: true })] });
+      assert.match(await pod.output(), /^again/);
+    },
+  },
+  {
+    name: 'the log of a killed container has only its own output',
+    run: async (node) => {
+      const pod = create(node, 'killed', { ...never, containers: [script('echo own; exec sleep 60')] });
+      await pod.says('own');
+      await pod.ready();
+      await node.kubelet.runtime.StopContainer(await pod.containerId(), 0);
+      assert.equal((await pod.terminated()).exitCode, 137);
+      assert.equal(await pod.log(), 'own\n');
+    },
+  },
+  {
+    name: 'each container has its own /dev; a privileged one has the machine’s devices',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
+      const look = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
+      const pod = create(node, 'own-dev', {
+        ...never,
+        initContainers: [{ ...script('echo x >/dev/left'), name: 'first' }],
+        containers: [
+          script(look),
+          { ...script(look, { securityContext: { privileged: true } }), name: 'all' },
+        ],
+      });
+      assert.equal(await pod.output(), '');
+      assert.equal(await pod.output('all'), devices.map((path) => `${path}\n`).join(''));
+    },
+  },
+  {
+    name: 'every user may listen on low ports and ping',
+    not: { process: ofMachine },
+    run: async (node) => {
+      const program = `require('net').createServer().listen(80, () => {
+        process.stdout.write(require('fs').readFileSync('/proc/sys/net/ipv4/ping_group_range'));
+        process.exit();
+      })`;
+      const containers = [{ name: 'main', image: 'node', args: ['-e', program] }];
+      const pod = create(node, 'low-port', { ...never, securityContext: { runAsUser: 1000 }, containers });
+      assert.equal(await pod.output(), '0\t2147483647\n');
+    },
+  },
+  {
+    name: 'sysctls also apply to privileged containers and may have slashes; a wrong value fails the sandbox',
+    not: { process: 'sysctls are refused' },
+    run: async (node) => {
+      const withSysctl = (name: string, sysctl: { name: string; value: string }) =>
+        create(node, name, {
+          ...never,
+          securityContext: { sysctls: [sysctl] },
+          containers: [
+            script('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
+          ],
+        });
+      const slashes = withSysctl('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });
+      const wrong = withSysctl('sysctl-wrong', { name: 'net.ipv4.tcp_syncookies', value: 'on' });
+      assert.equal(await slashes.output(), '1\n');
+      const isRefusal = (event: string) =>
+        /^FailedCreatePodSandBox .*tcp_syncookies: invalid argument/.test(event);
+      await wrong.until('refused', () => wrong.events().some(isRefusal));
+    },
+  },
+  {
+    name: 'an unknown capability is ignored',
+    run: async (node) => {
+      const securityContext = { capabilities: { add: ['NET_BIND'], drop: ['NO_SUCH'] } };
+      const pod = create(node, 'unknown-capability', {
+        ...never,
+        containers: [script('echo ran', { securityContext })],
+      });
+      assert.equal(await pod.output(), 'ran\n');
+    },
+  },
+];

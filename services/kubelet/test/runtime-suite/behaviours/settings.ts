@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, script, TestPod } from '../harness.js';
+import { boundClaim } from './owners.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+
+const recursivelyReadOnly = (node: Node, name: string, recursiveReadOnly: string) =>
+  create(node, name, {
+    ...never,
+    volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
+    containers: [
+      script('grep " /mounted/shm " /proc/mounts | tail -n 1; echo end', {
+        volumeMounts: [{ name: 'dev', mountPath: '/mounted', readOnly: true, recursiveReadOnly }],
+      }),
+    ],
+  });
+
+const withAppArmor = (node: Node, name: string) =>
+  create(node, name, {
+    securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'kubelab-test-absent' } },
+    containers: [script('true')],
+  });
+
+/** Tests of the less common fields of pods. */
+export const settings: readonly Behaviour[] = [
+  {
+    name: 'a container’s own restartPolicy and restartPolicyRules override the pod’s policy',
+    run: async (node) => {
+      const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }];
+      const pod = create(node, 'restart-rules', {
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script('[ -e ran ] && exit 1; touch ran; exit 42', {
+            restartPolicy: 'Never',
+            restartPolicyRules,
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            workingDir: '/data',
+          }),
+        ],
+      });
+      await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
+      assert.deepEqual([pod.status()?.restartCount, pod.status()?.state?.terminated?.exitCode], [1, 1]);
+    },
+  },
+  {
+    name: 'env: resources of another container, limits of the pod, and names that begin with a digit',
+    run: async (node) => {
+      const metadata = { name: 'digits', namespace: 'default' };
+      const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { '2FA': 'on' } };
+      node.api.put('configmaps', configMap);
+      const ofInit = { containerName: 'init', resource: 'limits.cpu', divisor: '1m' };
+      const env = [
+        { name: 'CPU', valueFrom: { resourceFieldRef: ofInit } },
+        { name: 'MEMORY', valueFrom: { resourceFieldRef: { resource: 'limits.memory', divisor: '1Mi' } } },
+        { name: 'TEXT', value: '$(constructor)' },
+      ];
+      const pod = create(node, 'more-env', {
+        ...never,
+        resources: { limits: { memory: '200Mi' } },
+        initContainers: [
+          script('true', { name: 'init', resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } } }),
+        ],
+        containers: [
+          { name: 'main', command: ['env'], env, envFrom: [{ configMapRef: { name: 'digits' } }] },
+        ],
+      });
+      const lines = (await pod.output()).split('\n');
+      for (const line of ['CPU=4001', 'MEMORY=200', 'TEXT=$(constructor)', '2FA=on'])
+        assert.ok(lines.includes(line), `${line} in ${lines.join(' ')}`);
+    },
+  },
+  {
+    name: 'a pod runs with empty seLinuxOptions, and with a missing Secret that it does not mount',
+    run: async (node) => {
+      const pod = create(node, 'harmless', {
+        ...never,
+        volumes: [{ name: 'unused', secret: { secretName: 'absent' } }],
+        containers: [script('echo runs', { securityContext: { seLinuxOptions: {} } })],
+      });
+      assert.equal(await pod.output(), 'runs\n');
+    },
+  },
+  {
+    name: 'a claim with readOnly cannot be written to',
+    not: { process: 'a mount is another name of the same directory' },
+    run: async (node) => {
+      const path = `${node.directory}/read-only-claim`;
+      await mkdir(path);
+      const { persistentVolumeClaim } = boundClaim(node, 'read-only', { local: { path } });
+      const pod = create(node, 'read-only-claim', {
+        ...never,
+        volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
+        containers: [script('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],
+      });
+      assert.match(await pod.output(), /Read-only file system/);
+    },
+  },
+  {
+    name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd from version 2 on)',
+    refused: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
+    refusedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),
+    run: async (node) => {
+      assert.match(await recursivelyReadOnly(node, 'recursive', 'Enabled').output(), / ro,.*\nend\n/);
+    },
+  },
+  {
+    name: 'recursiveReadOnly: IfPossible never keeps a pod from running',
+    run: async (node) => {
+      assert.match(await recursivelyReadOnly(node, 'if-possible', 'IfPossible').output(), /end\n/);
+    },
+  },
+  {
+    name: 'a container does not start without its localhost AppArmor profile',
+    run: async (node) => {
+      const pod = withAppArmor(node, 'apparmor');
+      const isEnd = (text: string) => /^(Failed|Started) /.test(text);
+      assert.match(await pod.until('refused', () => pod.events().find(isEnd)), /^Failed .*apparmor/is);
+    },
+  },
+];

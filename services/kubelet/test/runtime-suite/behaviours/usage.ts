@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { readMachine } from '../../../src/machine/machine.adapter.js';
+import { Cadvisor } from '../../../src/stats/cadvisor.js';
+import { log } from '../../cluster.js';
+import type { Behaviour } from '../behaviour.js';
+import { type Node, TestPod, world } from '../harness.js';
+
+const mebibyte = 2 ** 20;
+
+/** Reads /metrics/cadvisor. The result looks up a series of the pod; a missing one is NaN. */
+export async function cadvisorOf({ kubelet: { runtime }, directory }: Node, pod: string) {
+  const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
+  const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${pod}"`));
+  return (name: string) =>
+    Number(
+      lines
+        .find((line) => line.startsWith(`container_${name}{`))
+        ?.split(' ')
+        .at(-1),
+    );
+}
+
+function assertWithin(value: number, from: number, to: number): void {
+  assert.ok(value >= from && value <= to, `${value} is not from ${from} to ${to}`);
+}
+
+const program = (source: string) => ({ containers: [{ name: 'main', image: 'node', args: ['-e', source] }] });
+
+export const usage: readonly Behaviour[] = [
+  {
+    name: '/metrics/cadvisor has the CPU time and the memory of a container',
+    run: async (node) => {
+      const source = `globalThis.kept = Buffer.alloc(64 << 20, 1);
+        while (process.cpuUsage().user < 3e5);
+        console.log('done'); setInterval(() => {}, 1e3)`;
+      await TestPod.create(node, 'known-load', program(source)).says('done');
+      const value = await cadvisorOf(node, 'known-load');
+      assertWithin(value('cpu_usage_seconds_total'), 0.28, 5);
+      for (const name of ['memory_working_set_bytes', 'memory_usage_bytes', 'memory_rss'])
+        assertWithin(value(name), 64 * mebibyte, 256 * mebibyte);
+      assertWithin(value('fs_usage_bytes'), 1, value('fs_limit_bytes'));
+      assert.ok(Number.isNaN(value('cpu_cfs_periods_total')), 'it has no CPU limit');
+    },
+  },
+  {
+    name: '/metrics/cadvisor has the traffic of a pod',
+    not: { process: 'pods share the machine’s interfaces' },
+    run: async (node) => {
+      const source = `require('net').createServer((socket) => socket.end(Buffer.alloc(4 << 20)))
+        .listen(8080, () => console.log('listening'))`;
+      const pod = TestPod.create(node, 'known-traffic', program(source));
+      await pod.says('listening');
+      const host = await pod.until('has an address', () => pod.pod?.status?.podIP);
+      assert.equal((await text(connect({ host, port: 8080 }))).length, 4 * mebibyte);
+      const value = await cadvisorOf(node, 'known-traffic');
+      assertWithin(value('network_transmit_bytes_total'), 4 * mebibyte, 6 * mebibyte);
+      assertWithin(value('network_receive_bytes_total'), 1, mebibyte);
+    },
+  },
+];

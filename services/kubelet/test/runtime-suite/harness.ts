@@ -1,0 +1,313 @@
+import assert from 'node:assert/strict';
+import { arch } from 'node:os';
+import { fileURLToPath } from 'node:url';
+import type { Container, Pod, ContainerStatus as PodContainerStatus } from '@kubelab/api';
+import { logTail } from '../../src/log/reader.js';
+import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
+import { endLogWriter } from '../../src/runtime/log-writer.js';
+import { endNamespaceNode } from '../../src/runtime/namespace/end-node.js';
+import type { OciRuntimeName } from '../../src/runtime/namespace/host/oci-runtimes.js';
+import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
+import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
+import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
+import { freshDirectory, log, PodApi, startKubeletOn, type TestKubelet, world } from '../cluster.js';
+import { writeAppImage } from './app-image.js';
+import { type Containerd, startContainerd } from './containerd.js';
+
+/** The CIDRs of the suite's nodes, which overlap neither with a cluster nor with other test runs. */
+const networkOf = (runtime: RuntimeUnderTest, octet: number) =>
+  runtime === 'process'
+    ? { podCidr: `127.95.${octet}.0/24`, nodeIp: '127.0.0.1' }
+    : { podCidr: `10.95.${octet}.0/24`, nodeIp: `10.95.${octet}.1` };
+/** Containers of containerd cost much more processor time than others. */
+const waitMs = 90_000;
+const restartBackoffMs = 600;
+
+export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
+type Opener = (directory: string, octet: number, ociRuntime?: OciRuntimeName) => Promise<ContainerRuntime>;
+
+const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
+  process: (directory, octet) =>
+    ProcessRuntime.open({
+      world,
+      log,
+      dataDirectory: `${directory}/node`,
+      imageDirectory: `${directory}/images`,
+      ...networkOf('process', octet),
+      network: 'loopback',
+      path: '/usr/local/bin:/usr/bin:/bin',
+      nodePath: process.execPath,
+      preloadPath: fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url)),
+    }),
+  namespace: (directory, octet, ociRuntime) =>
+    NamespaceRuntime.open({
+      ociRuntime,
+      world,
+      log,
+      dataDirectory: `${directory}/node`,
+      imageDirectory: `${directory}/images`,
+      ...networkOf('namespace', octet),
+      serviceCidr: '',
+      imageStore: `${directory}/store`,
+      registries: undefined,
+      nodePath: process.execPath,
+      architecture: arch() === 'x64' ? 'amd64' : arch(),
+    }),
+  cri: async (directory, octet) => {
+    const { podCidr, nodeIp } = networkOf('cri', octet);
+    containerd ??= startContainerd(`${directory}/containerd`, podCidr);
+    const { socket } = await containerd;
+    const runtime = new RemoteRuntime({ world, dataDirectory: `${directory}/node`, socket, nodeIp });
+    await runtime.status();
+    return runtime;
+  },
+};
+/** One for all kubelets of the test. */
+let containerd: Promise<Containerd> | undefined;
+
+/** A node with one runtime, and helpers for the suite's cases. */
+export class Node {
+  readonly name: RuntimeUnderTest;
+  readonly directory: string;
+  readonly api: PodApi;
+  kubelet: TestKubelet;
+  /** The pods of the current case. */
+  readonly pods: TestPod[] = [];
+
+  readonly #octet: number;
+
+  private constructor(of: Pick<Node, 'name' | 'directory' | 'api' | 'kubelet'>, octet: number) {
+    this.name = of.name;
+    this.directory = of.directory;
+    this.api = of.api;
+    this.kubelet = of.kubelet;
+    this.#octet = octet;
+  }
+
+  static async start(name: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<Node> {
+    const directory = freshDirectory();
+    const api = new PodApi();
+    for (const [image, entrypoint] of [
+      ['node', [['$', '{NODE}'].join('')]],
+      ['greeting', ['sh', '-c', 'echo "image: $GREETING $0 $*"']],
+    ] as const) {
+      const text = JSON.stringify({ entrypoint, env: { GREETING: 'hello' }, workingDir: '' });
+      await world.disk.makeDirectory(`${directory}/images/${image}`);
+      await world.disk.writeFileAtomic(`${directory}/images/${image}/image.json`, text);
+    }
+    if (name !== 'process') writeAppImage(`${directory}/images/app`);
+    const octet = 1 + world.random.int(250);
+    const open = (at: string) => openers[name](at, octet, ociRuntime);
+    const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
+    return new Node({ name, directory, api, kubelet }, octet);
+  }
+
+  get nodeIp(): string {
+    return networkOf(this.name, this.#octet).nodeIp;
+  }
+
+  /** The reason why limits are not enforced on this machine, although the runtime supports them. */
+  get unlimited(): string | undefined {
+    const { runtime } = this.kubelet;
+    return runtime instanceof NamespaceRuntime ? runtime.unlimited : undefined;
+  }
+
+  get ociRuntime(): OciRuntimeName | undefined {
+    const { runtime } = this.kubelet;
+    return runtime instanceof NamespaceRuntime ? runtime.ociRuntime : undefined;
+  }
+
+  /** Returns the same node with a separate list of pods. */
+  forOneCase(): Node {
+    return new Node(this, this.#octet);
+  }
+
+  /** Ends and removes the pods. */
+  async dropPods(): Promise<void> {
+    await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((testPod) => testPod.delete(0)));
+  }
+
+  /** Restarts the kubelet as after the end of its process. */
+  async restart(ociRuntime = this.ociRuntime): Promise<void> {
+    await this.kubelet.stop();
+    const open = (at: string) => openers[this.name](at, this.#octet, ociRuntime);
+    this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
+  }
+
+  async end(): Promise<void> {
+    if (this.name === 'process') return this.kubelet.destroy();
+    if (this.name === 'cri') {
+      return this.kubelet.destroy().finally(async () => (await containerd)?.stop());
+    }
+    await this.kubelet.stop();
+    await world.timers.sleep(500); // Gives workers time to finish their current pod.
+    await endNamespaceNode(world, `${this.directory}/node`);
+    await endLogWriter(world, `${this.directory}/node`);
+    await world.disk.remove(this.directory);
+  }
+}
+
+/** A pod under test. */
+export class TestPod {
+  readonly node: Node;
+  readonly name: string;
+
+  private constructor(node: Node, name: string) {
+    this.node = node;
+    this.name = name;
+  }
+
+  static create(
+    node: Node,
+    name: string,
+    spec: Partial<NonNullable<Pod['spec']>>,
+    metadata: object = {},
+  ): TestPod {
+    const containers = (spec.containers ?? []).map((container) => ({ image: 'busybox', ...container }));
+    const initContainers = spec.initContainers?.map((container) => ({ image: 'busybox', ...container }));
+    node.api.putPod({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace: 'default', uid: `uid-${name}`, ...metadata },
+      spec: {
+        nodeName: 'node-1',
+        terminationGracePeriodSeconds: 2,
+        ...spec,
+        containers,
+        ...(initContainers === undefined ? {} : { initContainers }),
+      },
+    });
+    const pod = new TestPod(node, name);
+    node.pods.push(pod);
+    return pod;
+  }
+
+  get pod(): Pod | undefined {
+    return this.node.api.pod(this.name);
+  }
+
+  status(container = 'main'): PodContainerStatus | undefined {
+    const { containerStatuses = [], initContainerStatuses = [] } = this.pod?.status ?? {};
+    return [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container);
+  }
+
+  /** Returns all statuses that the kubelet has reported for a container. */
+  reported(container = 'main'): PodContainerStatus[] {
+    return this.node.api.writes
+      .filter(({ request }) => request.path.endsWith(`/${this.name}/status`))
+      .flatMap(({ body }) => (Reflect.get(Object(body), 'status') as Pod['status'])?.containerStatuses ?? [])
+      .filter(({ name }) => name === container);
+  }
+
+  /** Returns the events of this pod as `REASON MESSAGE`. */
+  events(): string[] {
+    return this.node.api.writes
+      .filter(({ body }) => body.kind === 'Event')
+      .filter(({ body }) => Reflect.get(Object(body.involvedObject), 'name') === this.name)
+      .map(({ body }) => `${String(body.reason)} ${String(body.message)}`);
+  }
+
+  async until<T>(what: string, look: () => T | undefined | false): Promise<T> {
+    const startedMs = world.clock.monotonicMs();
+    for (;;) {
+      const found = look();
+      if (found !== undefined && found !== false) return found;
+      if (world.clock.monotonicMs() - startedMs > waitMs) {
+        const { status } = this.pod ?? {};
+        assert.fail(`${this.name}: never ${what}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
+      }
+      await world.timers.sleep(20);
+    }
+  }
+
+  ready(): Promise<true> {
+    return this.until('ready', () => {
+      const statuses = this.pod?.status?.containerStatuses ?? [];
+      return statuses.length > 0 && statuses.every(({ ready }) => ready === true);
+    });
+  }
+
+  async terminated(container = 'main') {
+    return this.until('terminated', () => this.status(container)?.state?.terminated);
+  }
+
+  /** Waits until the pod is ready or has ended, then until its log contains `text`, and returns the log. */
+  async says(text: string | RegExp, container = 'main'): Promise<string> {
+    const startedMs = world.clock.monotonicMs();
+    for (;;) {
+      const log = await this.log(container);
+      if (typeof text === 'string' ? log.includes(text) : text.test(log)) return log;
+      if (world.clock.monotonicMs() - startedMs > waitMs)
+        assert.fail(`${this.name}: never says ${String(text)}, but ${log}; ${this.events().join('; ')}`);
+      await world.timers.sleep(20);
+    }
+  }
+
+  /** Returns the complete output of a container that ends by itself. */
+  async output(container = 'main'): Promise<string> {
+    await this.terminated(container);
+    return this.log(container);
+  }
+
+  async log(container = 'main', attempt?: number): Promise<string> {
+    const runs = (await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`))
+      .filter(({ name }) => name === container)
+      .sort((a, b) => b.attempt - a.attempt);
+    const run = attempt === undefined ? runs[0] : runs.find((container) => container.attempt === attempt);
+    return run === undefined ? '' : logTail(world, run.logPath, Number.POSITIVE_INFINITY);
+  }
+
+  async containerId(container = 'main'): Promise<string> {
+    const runs = await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`);
+    const run = runs.find(({ name, state }) => name === container && state === 'CONTAINER_RUNNING');
+    assert.ok(run, `${this.name}/${container} runs`);
+    return run.id;
+  }
+
+  /** Returns the output of a command in the container. */
+  async exec(...command: string[]): Promise<string> {
+    const { output } = await this.node.kubelet.runtime.ExecSync(await this.containerId(), command, 10_000);
+    return output;
+  }
+
+  async talk(command: readonly string[], tty = false): Promise<CommandStreams> {
+    return this.node.kubelet.runtime.Exec(await this.containerId(), command, { tty });
+  }
+
+  /**
+   * Deletes the pod like `kubectl delete`, with a grace period. Resolves with its last
+   * status when it no longer exists.
+   */
+  async delete(graceSeconds = 2): Promise<PodContainerStatus[]> {
+    const { pod } = this;
+    assert.ok(pod);
+    const deletion = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: graceSeconds };
+    this.node.api.putPod({ ...pod, metadata: { ...pod.metadata, ...deletion } });
+    await this.until('gone', () => this.pod === undefined);
+    const last = this.node.api.writes
+      .filter(({ request }) => request.path.endsWith(`/${this.name}/status`))
+      .at(-1);
+    const status = Reflect.get(Object(last?.body), 'status');
+    return (status as Pod['status'])?.containerStatuses ?? [];
+  }
+}
+
+export async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  for await (const chunk of stream) text += decoder.decode(chunk, { stream: true });
+  return text;
+}
+
+/** Returns a container `main` that runs a script. */
+export function script(text: string, more: Partial<Container> = {}): Container {
+  return { name: 'main', command: ['sh', '-c', text], ...more };
+}
+
+export { world };
+
+/**
+ * For pods with memory volumes. These lie in the machine's /dev/shm under the pod's uid, which comes from its
+ * name here, and the suites of several runtimes run at the same time.
+ */
+export const uniqueName = (name: string): string => `${name}-${world.random.int(1_000_000_000)}`;

@@ -1,0 +1,57 @@
+import { silentTelemetry } from '@kubelab/telemetry';
+import t from 'tap';
+import { MasqueradeKeeper } from '../../src/node/masquerade.js';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
+import { world } from '../cluster.js';
+import { endHosts, networkOf, startMachine } from './network-lab.js';
+import { runScript } from './run-script.js';
+
+/** Everything that a node leaves in the network of its machine. */
+const everything = `ip -o addr show scope global; ip route show table all; nft list ruleset
+  iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
+
+const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+if (problem !== undefined)
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+else {
+  t.test('the end of an old cluster changes nothing for a new one with the same addresses', async (t) => {
+    t.teardown(endHosts);
+    const machine = await startMachine('machine');
+    // Linux adds link-local addresses a moment after the interface.
+    const linkLocal = /^.*\bfe80::.*\n?/gm;
+    const list = async () => (await runScript(machine.world, everything)).replace(linkLocal, '');
+    const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
+    await setUpPodNetwork(machine.world, network);
+    for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])
+      await runScript(machine.world, `nft add table ${table}`);
+    const during = await list();
+    t.match(during, /kl-00000001-out/);
+    // Its data folder outlived a crash of the machine.
+    await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
+    t.equal(await list(), during);
+    await removePodNetwork(machine.world, network);
+    t.notMatch(await list(), /kl-|10\.94|10\.95|fd00/);
+  });
+
+  t.test('the rule for other networks comes back after nft flush ruleset', async (t) => {
+    t.teardown(endHosts);
+    const machine = await startMachine('machine');
+    const { log } = silentTelemetry(world, 'kubelet', 'test');
+    const keeper = new MasqueradeKeeper({ world: machine.world, log, network: networkOf(1, '10.95.0.0/16') });
+    const untilWritten = async () => {
+      for (;;) {
+        const rules = await runScript(machine.world, 'nft list ruleset');
+        if (rules.includes('masquerade')) return rules;
+        await world.timers.sleep(20);
+      }
+    };
+    keeper.start();
+    const before = await untilWritten();
+    await runScript(machine.world, 'nft flush ruleset');
+    t.equal(await untilWritten(), before);
+    await keeper.stop();
+    t.equal(await runScript(machine.world, 'nft list ruleset'), before, 'it stays for the pods');
+  });
+}

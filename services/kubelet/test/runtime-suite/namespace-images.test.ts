@@ -1,0 +1,216 @@
+import { randomBytes } from 'node:crypto';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { ImageStore } from '@kubelab/registry';
+import { digestOf, MockRegistry } from '@kubelab/registry/mock';
+import t from 'tap';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { copyTools } from '../../src/runtime/namespace/host/tools.js';
+import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
+import { world } from './harness.js';
+import { type Member, tarArchive } from './tar-archive.js';
+
+const never = async () => false;
+const layer = (...members: readonly Member[]) => gzipSync(tarArchive(members));
+
+t.test('all nodes of a machine share images', async (t) => {
+  const missing = await missingForNamespaces(world);
+  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+  if (missing.length > 0) {
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    return;
+  }
+  const directory = mkdtempSync(join(tmpdir(), 'kubelab-shared-'));
+  const registry = await MockRegistry.start();
+  t.teardown(async () => {
+    await registry.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const toolsDirectory = await copyTools(world, join(directory, 'tools'));
+  const imageStore = join(directory, 'store');
+  const registries = {
+    hostsFolders: [],
+    proxies: { httpProxy: '', httpsProxy: '', noProxy: '' },
+    egressSocket: undefined,
+  };
+  const options = { world, imageDirectory: join(directory, 'none'), imageStore, registries, toolsDirectory };
+  const node = () => new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
+  const [nodeA, nodeB] = [node(), node()];
+  const base = layer(
+    { name: 'data', text: randomBytes(1_500_000).toString('latin1') },
+    { name: 'etc/', type: '5' },
+    { name: 'etc/name', text: 'base' },
+  );
+  registry.addImage('app', 'latest', [
+    base,
+    layer({ name: 'etc/name', text: 'app' }, { name: 'app', text: 'x' }),
+  ]);
+  registry.addImage('other', 'latest', [base, layer({ name: 'etc/.wh.name' })]);
+  const [app, other] = [`${registry.host}/app`, `${registry.host}/other`];
+  const unpacked = () =>
+    readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
+
+  await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
+    const [first, second] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
+    t.equal(first.rootfs, second.rootfs);
+    t.equal(registry.count(/GET .*blobs/), 3);
+    t.equal(readFileSync(`${first.rootfs}/etc/name`, 'utf8'), 'app');
+    t.same(await nodeB.present(app), first);
+  });
+
+  await t.test('images with the same base share its files, and store only their own', async (t) => {
+    const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
+    const inode = (root = '') => lstatSync(`${root}/data`).ino;
+    t.equal(inode(first?.rootfs), inode(second.rootfs));
+    t.same(readdirSync(`${second.rootfs}/etc`), []);
+    t.equal(readFileSync(`${first?.rootfs}/etc/name`, 'utf8'), 'app');
+    t.equal(unpacked(), 3, 'the base, and two images');
+  });
+
+  await t.test('layers are unpacked while others are still being fetched', async (t) => {
+    const last = randomBytes(2_000_000);
+    const lower = layer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
+    const upper = layer({ name: 'upper', text: last.toString('latin1') });
+    registry.addImage('slow', 'latest', [lower, upper]);
+    const before = unpacked();
+    registry.instead = ({ url }, response) => {
+      if (!url?.endsWith(digestOf(upper))) return false;
+      const look = setInterval(() => {
+        if (unpacked() <= before) return;
+        clearInterval(look);
+        // The lower layer belongs to no image yet, but to a pull.
+        void nodeB.collect(never).then(() => response.end(upper));
+      }, 20);
+      return true;
+    };
+    const { rootfs } = await nodeA.pull(`${registry.host}/slow`, undefined);
+    registry.instead = () => false;
+    t.same(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
+    const store = new ImageStore(world, imageStore);
+    await store.remove(`${registry.host}/slow:latest`);
+    await nodeB.collect(never);
+    t.equal(unpacked(), before);
+  });
+
+  await t.test('files are kept while a container or an image needs them', async (t) => {
+    const container = join(directory, 'container');
+    mkdirSync(container);
+    const { rootfs = '' } = (await nodeA.present(app)) ?? {};
+    await nodeA.unpacked.use(rootfs, container);
+    const store = new ImageStore(world, imageStore);
+    await store.remove(`${app}:latest`);
+    await store.collect();
+    await nodeB.collect(never);
+    t.ok(existsSync(rootfs), 'a container has it');
+    rmSync(container, { recursive: true });
+    await nodeB.collect(never);
+    t.notOk(existsSync(rootfs));
+    t.equal(unpacked(), 2, 'the other image and its base');
+  });
+
+  await t.test('a full disk removes unused images, but not those that were loaded from files', async (t) => {
+    const store = new ImageStore(world, imageStore);
+    const [image] = await store.list();
+    t.match(image, { name: `${other}:latest` });
+    const old = { createdAtMs: 0 };
+    if (image !== undefined) {
+      await store.put({ ...image, ...old });
+      await store.put({ ...image, ...old, name: 'docker.io/library/mine:1', source: 'file' });
+    }
+    // An image whose files somebody removed keeps nobody from the others.
+    const gone = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
+    if (image !== undefined)
+      await store.put({ ...image, ...old, name: 'docker.io/library/gone:1', manifest: gone });
+    t.equal(await nodeA.present('gone:1'), undefined);
+    await nodeA.collect(never);
+    t.equal((await store.list()).length, 3);
+    await nodeA.collect(async () => true);
+    t.same(
+      (await store.list()).map(({ name }) => name),
+      ['docker.io/library/mine:1'],
+    );
+    t.ok((await nodeB.present('mine:1'))?.rootfs);
+    t.ok(await nodeB.pull('mine:1', undefined), 'without asking a registry');
+  });
+
+  await t.test('the catalogue stands in for an image only if its registry cannot be reached', async (t) => {
+    const certs = join(directory, 'certs.d');
+    const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
+    mkdirSync(join(certs, 'docker.io'), { recursive: true });
+    const [closed, open] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
+    const hub = (answerMs = 6_000) =>
+      new NamespaceImages({
+        ...options,
+        imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
+        registries: { ...registries, hostsFolders: [certs], answerMs },
+        nodePath: process.execPath,
+        architecture: 'amd64',
+      });
+    const pull = (name: string) => hub().pull(name, undefined);
+    const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
+    registry.addImage('library/node', '18', [layer({ name: 'node' })]);
+
+    setHosts(`server = ${closed}`);
+    for (const name of ['busybox:1.36', `busybox@${digest}`])
+      t.match(await pull(name), { isStandIn: true, unreachable: /connection refused/ });
+    await t.rejects(pull('nginx'), /connection refused/);
+    t.notOk((await pull('kubelab/echo')).unreachable, 'the catalogue’s own');
+
+    setHosts(`server = ${closed}\n[host.${open}]`);
+    t.same(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
+    t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
+
+    setHosts(`server = ${open}`);
+    t.match(await pull(`busybox@${digest}`), { imageRef: `docker.io/library/busybox@${digest}` });
+    await t.rejects(pull('busybox:2'), /not found/);
+    registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
+    await t.rejects(pull('busybox:2'), /access denied/);
+
+    registry.instead = () => true; // Silence.
+    const waiting = hub(300);
+    const silent = { unreachable: /did not answer within 0.3 s/ };
+    t.match(await waiting.pull('busybox:1.36', undefined), { ...silent, rootfs: String }, 'the present one');
+    registry.instead = () => false;
+    t.match(await waiting.pull('node:18', undefined), { ...silent, isStandIn: true }, 'without asking first');
+    while ((await waiting.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
+    t.match(await waiting.present('node:18'), { rootfs: String }, 'the registry is back');
+  });
+
+  await t.test('an image with missing layers is pulled again', async (t) => {
+    const torn = `${registry.host}/torn`;
+    const files = layer({ name: 'a' });
+    registry.addImage('torn', 'latest', [files]);
+    const { rootfs = '' } = await nodeA.pull(torn, undefined);
+    rmSync(new ImageStore(world, imageStore).blobPath(digestOf(files)));
+    t.ok(await nodeA.present(torn), 'it is still unpacked');
+    rmSync(join(rootfs, '..'), { recursive: true });
+    t.equal(await nodeA.present(torn), undefined);
+    t.same(await nodeA.pull(torn, undefined), await nodeB.present(torn));
+  });
+
+  await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {
+    const broken = `${registry.host}/broken`;
+    registry.addImage('broken', 'latest', [layer({ name: 'b' })]);
+    const { rootfs = '' } = await nodeA.pull(broken, undefined);
+    const store = new ImageStore(world, imageStore);
+    const { manifest } = (await store.find(`${broken}:latest`)) ?? {};
+    writeFileSync(store.blobPath(manifest?.digest ?? ''), '');
+    const half = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
+    mkdirSync(join(half, 'rootfs'), { recursive: true }); // As a killed kubelet leaves it.
+    await nodeB.collect(never);
+    t.notOk(existsSync(rootfs));
+    t.notOk(existsSync(half));
+  });
+});

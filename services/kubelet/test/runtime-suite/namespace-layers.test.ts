@@ -1,0 +1,251 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import t, { type Test } from 'tap';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { copyTools } from '../../src/runtime/namespace/host/tools.js';
+import { applyLayer, MissingIdsError, tarFailure } from '../../src/runtime/namespace/image/layer.adapter.js';
+import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js';
+import {
+  assertMountPoints,
+  pathWithin,
+  textWithin,
+} from '../../src/runtime/namespace/image/within.adapter.js';
+import { world } from './harness.js';
+import { type Member, tarArchive } from './tar-archive.js';
+
+const missing = await missingForNamespaces(world);
+const directory = mkdtempSync(join(tmpdir(), 'kubelab-layers-'));
+t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+/** Represents the machine's own files. */
+const outside = join(directory, 'outside');
+let images = 0;
+
+interface Budget {
+  readonly entries?: number;
+  readonly bytes?: number;
+}
+
+/** Unpacks an image with these layers and returns its folder. */
+async function unpacked(
+  layers: readonly (readonly Member[])[],
+  { entries = 100, bytes = 10_000 }: Budget = {},
+) {
+  images += 1;
+  const root = join(directory, `image-${images}`);
+  mkdirSync(root);
+  const toolsDirectory = await copyTools(world, join(directory, 'tools'));
+  const budget = { entries, bytes };
+  for (const [at, members] of layers.entries()) {
+    const archive = tarArchive(members);
+    const blob = at % 2 === 0 ? gzipSync(archive) : archive;
+    const blobPath = join(directory, `blob-${images}-${at}`);
+    writeFileSync(blobPath, blob);
+    const digestOf = (data: Buffer) => `sha256:${createHash('sha256').update(data).digest('hex')}`;
+    const layer = { blobPath, digest: digestOf(blob), diffId: digestOf(archive), sizeBytes: blob.length };
+    await applyLayer(root, layer, { toolsDirectory, budget });
+  }
+  return { root, text: (path: string) => readFileSync(join(root, path), 'utf8') };
+}
+
+function whereAllowed(name: string, run: (t: Test) => Promise<void>): void {
+  t.test(name, async (t) => {
+    for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+    if (missing.length > 0)
+      t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    else await run(t);
+  });
+}
+
+whereAllowed('an image writes nothing outside of itself, whatever its links say', async (t) => {
+  mkdirSync(outside);
+  writeFileSync(join(outside, 'file'), 'the machine’s');
+  const { root, text } = await unpacked([
+    [
+      { name: 'absolute', type: '2', target: outside },
+      { name: 'upwards', type: '2', target: `${'../'.repeat(20)}${outside.slice(1)}` },
+      { name: 'to-file', type: '2', target: join(outside, 'file') },
+      { name: outside.slice(1), type: '5' },
+      { name: 'absolute/same-layer', text: 'inside' },
+    ],
+    [
+      { name: 'absolute/new', text: 'inside' },
+      { name: 'upwards/other', text: 'inside' },
+      { name: 'to-file', text: 'a file of its own' },
+      { name: 'absolute/.wh.file' },
+      { name: 'upwards/.wh..wh..opq' },
+    ],
+  ]);
+  t.same(readdirSync(outside), ['file']);
+  t.equal(readFileSync(join(outside, 'file'), 'utf8'), 'the machine’s');
+  t.equal(text(join(outside, 'new')), 'inside', 'as the container will find it');
+  t.equal(text(join(outside, 'other')), 'inside');
+  t.notOk(existsSync(join(root, outside, 'same-layer')), 'removed by the opaque whiteout');
+  t.equal(text('to-file'), 'a file of its own');
+  await t.rejects(
+    unpacked([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
+    /No such file/,
+    'a hard link to a file of the machine',
+  );
+  await t.rejects(unpacked([[{ name: '../escaped', text: 'x' }]]), /leaves the layer/);
+  await t.rejects(unpacked([[{ name: '.kubelab/bin/tar', text: 'x' }]]), /reserved/);
+  await t.rejects(
+    unpacked([[{ name: 'here', type: '2', target: '.' }], [{ name: 'here/.kubelab/bin/tar', text: 'x' }]]),
+    /here\/\.kubelab\/bin\/tar: Cannot open/,
+  );
+});
+
+whereAllowed(
+  'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
+  async (t) => {
+    const capability = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
+    const { root, text } = await unpacked([
+      [
+        { name: 'disk', type: '4' },
+        { name: 'null', type: '3' },
+        { name: 'also-null', type: '1', target: './null' },
+        { name: 'third-null', type: '1', target: 'also-null' },
+        { name: 'pipe', type: '6' },
+        {
+          name: 'server',
+          text: 'program',
+          mode: 0o4755,
+          pax: { 'SCHILY.xattr.security.capability': capability },
+        },
+        { name: 'again', type: '1', target: 'server' },
+        { name: 'marked', type: '5', pax: { 'SCHILY.xattr.trusted.overlay.opaque': 'y' } },
+      ],
+      [{ name: 'server', text: 'newer' }],
+    ]);
+    t.same(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
+    t.ok(lstatSync(join(root, 'pipe')).isFIFO());
+    t.same([text('server'), text('again')], ['newer', 'program'], 'the other name keeps the old file');
+    t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
+    // Node.js reads no extended attributes; tar writes their names into its archive.
+    const options = ['--create', '--xattrs', '--xattrs-include=*', '--format=posix', `--directory=${root}`];
+    const archive = execFileSync('tar', [...options, 'again', 'marked'], { encoding: 'latin1' });
+    t.same(archive.match(/(?<=SCHILY\.xattr\.)[\w.]+/g), ['security.capability']);
+  },
+);
+
+whereAllowed('an upper layer replaces what is of another sort, and removes by whiteouts', async (t) => {
+  const umlaut = Buffer.from('größe\n').toString('latin1');
+  const { root, text } = await unpacked([
+    [
+      { name: 'folder/a', text: 'x' },
+      { name: 'linked/a', text: 'x' },
+      { name: 'file', text: 'x' },
+      { name: 'link', type: '2', target: 'folder' },
+      { name: 'merged/a', text: 'x' },
+      { name: 'data/x', pax: { path: `data/${umlaut}` }, text: 'x' },
+      { name: 'data/kept', text: 'x' },
+      { name: 'opaque/old', text: 'x' },
+    ],
+    [
+      { name: 'folder', text: 'a file' },
+      { name: 'linked', type: '2', target: 'data' },
+      { name: 'file/', type: '5' },
+      { name: 'file/b', text: 'b' },
+      { name: 'link/', type: '5' },
+      { name: 'merged/', type: '5' },
+      { name: 'merged/b', text: 'b' },
+      { name: 'data/x', pax: { path: `data/.wh.${umlaut}` } },
+      { name: 'opaque/new', text: 'x' },
+      { name: 'opaque/.wh..wh..opq' },
+      { name: '.wh..wh.plnk', type: '5' },
+    ],
+  ]);
+  t.equal(text('folder'), 'a file');
+  t.equal(readlinkSync(join(root, 'linked')), 'data');
+  t.equal(text('file/b'), 'b');
+  t.ok(lstatSync(join(root, 'link')).isDirectory());
+  t.same(readdirSync(join(root, 'merged')), ['a', 'b']);
+  t.same(readdirSync(join(root, 'data')), ['kept']);
+  t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout is of lower layers, wherever it stands');
+});
+
+whereAllowed('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
+  const umask = process.umask(0o077);
+  t.teardown(() => void process.umask(umask));
+  const { root } = await unpacked([
+    [
+      { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
+      { name: 'owned/', type: '5', mode: 0o2750, pax: { uid: '70', gid: '71', 'SCHILY.xattr.user.a': 'b' } },
+      { name: '-tmp\n\xc3\xa4/', type: '5', mode: 0o1777 },
+      { name: 'to-folder', type: '2', target: 'owned' },
+      { name: 'to-nothing', type: '2', target: '/nowhere' },
+      { name: 'pipe', type: '6', mode: 0o644 },
+    ],
+  ]);
+  const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
+  t.same(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
+  const list = (cwd: string) => {
+    const options = { cwd, encoding: 'latin1' } as const;
+    const formats = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
+    const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
+    return [execFileSync('find', formats, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
+  };
+  const original = list(root);
+  mkdirSync(`${root}-linked`);
+  await linkTree(world, { from: root, to: `${root}-linked` });
+  t.same(list(`${root}-linked`), original);
+  t.same(list(root), original);
+});
+
+t.test('an owner beyond the ids of the cluster is explained', async (t) => {
+  const failure = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
+  const error = tarFailure('sha256:1', `${failure}\ntar: Exiting with failure status due to previous errors`);
+  t.type(error, MissingIdsError);
+  t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
+});
+
+whereAllowed('an image is bounded, and is what its digests say', async (t) => {
+  const file = { name: 'a', text: 'x'.repeat(600) };
+  await t.rejects(unpacked([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
+  await t.rejects(unpacked([[file], [file]], { bytes: 1000 }), /too large when unpacked/);
+  const described = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
+  await t.rejects(unpacked([[described]], { bytes: 1000 }), /too large when unpacked/);
+  const blobPath = join(directory, 'blob-other');
+  writeFileSync(blobPath, tarArchive([file]));
+  const toolsDirectory = await copyTools(world, join(directory, 'tools'));
+  const options = { toolsDirectory, budget: { entries: 9, bytes: 9999 } };
+  const digest = `sha256:${'0'.repeat(64)}`;
+  mkdirSync(join(directory, 'other'));
+  const apply = (layer: { digest: string; diffId?: string }) =>
+    applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
+  await t.rejects(apply({ digest }), /its blob is damaged/);
+  const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
+  await t.rejects(apply({ digest: real, diffId: digest }), /not those that the image's configuration names/);
+});
+
+t.test('paths inside an image are resolved as in the container', async (t) => {
+  const root = join(directory, 'tree');
+  execFileSync('sh', [
+    '-c',
+    'mkdir -p "$1/etc" "$1/a/b"; cd "$1"; ln -s /etc a/etc; ln -s ../../../../etc a/b/up; ln -s loop loop; ln -s /dev/zero etc/passwd; mkfifo etc/group; echo text >etc/file; ln -s /proc/self proc',
+    'sh',
+    root,
+  ]);
+  const at = async (path: string) => (await pathWithin(root, path))?.toString().slice(root.length);
+  t.equal(await at('/a/etc/file'), '/etc/file');
+  t.equal(await at('/a/b/up/none/x'), '/etc/none/x');
+  t.equal(await at('../../a'), '/a');
+  t.equal(await at('loop/x'), undefined);
+  t.equal(await textWithin(root, '/a/etc/file'), 'text\n');
+  t.equal(await textWithin(root, '/etc/passwd'), '', 'a device of the machine is not read');
+  t.equal(await textWithin(root, '/etc/group'), '', 'nobody waits for a pipe');
+  await t.rejects(assertMountPoints(root), /image's \/proc must be an ordinary directory/);
+});

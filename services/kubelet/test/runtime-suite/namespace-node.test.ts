@@ -1,0 +1,411 @@
+import assert from 'node:assert/strict';
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { promisify } from 'node:util';
+import type { World } from '@kubelab/world';
+import t, { type Test } from 'tap';
+import { Cgroups, unlimited } from '../../src/runtime/namespace/cgroups/cgroup.adapter.js';
+import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import {
+  attachPod,
+  removePodNetwork,
+  setUpPodNetwork,
+} from '../../src/runtime/namespace/network/pod-network.js';
+import { nodeNames } from '../../src/runtime/namespace/records.js';
+import { killGroup } from '../../src/runtime/namespace/sandbox.js';
+import { recordedProcess } from '../../src/runtime/recorded.js';
+import { Node, script, TestPod, world } from './harness.js';
+import { forwardPackets } from './network-lab.js';
+import { writeOciLayout } from './oci-layout.js';
+
+const never = { restartPolicy: 'Never' };
+const create = TestPod.create;
+
+/** Lists what a node has created on this machine, as the machine reports it. */
+function traces(directory: string) {
+  const { bridge, cgroup } = nodeNames(`${directory}/node`);
+  const commandOf = (pid: string) => {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+    } catch {
+      return ''; // The process has ended.
+    }
+  };
+  return {
+    processes: readdirSync('/proc').filter(
+      (name) => /^\d+$/.test(name) && commandOf(name).includes(directory),
+    ),
+    links: execFileSync('ip', ['-o', 'link'], { encoding: 'utf8' })
+      .split('\n')
+      .filter((line) => line.includes(bridge)),
+    mounts: readFileSync('/proc/self/mountinfo', 'utf8')
+      .split('\n')
+      .filter((line) => line.includes(directory)),
+    groups: [...readdirSync('/sys/fs/cgroup'), '.'].filter((root) =>
+      existsSync(`/sys/fs/cgroup/${root}/${cgroup}`),
+    ),
+  };
+}
+
+/** Returns the pid of a process with a network namespace of its own. */
+async function emptyNetwork(t: Test): Promise<number> {
+  const child = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep 60']);
+  t.teardown(() => child.kill());
+  await once(child.stdout, 'data');
+  assert.ok(child.pid !== undefined);
+  return child.pid;
+}
+
+const none = { processes: [], links: [], mounts: [], groups: [] };
+
+t.test('a node of the namespace runtime', async (t) => {
+  const missing = await missingForNamespaces(world);
+  for (const requirement of missing) t.comment(`the namespace runtime wants ${requirement}`);
+  if (missing.length > 0) {
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', 'not looked at on this machine: see above');
+    return;
+  }
+  const node = await Node.start('namespace', 'built-in');
+  t.teardown(() => node.end());
+  process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
+
+  await t.test('images of an OCI layout: layers, whiteouts, links, configuration', async (t) => {
+    writeOciLayout(`${node.directory}/images/lab/tool`, {
+      tag: '1.2',
+      config: {
+        Entrypoint: ['/bin/sh', '-c'],
+        Cmd: [
+          'cat /app/file /app/kept; ls /app /gone 2>/dev/null; echo $WHO $PWD; id -u; echo x >/run/x && cat /tmp/run/x',
+        ],
+        Env: ['PATH=/bin:/usr/bin', 'WHO=image'],
+        WorkingDir: '/app',
+        User: 'root',
+      },
+      layers: [
+        {
+          programs: ['/bin/sh', '/bin/cat', '/bin/ls', '/usr/bin/id'],
+          files: {
+            'app/file': 'old\n',
+            'app/kept': 'kept\n',
+            'app/removed': 'x',
+            'gone/a': 'x',
+            'etc/passwd': 'root:x:0:0::/:/bin/sh\n',
+          },
+          // An absolute link, which must be resolved within the image and not on this machine.
+          links: { run: '/tmp/run' },
+        },
+        { files: { 'app/file': 'new\n', 'app/.wh.removed': '', '.wh.gone': '', 'tmp/run/.keep': '' } },
+      ],
+    });
+    const pod = create(node, 'oci', {
+      ...never,
+      containers: [{ name: 'main', image: 'docker.io/lab/tool:1.2' }],
+    });
+    const text = await pod.output();
+    t.equal(text, 'new\nkept\n/app:\nfile\nkept\nimage /app\n0\nx\n');
+    t.ok(pod.events().some((event) => event.endsWith('already present on machine')));
+    const other = create(node, 'oci-tag', { ...never, containers: [{ name: 'main', image: 'lab/tool:9' }] });
+    await other.until('not there', () => other.status()?.state?.waiting?.message?.includes('not found'));
+    await node.dropPods();
+  });
+
+  await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
+    // The machine, its neighbour and the pod are network namespaces, so nothing here concerns this machine.
+    const [machine, neighbour, pod] = [await emptyNetwork(t), await emptyNetwork(t), await emptyNetwork(t)];
+    const within = (pid: number, ...command: string[]) => [`--net=/proc/${pid}/ns/net`, ...command];
+    const there: World = {
+      ...world,
+      processes: {
+        ...world.processes,
+        run: (options) =>
+          world.processes.run({
+            ...options,
+            command: 'nsenter',
+            args: within(machine, options.command, ...options.args),
+          }),
+      },
+    };
+    const connect = `ip link set lo up; ${forwardPackets}
+      ip link add lan type veth peer name eth0 netns ${neighbour}
+      ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
+      nsenter --net=/proc/${neighbour}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
+    execFileSync('nsenter', within(machine, 'sh', '-ec', connect));
+    const [up, down] = [1, 2].map((number) => ({
+      name: `kl-test000${number}`,
+      podCidr: `10.64.${number}.0/24`,
+      serviceCidr: '10.96.0.0/16',
+    }));
+    assert.ok(up !== undefined && down !== undefined);
+    for (const network of [up, down]) await setUpPodNetwork(there, network);
+    await removePodNetwork(there, down);
+    const route = spawnSync('nsenter', within(machine, 'ip', 'route', 'get', '10.64.2.7'), {
+      encoding: 'utf8',
+    });
+    t.match(route.stderr, 'No route to host');
+
+    await attachPod(there, up, { pid: pod, address: '10.64.1.7' });
+    const greet = `require('net').createServer((client) => client.end(client.remoteAddress))
+      .listen(80, '0.0.0.0', () => console.log('up'))`;
+    const server = spawn('nsenter', within(neighbour, process.execPath, '-e', greet));
+    t.teardown(() => server.kill());
+    await once(server.stdout, 'data');
+    const ask = `require('net').connect(80, '198.51.100.2').setTimeout(20000, process.exit)
+      .on('error', ({ code }) => console.log(code)).pipe(process.stdout)`;
+    const { stdout } = await promisify(execFile)('nsenter', within(pod, process.execPath, '-e', ask));
+    t.equal(stdout, '198.51.100.1', 'the neighbour sees the address of the machine');
+  });
+
+  await t.test(
+    'a folder that becomes a link while a container starts does not lead out of the volume',
+    async (t) => {
+      const outside = `${node.directory}/outside`;
+      mkdirSync(outside);
+      writeFileSync(`${outside}/file`, 'of the machine');
+      const part = `${node.directory}/node/pods/uid-race/volumes/data/part`;
+      const { runtime } = node.kubelet;
+      const start = runtime.StartContainer;
+      let starts = 0;
+      runtime.StartContainer = (id) => {
+        // As another container of the pod could do after the kubelet has checked the path.
+        starts += 1;
+        rmSync(part, { recursive: true });
+        if (starts === 1) symlinkSync(outside, part);
+        else mkdirSync(part);
+        return start.call(runtime, id);
+      };
+      t.teardown(() => {
+        runtime.StartContainer = start;
+      });
+      const volumeMounts = [{ name: 'data', mountPath: '/in', subPath: 'part' }];
+      const pod = create(node, 'race', {
+        restartPolicy: 'OnFailure',
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [script('ls /in; echo end', { volumeMounts })],
+      });
+      await pod.until('refused', () => pod.events().some((event) => /^Failed .*\/part/.test(event)));
+      rmSync(part);
+      mkdirSync(part);
+      t.equal(await pod.output(), 'end\n');
+      await node.dropPods();
+    },
+  );
+
+  await t.test('a mountPath is resolved inside the container, also with links and ..', async (t) => {
+    const up = '/..'.repeat(20);
+    const mounting = (name: string, ...volumeMounts: { mountPath: string; subPath?: string }[]) =>
+      create(node, name, {
+        ...never,
+        volumes: [
+          {
+            name: 'data',
+            downwardAPI: { items: [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }] },
+          },
+        ],
+        containers: [
+          script('cat /etc/localtime /inside/name', {
+            volumeMounts: volumeMounts.map((mount) => ({ name: 'data', ...mount })),
+          }),
+        ],
+      });
+    // On many machines, /etc/localtime is an absolute link.
+    const pod = mounting(
+      'paths',
+      { mountPath: '/etc/localtime', subPath: 'name' },
+      { mountPath: `${up}/inside` },
+    );
+    t.equal(await pod.output(), 'pathspaths');
+    const root = mounting('at-root', { mountPath: '/' });
+    await root.until('refused', () =>
+      root.events().some((event) => event.includes('cannot be mounted at /')),
+    );
+    await node.dropPods();
+  });
+
+  await t.test('a link in a volume cannot make a start create anything on the machine', async (t) => {
+    const outside = `${node.directory}/untouched`;
+    mkdirSync(outside);
+    // These are the descriptors and the working directory of the process that makes the mounts.
+    const targets = [
+      'cwd/../../..',
+      '1/root',
+      ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
+    ];
+    const data = { name: 'data', mountPath: '/data' };
+    const links = targets.map((target, at) => `ln -s /proc/self/${target}${outside} /data/${at}`);
+    const pod = create(node, 'magic-links', {
+      ...never,
+      hostPID: true,
+      volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
+      initContainers: [
+        { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [data] }), name: 'first' },
+      ],
+      containers: targets.map((_, at) => ({
+        ...script('true', { volumeMounts: [data, { name: 'more', mountPath: `/data/${at}/new` }] }),
+        name: `link-${at}`,
+      })),
+    });
+    for (const at of targets.keys()) await pod.terminated(`link-${at}`);
+    t.same(readdirSync(outside), []);
+    await node.dropPods();
+  });
+
+  await t.test(
+    'process 1 of a shared pid namespace has no privileges and no files of the machine',
+    async (t) => {
+      const look =
+        'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
+      const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
+      const pod = create(node, 'process-one', {
+        ...never,
+        shareProcessNamespace: true,
+        containers: [script(look, { securityContext })],
+      });
+      t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
+      await node.dropPods();
+    },
+  );
+
+  await t.test(
+    'a restarted kubelet finds running containers, and reports how the others ended',
+    async (t) => {
+      const lives = create(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
+      const ends = create(node, 'ends', {
+        ...never,
+        volumes: [{ name: 'data', emptyDir: {} }],
+        containers: [
+          script('echo up; until [ -e /data/end ]; do sleep 0.05; done; exit 3', {
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+          }),
+        ],
+      });
+      await lives.ready();
+      await ends.ready();
+      const before = await node.kubelet.runtime.ListContainers('uid-lives');
+      const startedAt = lives.status()?.state?.running?.startedAt;
+      await node.kubelet.stop();
+      await world.disk.writeFileAtomic(`${node.directory}/node/pods/uid-ends/volumes/data/end`, '');
+      while (!existsSync(`${node.directory}/node/pods/uid-ends/containers/main_0/exit`))
+        await world.timers.sleep(25);
+      await node.restart();
+      t.equal((await ends.terminated()).exitCode, 3);
+      t.same(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the same run');
+      t.equal(lives.status()?.restartCount, 0);
+      t.equal(lives.status()?.state?.running?.startedAt, startedAt);
+      t.equal(await lives.exec('echo', 'reachable'), 'reachable\n');
+    },
+  );
+
+  await t.test(
+    'what an earlier kubelet began and did not come to write down is ended, not doubled',
+    async (t) => {
+      const pod = create(node, 'begun', { containers: [script('exec sleep 300')] });
+      await pod.ready();
+      const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
+      const init = await recordedProcess(world, `${folder}/init`);
+      assert.ok(init);
+      await node.kubelet.stop();
+      const file = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
+      await world.disk.writeFileAtomic(
+        `${folder}/container.json`,
+        JSON.stringify({ ...file, startedAtMs: 0, process: undefined }),
+      );
+      await node.restart();
+      for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1)
+        await world.timers.sleep(25);
+      t.notOk(await world.processes.isAlive(init));
+      // The kernel knows the first one until somebody has asked how it ended.
+      const another = async () => {
+        const recorded = await recordedProcess(world, `${folder}/init`);
+        return recorded?.startToken === init.startToken ? undefined : recorded;
+      };
+      let found = await another();
+      for (let n = 0; n < 1_000 && found === undefined; n += 1) {
+        await world.timers.sleep(25);
+        found = await another();
+      }
+      t.ok(found, 'another runs');
+      await pod.ready();
+    },
+  );
+
+  await t.test(
+    'a pod whose pause process was killed gets its namespaces anew, and its address',
+    async (t) => {
+      const pod = create(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
+      await pod.ready();
+      const ip = pod.pod?.status?.podIP;
+      const pause = await recordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
+      assert.ok(pause);
+      await world.processes.signal(pause, 'SIGKILL');
+      const id = await pod.containerId();
+      await world.processes.signal(
+        (await recordedProcess(world, `${node.directory}/node/pods/uid-paused/containers/main_0/init`)) ??
+          pause,
+        'SIGKILL',
+      );
+      await pod.until('another run', () => (pod.status()?.restartCount ?? 0) >= 1 && pod.status()?.ready);
+      t.not(await pod.containerId(), id);
+      t.equal(pod.pod?.status?.podIP, ip);
+      t.match(await pod.exec('ip', '-4', '-o', 'addr', 'show', 'eth0'), new RegExp(String(ip)));
+    },
+  );
+
+  await t.test('the error says why a control group cannot have its limits', async (t) => {
+    const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
+    if (typeof groups === 'string') return t.comment(`no limits are set here: ${groups}`);
+    t.teardown(() => groups.removeAll());
+    // The kernel refuses periods below a millisecond.
+    await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
+      name: 'RuntimeError',
+      message: /cannot set up the control group .*pod\/main_0: EINVAL/,
+    });
+  });
+
+  await t.test('a container’s first process can be killed, although it leads no group', async (t) => {
+    await create(node, 'first', { ...never, containers: [script('exec sleep 300')] }).ready();
+    const init = await recordedProcess(world, `${node.directory}/node/pods/uid-first/containers/main_0/init`);
+    assert.ok(init);
+    t.ok(await killGroup(world, init));
+  });
+
+  await t.test('a container stays with the runtime that started it', async (t) => {
+    const pod = create(node, 'stays', { containers: [script('exec sleep 300')] });
+    await pod.ready();
+    await node.restart((await findOciRuntimes(world))[0]?.name);
+    t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
+    t.equal(pod.status()?.restartCount, 0);
+  });
+
+  await t.test('a pod that a version without bundles left running starts again at once', async (t) => {
+    const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
+    await pod.ready();
+    const folder = `${node.directory}/node/pods/uid-earlier`;
+    const before = await Promise.all(
+      ['pause', 'containers/main_0/init'].map((name) => recordedProcess(world, `${folder}/${name}`)),
+    );
+    for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
+    await node.restart();
+    await pod.until('another run', () => pod.status()?.restartCount === 1 && pod.status()?.ready);
+    for (const process of before) t.ok(process && !(await world.processes.isAlive(process)));
+    t.notOk(pod.events().some((event) => event.startsWith('BackOff')));
+    t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
+  });
+
+  await t.test('nothing is mounted on the machine, and nothing is left after the end', async (t) => {
+    const while_ = traces(node.directory);
+    t.same(while_.mounts, []);
+    t.ok(while_.processes.length > 0 && while_.links.length > 0);
+    await node.end();
+    t.same(traces(node.directory), none);
+  });
+});

@@ -1,0 +1,262 @@
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
+import { type FilterTable, filterChange, filterTable } from '@kubelab/kube-proxy';
+import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
+import t from 'tap';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import {
+  attachPod,
+  type PodNetwork,
+  removePodNetwork,
+  setUpPodNetwork,
+} from '../../src/runtime/namespace/network/pod-network.js';
+import { world } from '../cluster.js';
+import { testPodFaults } from './pod-faults.js';
+import type { Probe } from './prober.js';
+import { runScript } from './run-script.js';
+
+/** Two nodes share this machine, as in a cluster of processes. */
+const octet = 1 + world.random.int(249);
+const nodes = [octet, octet + 1].map((number) => {
+  const podCidr = `10.94.${number}.0/24`;
+  const hash = world.random
+    .int(2 ** 31)
+    .toString(16)
+    .padStart(8, '0');
+  const network: PodNetwork = { name: `kl-${hash}`, podCidr, serviceCidr: '' };
+  return {
+    name: `node-${number}`,
+    ip: `10.94.${number}.1`,
+    network,
+    table: `ip ${filterTableName(podCidr)}`,
+  };
+});
+const prober = fileURLToPath(new URL('./prober.js', import.meta.url));
+/** An open connection has this time, so that a busy machine does not fail the test. */
+const openMs = 20_000;
+const closedMs = 250;
+
+const namespaces: readonly Namespace[] = ['x', 'y', 'z'].map((name) => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, labels: { ns: name } },
+}));
+const names = namespaces.flatMap(({ metadata }) => ['a', 'b', 'c'].map((pod) => `${metadata.name}/${pod}`));
+
+const nodeOf = (at: number) => {
+  const node = nodes[at % nodes.length];
+  assert.ok(node);
+  return node;
+};
+const podOf = (key: string, at: number): Pod => {
+  const [namespace = '', name = ''] = key.split('/');
+  const { name: nodeName, ip: hostIP } = nodeOf(at);
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, namespace, labels: { pod: name } },
+    // The port `http` has another number in the pods `c`.
+    spec: {
+      nodeName,
+      containers: [{ name: 'main', ports: [{ name: 'http', containerPort: name === 'c' ? 81 : 80 }] }],
+    },
+    status: { podIP: hostIP.replace(/1$/, String(10 + at)), hostIP },
+  };
+};
+const pods = names.map(podOf);
+const addressOf = ({ status }: Pod) => status?.podIP ?? '';
+
+const isPod = (pod: string) => ({ podSelector: { matchLabels: { pod } } });
+const inNamespace = (ns: string) => ({ namespaceSelector: { matchLabels: { ns } } });
+const everything = { podSelector: {} };
+const policy = (spec: NetworkPolicySpec, namespace = 'x', name = 'policy'): NetworkPolicy => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name, namespace },
+  spec,
+});
+const denyIngress = policy({ ...everything, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
+const denyEgress = policy({ ...everything, policyTypes: ['Egress'] }, 'y', 'deny-egress');
+
+/** Each set replaces the one before, as when users edit their policies. */
+const sets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
+  'nothing enters x': [denyIngress],
+  'nothing enters x or leaves y': [denyIngress, denyEgress],
+  'two selectors in one peer': [
+    policy({ ...everything, ingress: [{ from: [{ ...inNamespace('y'), ...isPod('b') }] }] }),
+  ],
+  'two peers, and a denial that changes nothing': [
+    denyIngress,
+    policy({ ...everything, ingress: [{ from: [inNamespace('y'), isPod('b')] }] }),
+  ],
+  'all pods, on one port': [
+    policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 81 }] }] }),
+  ],
+  'a named port, which differs between pods': [
+    policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] }),
+  ],
+  'a named port of the targets of egress': [
+    policy({
+      ...everything,
+      policyTypes: ['Egress'],
+      egress: [{ to: [inNamespace('z')], ports: [{ port: 'http' }] }],
+    }),
+  ],
+  'UDP only, and a range of TCP ports': [
+    policy({ podSelector: isPod('a').podSelector, ingress: [{ ports: [{ protocol: 'UDP' }] }] }),
+    policy(
+      { podSelector: isPod('b').podSelector, ingress: [{ ports: [{ port: 80, endPort: 81 }] }] },
+      'x',
+      'b',
+    ),
+  ],
+  'blocks of addresses with exceptions': [
+    policy({
+      ...everything,
+      ingress: [
+        {
+          from: [
+            {
+              ipBlock: {
+                cidr: `10.94.${octet}.0/24`,
+                except: [`10.94.${octet}.14/32`, `10.94.${octet}.16/31`],
+              },
+            },
+          ],
+        },
+        { from: [{ ipBlock: { cidr: `10.94.${octet}.16/32` } }] },
+      ],
+    }),
+  ],
+  'both sides must allow it': [
+    policy({ ...everything, policyTypes: ['Egress'], egress: [{ to: [inNamespace('y')] }] }),
+    policy(
+      {
+        ...everything,
+        ingress: [{ from: [isPod('a')] }, { from: [{ ...inNamespace('x'), ...isPod('b') }] }],
+      },
+      'y',
+    ),
+  ],
+};
+
+/** A network namespace like that of a pod, with a prober in it. */
+async function startPod(address: string, connectPod: (pid: number) => Promise<void>): Promise<ChildProcess> {
+  const child = spawn(
+    'unshare',
+    ['--net', 'sh', '-c', 'echo; read -r line; exec "$0" "$@"', process.execPath, prober],
+    {
+      stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
+    },
+  );
+  assert.ok(child.stdout && child.stdin && child.pid !== undefined);
+  await once(child.stdout, 'data'); // It is in its namespace.
+  await connectPod(child.pid);
+  child.stdin.write(`${address}\n`);
+  await once(child, 'message');
+  return child;
+}
+
+async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<readonly boolean[]> {
+  child.send([...probes]);
+  const [answer] = await once(child, 'message');
+  return answer;
+}
+
+const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
+
+t.test('packets between pods', async (t) => {
+  const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+  if (problem !== undefined) {
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+    return;
+  }
+  const children: ChildProcess[] = [];
+  t.teardown(async () => {
+    for (const child of children) child.kill('SIGKILL');
+    for (const { network } of nodes) await removePodNetwork(world, network);
+  });
+  for (const { network } of nodes) await setUpPodNetwork(world, network);
+  const start = (address: string, at: number) =>
+    startPod(address, (pid) => attachPod(world, nodeOf(at).network, { pid, address }));
+  children.push(...(await Promise.all(pods.map((pod, at) => start(addressOf(pod), at)))));
+
+  const applied = new Map<string, FilterTable>();
+  const apply = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {
+    for (const { name, table, network } of nodes) {
+      const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
+      const { podCidr } = network;
+      const next = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
+      const { apply: change, cleanUp } = filterChange(table, applied.get(name), next);
+      if (change !== '') await nft(change);
+      if (cleanUp !== '') await nft(cleanUp);
+      applied.set(name, next);
+    }
+  };
+
+  for (const [title, policies] of Object.entries(sets))
+    await t.test(`pass exactly if the model allows them: ${title}`, async (t) => {
+      const index = new PolicyIndex({ policies, pods, namespaces });
+      await apply(index);
+      const wrong = await Promise.all(
+        pods.map(async (from, at) => {
+          const questions = pods.flatMap((to) =>
+            (
+              [
+                ['TCP', 80],
+                ['TCP', 81],
+                ['UDP', 80],
+              ] as const
+            ).map(([protocol, port]) => {
+              const isOpen = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
+              const waitMs = isOpen ? openMs : closedMs;
+              const name = `${names[at]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
+              return { address: addressOf(to), port, protocol, waitMs, isOpen, name };
+            }),
+          );
+          const child = children[at];
+          assert.ok(child);
+          const answers = await probe(child, questions);
+          return questions.flatMap(({ name, isOpen }, n) =>
+            answers[n] === isOpen ? [] : [`${name} should be ${isOpen ? 'open' : 'closed'}`],
+          );
+        }),
+      );
+      t.same(wrong.flat(), []);
+    });
+
+  await t.test('the node reaches its pods, whatever the policies are', async (t) => {
+    await apply(new PolicyIndex({ policies: [denyIngress, denyEgress], pods, namespaces }));
+    const socket = connect({ host: addressOf(pods[0] ?? podOf('x/a', 0)), port: 80 });
+    await once(socket, 'connect');
+    t.equal(socket.localAddress, nodeOf(0).ip);
+    socket.destroy();
+  });
+
+  await t.test('a new pod has no connections until its policies are known', async (t) => {
+    const [first, second] = [pods[3], pods[6]];
+    const child = children[3];
+    assert.ok(first && second && child);
+    const index = new PolicyIndex({ policies: [denyIngress], pods, namespaces });
+    const ask = (waitMs: number) =>
+      probe(child, [{ address: addressOf(second), port: 80, protocol: 'TCP', waitMs }]);
+    await apply(index, (pod) => pod !== second);
+    t.same(await ask(closedMs), [false]);
+    await apply(index);
+    t.same(await ask(openMs), [true]);
+  });
+
+  await t.test('faults between pods', async (t) => {
+    await apply(new PolicyIndex({ policies: [], pods, namespaces }));
+    await testPodFaults(t, {
+      pods,
+      nodes: nodes.map(({ name, network }) => ({ name, podCidr: network.podCidr })),
+      probe: (from, probes) => probe(children[pods.indexOf(from)] ?? assert.fail('no such pod'), probes),
+    });
+  });
+});

@@ -1,0 +1,383 @@
+import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
+import { TableWatch } from '@kubelab/component';
+import { filterChange, filterTable, NodeServices } from '@kubelab/kube-proxy';
+import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
+import { silentTelemetry } from '@kubelab/telemetry';
+import t, { type Test } from 'tap';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
+import { world } from '../cluster.js';
+import type { Question } from './network-host.js';
+import {
+  connectHosts,
+  endHosts,
+  type Host,
+  ipv6Of,
+  networkOf,
+  node,
+  service,
+  slice,
+  startHost,
+  startMachine,
+  startPod,
+} from './network-lab.js';
+import { runScript } from './run-script.js';
+
+/** A client that is not answered waits this long. */
+const silent: Partial<Question> = { waitMs: 400 };
+const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
+const serviceCidr = '10.95.0.0/16';
+const udp: Partial<Question> = { protocol: 'UDP' };
+
+/** Asks until all these answers have come. Returns any other answer. */
+async function hears(
+  { from, to }: { readonly from: Host; readonly to: string },
+  answers: readonly string[],
+  more?: Partial<Question>,
+): Promise<string> {
+  const missing = new Set(answers);
+  for (let count = 0; missing.size > 0 && count < 200; count += 1) {
+    const answer = await from.ask(to, more);
+    if (!answers.includes(answer)) return answer;
+    missing.delete(answer);
+  }
+  return missing.size === 0 ? 'all' : `never ${[...missing].join(', ')}`;
+}
+
+/** The addresses of an IP family, beside those of nodes and pods. */
+interface Addresses {
+  readonly family: 'IPv4' | 'IPv6';
+  /** Returns the address of the node or pod that has this IPv4 address. */
+  readonly of: (address: string) => string;
+  readonly service: string;
+  readonly outside: string;
+  readonly external: string;
+  readonly balancer: string;
+  /** Contains all pods and nodes. */
+  readonly cluster: string;
+}
+const ipv4: Addresses = {
+  family: 'IPv4',
+  of: (address) => address,
+  service: '10.95.0.1',
+  outside: '203.0.113.2',
+  external: '198.51.100.1',
+  balancer: '198.51.100.2',
+  cluster: '10.94.0.0/16',
+};
+const ipv6: Addresses = {
+  family: 'IPv6',
+  of: ipv6Of,
+  service: 'fd00:95::1',
+  outside: 'fd00:203::2',
+  external: '2001:db8::1',
+  balancer: '2001:db8::2',
+  cluster: 'fd00::/32',
+};
+const at = (address: string, port: number) =>
+  address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+
+/** Node 1 has the pods a and b, node 2 has c. `outside` is another machine. */
+async function sharedMachine(t: Test) {
+  const machine = await startMachine('machine');
+  const networks = [networkOf(1, serviceCidr), networkOf(2, serviceCidr)] as const;
+  for (const network of networks) await setUpPodNetwork(machine.world, network);
+  // kube-proxy sets the IPv6 addresses of Services on an interface (services/kube-proxy/src/addresses.ts).
+  await runScript(machine.world, 'ip addr add "$1/128" dev lo nodad', [ipv6.service]);
+  const [a, b, c] = await Promise.all([
+    startPod(machine, networks[0], 11),
+    startPod(machine, networks[0], 12),
+    startPod(machine, networks[1], 13),
+  ]);
+  const outside = await startHost('outside');
+  await connectHosts(
+    [machine, '203.0.113.1/24', 'fd00:203::1/64'],
+    [outside, `${ipv4.outside}/24`, `${ipv6.outside}/64`],
+  );
+  await runScript(
+    outside.world,
+    'ip route add default via 203.0.113.1; ip -6 route add default via fd00:203::1',
+  );
+  const nodes = [node(1), node(2)];
+  const watch = new TableWatch({ world: machine.world, log: telemetry.log });
+  const proxies = nodes.map(
+    ({ metadata }, index) =>
+      new NodeServices({
+        world: machine.world,
+        telemetry,
+        watch,
+        network: 'loopback',
+        nodes: () => nodes,
+        nodeName: metadata.name,
+        nodeIp: `10.94.${index + 1}.1`,
+        nodeIpv6: `fd00:0:0:${index + 1}::1`,
+      }),
+  );
+  /** Endpoints are pods, by their IPv4 addresses. */
+  const apply = async (
+    services: readonly Service[],
+    endpoints: Readonly<Record<string, readonly string[]>>,
+  ) => {
+    const slices = Object.entries(endpoints).flatMap(([name, addresses]) => [
+      slice(name, addresses),
+      slice(name, addresses, 'IPv6'),
+    ]);
+    for (const [index, proxy] of proxies.entries())
+      await proxy.apply({ services, slices }, { node: nodes[index], hostPorts: [] });
+  };
+  const stop = async () => {
+    watch.stop();
+    await Promise.all(proxies.map((proxy) => proxy.stop()));
+  };
+  t.teardown(stop);
+  return { machine, networks, a, b, c, outside, apply, stop };
+}
+
+type Lab = Awaited<ReturnType<typeof sharedMachine>>;
+
+/** The names and IPv4 addresses of the pods. */
+const [inA, inB, inC] = ['10.94.1.11', '10.94.1.12', '10.94.2.13'];
+const nodePorts = [
+  { name: 'tcp', port: 80, nodePort: 30_080 },
+  { name: 'udp', port: 80, nodePort: 30_080, protocol: 'UDP' as const },
+];
+
+async function testSharedMachine(t: Test): Promise<void> {
+  const lab = await sharedMachine(t);
+  for (const addresses of [ipv4, ipv6])
+    await t.test(addresses.family, (inner) => testFamily(inner, lab, addresses));
+  const { machine, b, apply, networks, stop } = lab;
+
+  await t.test('rules that somebody else removes come back', async (t) => {
+    await apply([service('web', { clusterIP: ipv4.service })], { web: [inA] });
+    await runScript(machine.world, 'nft flush ruleset');
+    const answer = () => b.ask(at(ipv4.service, 80), silent);
+    const expected = `${inA} ${inB}`;
+    for (let count = 0; count < 200 && (await answer()) !== expected; count += 1)
+      await world.timers.sleep(100);
+    t.equal(await answer(), expected);
+  });
+
+  await t.test('the tables are removed with their nodes', async (t) => {
+    t.match(await runScript(machine.world, 'nft list tables'), 'kube-proxy_10.94.2.1');
+    await stop();
+    for (const network of networks) await removePodNetwork(machine.world, network);
+    t.notMatch(await runScript(machine.world, 'nft list tables'), /10\.94/);
+  });
+}
+
+async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void> {
+  const { machine, a, b, c, outside, apply } = lab;
+  const { family, of } = addresses;
+  const web = service('web', { clusterIP: addresses.service, type: 'NodePort', ports: nodePorts });
+  const here = at(addresses.service, 80);
+  const [atNode1, atNode2] = ['10.94.1.1', '10.94.2.1'].map((address) => at(of(address), 30_080)) as [
+    string,
+    string,
+  ];
+
+  await t.test('all endpoints respond, and see the address of the client', async (t) => {
+    await apply([web], { web: [inA, inC] });
+    for (const more of [{}, udp]) {
+      const both = (client: string) => [`${inA} ${client}`, `${inC} ${client}`];
+      t.equal(await hears({ from: b, to: here }, both(of(inB)), more), 'all', 'a pod');
+      t.equal(await hears({ from: outside, to: atNode1 }, both(addresses.outside), more), 'all');
+      t.equal(await hears({ from: outside, to: atNode2 }, both(addresses.outside), more), 'all');
+      const [, client = ''] = (await machine.ask(here, more)).split(' ');
+      t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
+    }
+  });
+
+  await t.test('a pod reaches itself through its Service, with the address of its node', async (t) => {
+    await apply([web], { web: [inA] });
+    t.equal(await a.ask(here), `${inA} ${of('10.94.1.1')}`);
+    t.equal(await a.ask(here, udp), `${inA} ${of('10.94.1.1')}`);
+  });
+
+  await t.test('an address without endpoints refuses connections at once', async (t) => {
+    await apply([web], {});
+    for (const from of [b, machine]) {
+      t.equal(await from.ask(here), 'ECONNREFUSED');
+      t.equal(await from.ask(here, udp), 'ECONNREFUSED');
+    }
+    t.equal(await outside.ask(atNode1), 'ECONNREFUSED');
+  });
+
+  await t.test('traffic policy Local: each node has its own rules', async (t) => {
+    const local = service('web', {
+      ...web.spec,
+      internalTrafficPolicy: 'Local',
+      externalTrafficPolicy: 'Local',
+    });
+    await apply([local], { web: [inC] });
+    t.equal(await c.ask(here), `${inC} ${of('10.94.2.1')}`);
+    t.equal(await b.ask(here, silent), 'no answer');
+    t.equal(await outside.ask(atNode2), `${inC} ${addresses.outside}`);
+    t.equal(await outside.ask(atNode1, silent), 'no answer');
+    t.equal(await b.ask(atNode1), `${inC} ${of(inB)}`, 'pods of the node reach all endpoints');
+  });
+
+  await t.test('sessionAffinity: a client keeps its endpoint while that is ready', async (t) => {
+    const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
+    await apply([sticky], { web: [inA, inC] });
+    const first = await b.ask(here);
+    for (let count = 0; count < 12; count += 1) t.equal(await b.ask(here), first);
+    const other = first.startsWith(inA) ? inC : inA;
+    await apply([sticky], { web: [other] });
+    t.equal(await b.ask(here), `${other} ${of(inB)}`);
+  });
+
+  await t.test(
+    'a UDP client that keeps its port gets another endpoint when its own is removed',
+    async (t) => {
+      const same = { ...udp, localPort: 4_444 };
+      await apply([web], { web: [inA] });
+      t.equal(await b.ask(here, same), `${inA} ${of(inB)}`);
+      await apply([web], { web: [inC] });
+      const isInstalled = await runScript(world, 'command -v conntrack || true');
+      t.equal(await b.ask(here, same), `${isInstalled === '' ? inA : inC} ${of(inB)}`);
+    },
+  );
+
+  await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
+    const balancer = service(
+      'web',
+      {
+        clusterIP: addresses.service,
+        type: 'LoadBalancer',
+        externalIPs: [addresses.external],
+        loadBalancerSourceRanges: [addresses.cluster],
+      },
+      { loadBalancer: { ingress: [{ ip: addresses.balancer }] } },
+    );
+    await apply([balancer], { web: [inA] });
+    t.equal(await outside.ask(at(addresses.external, 80)), `${inA} ${addresses.outside}`);
+    t.equal(await outside.ask(at(addresses.balancer, 80), silent), 'no answer');
+    t.equal(await b.ask(at(addresses.balancer, 80)), `${inA} ${of(inB)}`);
+  });
+
+  await t.test('NetworkPolicies judge the pod that answers', async (t) => {
+    await apply([web], { web: [inA] });
+    const pods = [inA, inB, inC].map(
+      (podIP, index): Pod => ({
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name: `pod-${index}`, namespace: 'default', labels: { at: String(index) } },
+        spec: { nodeName: podIP === inC ? 'node-2' : 'node-1', containers: [] },
+        status: { podIP, podIPs: [{ ip: podIP }, { ip: ipv6Of(podIP) }] },
+      }),
+    );
+    const onlyFromC: NetworkPolicy = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'only-from-c', namespace: 'default' },
+      spec: {
+        podSelector: { matchLabels: { at: '0' } },
+        ingress: [{ from: [{ podSelector: { matchLabels: { at: '2' } } }], ports: [{ port: 8080 }] }],
+      },
+    };
+    const index = new PolicyIndex({ policies: [onlyFromC], pods, namespaces: [] });
+    const next = filterTable({
+      index,
+      podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24',
+      nodes: [of('10.94.1.1'), of('10.94.2.1')],
+      isLocal: ({ spec }) => spec?.nodeName === 'node-1',
+    });
+    const table = `${family === 'IPv6' ? 'ip6' : 'ip'} ${filterTableName('10.94.1.0')}`;
+    const { apply: commands } = filterChange(table, undefined, next);
+    await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
+    t.equal(await c.ask(here), `${inA} ${of(inC)}`);
+    t.equal(await b.ask(here, silent), 'no answer');
+    t.equal(await outside.ask(atNode1, silent), 'no answer');
+    t.match(await machine.ask(here), inA, 'the node reaches its pods');
+  });
+}
+
+/** `outside` is in the network of both machines, and has no routes to pods. */
+async function testTwoMachines(t: Test): Promise<void> {
+  const [nodeA, nodeB, outside] = await Promise.all([
+    startMachine('one'),
+    startMachine('two'),
+    startHost('outside'),
+  ]);
+  await connectHosts([nodeA, '198.18.0.1/24'], [nodeB, '198.18.0.2/24']);
+  await connectHosts([nodeA, '203.0.113.1/24'], [outside, '203.0.113.2/24']);
+  await runScript(nodeA.world, 'ip route add 10.94.2.0/24 via 198.18.0.2');
+  await runScript(nodeB.world, 'ip route add 10.94.1.0/24 via 198.18.0.1');
+  const networks = [networkOf(1, ''), networkOf(2, '')] as const;
+  await Promise.all([setUpPodNetwork(nodeA.world, networks[0]), setUpPodNetwork(nodeB.world, networks[1])]);
+  const [a] = await Promise.all([startPod(nodeA, networks[0], 11), startPod(nodeB, networks[1], 13)]);
+  const proxy = new NodeServices({
+    world: nodeA.world,
+    telemetry,
+    network: 'interface',
+    nodes: () => [],
+    nodeName: 'node-1',
+    nodeIp: '198.18.0.1',
+  });
+  t.teardown(() => proxy.stop());
+  const ports = [{ name: 'tcp', port: 80, nodePort: 30_080 }];
+  const apply = (policy: 'Cluster' | 'Local', endpoints: readonly string[]) =>
+    proxy.apply(
+      {
+        services: [
+          service('web', { clusterIP: '10.95.0.1', type: 'NodePort', ports, externalTrafficPolicy: policy }),
+        ],
+        slices: [slice('web', endpoints)],
+      },
+      { node: node(1), hostPorts: [] },
+    );
+  await apply('Cluster', [inC]);
+  t.equal(await outside.ask('203.0.113.1:30080'), `${inC} 198.18.0.1`, 'answers come back through the node');
+  t.equal(await a.ask('10.95.0.1:80'), `${inC} ${inA}`, 'pods keep their address');
+  await apply('Local', [inA, inC]);
+  t.equal(await hears({ from: outside, to: '203.0.113.1:30080' }, [`${inA} 203.0.113.2`]), 'all');
+  await apply('Local', [inC]);
+  t.equal(await outside.ask('203.0.113.1:30080', silent), 'no answer');
+  await apply('Cluster', [inC]);
+  await testOwnConnections(t, nodeA);
+}
+
+/** A node always reaches its own pods. `c`, which is on another one, is isolated here. */
+async function testOwnConnections(t: Test, one: Host): Promise<void> {
+  await runScript(one.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
+  const c: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'c', namespace: 'default' },
+    spec: { nodeName: 'node-2', containers: [] },
+    status: { podIP: inC },
+  };
+  const isolate = async (cidr: string) => {
+    const policy: NetworkPolicy = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'only-from', namespace: 'default' },
+      spec: { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr } }] }] },
+    };
+    const next = filterTable({
+      index: new PolicyIndex({ policies: [policy], pods: [c], namespaces: [] }),
+      podCidr: '10.94.1.0/24',
+      nodes: ['198.18.0.1', '198.18.0.2'],
+      checksOtherNodes: true,
+      isLocal: () => false,
+    });
+    const { apply: commands } = filterChange('ip kubelab_10.94.1.0', undefined, next);
+    await runScript(one.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
+  };
+  t.equal(await one.ask('10.95.0.1:80'), `${inC} 198.18.0.1`);
+  await isolate('198.18.0.2/32');
+  t.equal(await one.ask('10.95.0.1:80', silent), 'no answer', 'a policy closes the pod');
+  await isolate('198.18.0.1/32');
+  t.equal(await one.ask('10.95.0.1:80'), `${inC} 198.18.0.1`, "a policy allows the node's address");
+}
+
+const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+if (problem !== undefined)
+  t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at on this machine: ${problem}`);
+else {
+  t.teardown(endHosts);
+  t.test('Services of two nodes that share the network of a machine', testSharedMachine);
+  t.test('Services of nodes with a machine each', testTwoMachines);
+}

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import type { EndpointSlice, Node, Service, ServiceSpec } from '@kubelab/api';
+import type { World } from '@kubelab/world';
+import { attachPod, type PodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
+import { world } from '../cluster.js';
+import { type Question, servedPort } from './network-host.js';
+import { runScript } from './run-script.js';
+
+/** Machines and pods in network namespaces, without a cluster. */
+
+const program = fileURLToPath(new URL('./network-host.js', import.meta.url));
+/** An answer has this time, so that a busy machine does not fail the test. */
+export const answerMs = 20_000;
+
+/** A process in a network namespace of its own: a pod, or a machine. */
+export interface Host {
+  readonly child: ChildProcess;
+  readonly pid: number;
+  /** Runs programs in the namespace. */
+  readonly world: World;
+  ask(to: string, more?: Partial<Question>): Promise<string>;
+}
+
+const children: ChildProcess[] = [];
+
+export function endHosts(): void {
+  for (const child of children) child.kill('SIGKILL');
+}
+
+export async function startHost(name: string): Promise<Host> {
+  const child = spawn('unshare', ['--net', process.execPath, program, name], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
+  children.push(child);
+  await once(child, 'message');
+  const { pid } = child;
+  assert.ok(pid !== undefined);
+  const enter = [`--net=/proc/${pid}/ns/net`, '--'];
+  const run: World['processes']['run'] = (options) =>
+    world.processes.run({
+      ...options,
+      command: 'nsenter',
+      args: [...enter, options.command, ...options.args],
+    });
+  const spawnInside: World['processes']['spawn'] = (options) =>
+    world.processes.spawn({
+      ...options,
+      command: 'nsenter',
+      args: [...enter, options.command, ...options.args],
+    });
+  const ask = async (to: string, more: Partial<Question> = {}) => {
+    const [, address = '', port = ''] = /^\[?([^\]]*)\]?:(\d+)$/.exec(to) ?? [];
+    child.send({ address, port: Number(port), protocol: 'TCP', waitMs: answerMs, ...more });
+    const [answer] = await once(child, 'message');
+    return String(answer);
+  };
+  const processes = { ...world.processes, run, spawn: spawnInside };
+  return { child, pid, world: { ...world, processes }, ask };
+}
+
+/** Connects two hosts with a cable. The addresses are those of its ends. */
+export async function connectHosts(
+  [host, ...hostAddresses]: readonly [Host, ...string[]],
+  [other, ...otherAddresses]: readonly [Host, ...string[]],
+): Promise<void> {
+  const device = `c${host.pid % 10_000}-${other.pid % 10_000}`;
+  // With `nodad`, an IPv6 address can be used at once.
+  const end = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
+    for address; do
+      case $address in
+        *:*) ip addr add "$address" dev "$device" nodad ;;
+        *) ip addr add "$address" dev "$device" ;;
+      esac
+    done`;
+  await runScript(host.world, 'ip link add "$1" type veth peer name "$1" netns "$2"', [
+    device,
+    String(other.pid),
+  ]);
+  await runScript(host.world, end, [device, ...hostAddresses]);
+  await runScript(other.world, end, [device, ...otherAddresses]);
+}
+
+export const node = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name: `node-${number}` },
+  spec: {
+    podCIDR: `10.94.${number}.0/24`,
+    podCIDRs: [`10.94.${number}.0/24`, `fd00:0:0:${number}::/64`],
+  },
+});
+export const networkOf = (number: number, serviceCidr: string): PodNetwork => ({
+  name: `kl-${String(number).padStart(8, '0')}`,
+  podCidr: node(number).spec.podCIDR,
+  serviceCidr,
+  ipv6Cidr: `fd00:0:0:${number}::/64`,
+});
+
+/** The IPv6 address of the pod or node that has this IPv4 address. */
+export function ipv6Of(address: string): string {
+  const [, , number, last] = address.split('.');
+  return `fd00:0:0:${number}::${last}`;
+}
+
+/** Lets a network namespace forward packets. In a container, only a new /proc can be written. */
+export const forwardPackets = `unshare --mount sh -ec 'mount -t proc proc /mnt
+  echo 1 >/mnt/sys/net/ipv4/ip_forward
+  [ ! -e /mnt/sys/net/ipv6 ] || echo 1 >/mnt/sys/net/ipv6/conf/all/forwarding'`;
+
+export async function startMachine(name: string): Promise<Host> {
+  const machine = await startHost(name);
+  await runScript(machine.world, `ip link set lo up; ${forwardPackets}`);
+  return machine;
+}
+
+/** The pod's name is its address. */
+export async function startPod(machine: Host, network: PodNetwork, last: number): Promise<Host> {
+  const address = network.podCidr.replace(/0\/24$/, String(last));
+  const pod = await startHost(address);
+  await attachPod(machine.world, network, { pid: pod.pid, address, ipv6: ipv6Of(address) });
+  return pod;
+}
+
+export const service = (name: string, spec: Partial<ServiceSpec>, status?: Service['status']): Service => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name, namespace: 'default' },
+  spec: {
+    ports: [
+      { name: 'tcp', port: 80 },
+      { name: 'udp', port: 80, protocol: 'UDP' },
+    ],
+    ...spec,
+  },
+  ...(status === undefined ? {} : { status }),
+});
+/** Endpoints are pods of the node in their address, which is that of IPv4. */
+export const slice = (
+  name: string,
+  addresses: readonly string[],
+  addressType: 'IPv4' | 'IPv6' = 'IPv4',
+): EndpointSlice => ({
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  metadata: { name, namespace: 'default', labels: { 'kubernetes.io/service-name': name } },
+  addressType,
+  endpoints: addresses.map((address) => ({
+    addresses: [addressType === 'IPv6' ? ipv6Of(address) : address],
+    nodeName: `node-${address.split('.')[2]}`,
+  })),
+  ports: [
+    { name: 'tcp', port: servedPort },
+    { name: 'udp', port: servedPort, protocol: 'UDP' },
+  ],
+});

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import type { Test } from 'tap';
+import { findOciRuntimes, type OciRuntimeName } from '../../src/runtime/namespace/host/oci-runtimes.js';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import type { Behaviour } from './behaviour.js';
+import { centralLogs } from './behaviours/central-logs.js';
+import { confinement } from './behaviours/confinement.js';
+import { files } from './behaviours/files.js';
+import { imageSettings } from './behaviours/image-settings.js';
+import { isolation } from './behaviours/isolation.js';
+import { life } from './behaviours/life.js';
+import { limits } from './behaviours/limits.js';
+import { owners } from './behaviours/owners.js';
+import { processes } from './behaviours/processes.js';
+import { settings } from './behaviours/settings.js';
+import { usage } from './behaviours/usage.js';
+import { Node, type RuntimeUnderTest, world } from './harness.js';
+import { nodeServices } from './node-services.js';
+
+export const behaviours: readonly Behaviour[] = [
+  ...life,
+  ...files,
+  ...processes,
+  ...imageSettings,
+  ...owners,
+  ...nodeServices,
+  ...settings,
+  ...isolation,
+  ...confinement,
+  ...limits,
+  ...usage,
+  ...centralLogs,
+];
+/** The number of concurrent cases. Most cases spend most of their time waiting. */
+const together = 6;
+
+/** Tests all behaviours with one runtime on one node, several at a time. */
+export async function runSuite(
+  t: Test,
+  runtime: RuntimeUnderTest,
+  ociRuntime?: OciRuntimeName,
+): Promise<void> {
+  const node = await Node.start(runtime, ociRuntime);
+  t.teardown(() => node.end());
+  // The test runner stops overdue tests with a signal. The node must be removed in that case too.
+  process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
+  const { unlimited } = node;
+  if (unlimited !== undefined) t.comment(`limits are not looked at on this machine: ${unlimited}`);
+  const mine = behaviours.filter(
+    (behaviour) =>
+      behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
+  );
+  const waiting = [...mine];
+  const work = async () => {
+    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+      const own = node.forOneCase();
+      try {
+        await look(next, own);
+        await own.dropPods();
+        t.pass(next.name);
+      } catch (error) {
+        t.fail(next.name, { found: error instanceof Error ? error.message : String(error) });
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: together }, work));
+}
+
+/** If KUBELAB_REQUIRE_NAMESPACES is 1, missing requirements fail the test. Otherwise it only reports them. */
+export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
+  const isInstalled = (await findOciRuntimes(world)).some(({ name }) => name === ociRuntime);
+  const missing = [...(await missingForNamespaces(world)), ...(isInstalled ? [] : [ociRuntime])];
+  if (missing.length === 0) return runSuite(t, 'namespace', ociRuntime);
+  t.notOk(
+    process.env.KUBELAB_REQUIRE_NAMESPACES === '1',
+    `not tested on this machine, which lacks: ${missing.join('; ')}`,
+  );
+}
+
+async function look(behaviour: Behaviour, node: Node): Promise<void> {
+  const refusal = behaviour.refused?.[node.name];
+  if (refusal === undefined) return behaviour.run(node);
+  const name = `refused-${behaviours.indexOf(behaviour)}`;
+  const pod = behaviour.refusedPod?.(node, name);
+  assert.ok(pod, `${behaviour.name} says what is refused`);
+  await pod.until(`refused: ${refusal}`, () => pod.events().some((event) => refusal.test(event)));
+}

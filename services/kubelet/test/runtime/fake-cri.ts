@@ -1,0 +1,29 @@
+import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
+import { calls } from '../../src/runtime/remote/messages.js';
+
+type Calls = typeof calls;
+type RequestOf<Name extends keyof Calls> = ReturnType<Calls[Name]['request']['decode']>;
+type ResponseOf<Name extends keyof Calls> = Parameters<Calls[Name]['response']['encode']>[0];
+type Answers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) => ResponseOf<Name> };
+
+/**
+ * Serves the Container Runtime Interface at a Unix socket. It has one sandbox after RunPodSandbox, and no
+ * containers. `answers` replaces answers; an error there is the runtime's. Returns a function that ends it.
+ */
+export async function serveCri(socket: string, answers: Answers): Promise<() => void> {
+  let items: ResponseOf<'listPodSandbox'>['items'] = [];
+  const all: Answers = {
+    runPodSandbox: ({ config }) => {
+      const { metadata, labels, annotations } = config ?? {};
+      items = [{ id: 'remote', state: 'SANDBOX_READY', metadata, labels, annotations }];
+      return { podSandboxId: 'remote' };
+    },
+    listPodSandbox: () => ({ items }),
+    podSandboxStatus: () => ({ status: { network: { ip: '10.0.0.7' } } }),
+    createContainer: () => ({ containerId: 'c' }),
+    ...answers,
+  };
+  const nothing = Object.fromEntries(Object.keys(calls).map((name) => [name, () => ({})]));
+  const server = await serveGrpc(socket, exchangeOf(calls, { ...nothing, ...all }));
+  return () => void server.close();
+}

@@ -1,0 +1,84 @@
+import { readTar, type TarEntry, TarError } from '@kubelab/registry';
+import t from 'tap';
+import { type Member, tarArchive } from '../runtime-suite/tar-archive.js';
+
+async function* inPieces(archive: Buffer, bytes: number) {
+  for (let at = 0; at < archive.length; at += bytes) yield archive.subarray(at, at + bytes);
+}
+
+async function entriesOf(archive: Buffer, pieceBytes = 1000) {
+  const entries: TarEntry[] = [];
+  const data: Buffer[] = [];
+  for await (const item of readTar(inPieces(archive, pieceBytes)))
+    if (Buffer.isBuffer(item)) data.push(item);
+    else entries.push(item);
+  return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...data]) };
+}
+
+t.test('entries of an archive are found, however the stream is split', async (t) => {
+  const long = `${'d'.repeat(120)}/file`;
+  const archive = tarArchive([
+    { name: './', type: '5' },
+    { name: './etc//passwd', text: 'x'.repeat(1500) },
+    { name: 'short', pax: { path: long, 'SCHILY.xattr.user.a': '\x00\xff' }, text: 'y' },
+    { name: 'old-folder/', type: '\0' },
+    { name: 'again', type: '1', target: 'etc/passwd' },
+    { name: 'run', type: '2', target: '/../../tmp' },
+  ]);
+  for (const pieceBytes of [1, 511, 512, 4096, archive.length]) {
+    const { entries, passed } = await entriesOf(archive, pieceBytes);
+    t.same(
+      entries.map(({ path, type, sizeBytes }) => [path, type, sizeBytes]),
+      [
+        ['', 'directory', 0],
+        ['etc/passwd', 'file', 1500],
+        [long, 'file', 1],
+        ['old-folder', 'directory', 0],
+        ['again', 'link', 0],
+        ['run', 'symlink', 0],
+      ],
+    );
+    t.equal(passed.length, archive.length - 1024, 'all but the end is passed on');
+  }
+});
+
+t.test('an archive may end right after the data of its last file', async (t) => {
+  const archive = tarArchive([{ name: 'a', text: 'abc' }]);
+  for (const bytes of [515, 600, 1024, 1100])
+    t.same((await entriesOf(archive.subarray(0, bytes))).passed, archive.subarray(0, 1024), `${bytes} bytes`);
+  await t.rejects(entriesOf(archive.subarray(0, 514)), /ends in the middle/);
+});
+
+t.test('endless bytes after the end of an archive are refused', async (t) => {
+  async function* endless() {
+    yield tarArchive([{ name: 'a' }]);
+    for (let count = 0; count < 1000; count += 1) yield Buffer.alloc(1024 * 1024);
+    throw new Error('1 GiB was read');
+  }
+  const readAll = async () => {
+    for await (const _ of readTar(endless()));
+  };
+  await t.rejects(readAll(), /more than 16777216 bytes follow the end of the archive/);
+});
+
+t.test('archives that are refused', async (t) => {
+  const table: [string, readonly Member[], RegExp][] = [
+    ['a name above the layer', [{ name: '../x' }], /"..\/x" leaves the layer/],
+    ['the same by pax', [{ name: 'x', pax: { path: 'a/../../x' } }], /leaves the layer/],
+    ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /leaves the layer/],
+    ['a sparse file', [{ name: 'x', pax: { 'GNU.sparse.major': '1' } }], /sparse/],
+    ['an unknown type', [{ name: 'x', type: 'S' }], /unknown type "S"/],
+    ['a folder with data', [{ name: 'x', type: '5', text: 'x' }], /directory with data/],
+    ['a name that ends early', [{ name: 'x', pax: { path: 'x\0y' } }], /zero byte/],
+    ['a very long name', [{ name: 'x', pax: { path: 'x'.repeat(5000) } }], /more than 4096 bytes/],
+    ['a very long header', [{ name: 'x', type: 'L', size: 2 ** 30 }], /1073741824 bytes/],
+    ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
+    ['a file that is cut off', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
+  ];
+  for (const [what, members, message] of table) {
+    const error = await entriesOf(tarArchive(members)).catch((thrown: unknown) => thrown);
+    t.type(error, TarError, what);
+    t.match(error, { message }, what);
+  }
+  await t.rejects(entriesOf(Buffer.alloc(1024, '7')), /no tar archive/);
+});

@@ -1,0 +1,162 @@
+import t from 'tap';
+import { duration } from '../../src/pod/containers/image-puller.js';
+import { type AuthConfig, RuntimeError } from '../../src/runtime/cri.js';
+import { main } from '../cluster.js';
+import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
+
+const image = (name: string, more: object = {}) => ({ containers: [{ name: 'main', image: name, ...more }] });
+const waiting = (of: VirtualKubelet, name: string) => main(of.pod(name))?.state?.waiting;
+
+/** A kubelet whose runtime has no image before `pull` has succeeded. */
+function setUp(pull: (image: string, auth: AuthConfig | undefined) => Promise<void>) {
+  const kubelet = virtualKubelet();
+  const { runtime } = kubelet;
+  const found = { entrypoint: [], env: {}, workingDir: '', sizeBytes: 1234 };
+  const present = new Set<string>();
+  const pulls: (string | undefined)[] = [];
+  runtime.ImageStatus = async (name) => (present.has(name) ? found : undefined);
+  Object.assign(runtime, {
+    PullImage: async (name: string, auth?: AuthConfig) => {
+      pulls.push(auth?.username);
+      await pull(name, auth);
+      present.add(name);
+      return found;
+    },
+  });
+  return { kubelet, pulls };
+}
+
+t.test('a slow pull reports its progress, and does not delay the deletion of its pod', async (t) => {
+  const { kubelet } = setUp(() => kubelet.world.timers.sleep(45_000));
+  Object.assign(kubelet.runtime, {
+    PullProgress: async () => ({ doneBytes: 45_100_000, totalBytes: 150_000_000 }),
+  });
+  kubelet.add('slow', image('web'));
+  kubelet.add('gone', image('other'));
+  await kubelet.pass(20_000);
+  t.same(waiting(kubelet, 'slow'), {
+    reason: 'ContainerCreating',
+    message: 'Still pulling image "web": 45.1 of 150.0 MB',
+  });
+  kubelet.remove('gone');
+  await kubelet.pass(5_000);
+  t.equal(kubelet.pod('gone'), undefined);
+  await kubelet.pass(30_000);
+  t.ok(main(kubelet.pod('slow'))?.ready);
+  t.same(
+    kubelet.events().filter((event) => /"web"/.test(event)),
+    [
+      'Pulling: Pulling image "web"',
+      'Pulling: Still pulling image "web": 45.1 of 150.0 MB',
+      'Pulled: Successfully pulled image "web" in 45s (45s including waiting). Image size: 1234 bytes.',
+    ],
+  );
+  kubelet.stop();
+});
+
+t.test('a stand-in is used only after a pull was tried, and an event says so', async (t) => {
+  const kubelet = virtualKubelet();
+  const standIn = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
+  kubelet.runtime.ImageStatus = async () => standIn;
+  Object.assign(kubelet.runtime, {
+    PullImage: async (name: string) => {
+      if (name === 'busybox:none') throw new RuntimeError('not found');
+      return { ...standIn, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
+    },
+  });
+  const pinned = `busybox@sha256:${'0'.repeat(64)}`;
+  kubelet.add('pinned', image(pinned));
+  kubelet.add('never', image('busybox:1', { imagePullPolicy: 'Never' }));
+  kubelet.add('stored', image('busybox:stored'));
+  kubelet.add('none', image('busybox:none'));
+  await kubelet.pass(3_000);
+  t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
+  t.ok(main(kubelet.pod('never'))?.ready);
+  t.match(waiting(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
+  const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
+  t.same(events.sort(), [
+    'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
+    'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
+    `ImageStandIn: Programs of this machine stand in for image "${pinned}", because its registry cannot be reached: no such host`,
+  ]);
+  kubelet.stop();
+});
+
+t.test('all matching credentials are tried; a missing Secret is reported', async (t) => {
+  const { kubelet, pulls } = setUp(async (_, auth) => {
+    if (auth?.username !== 'new') throw new RuntimeError('denied');
+  });
+  const secret = (user: string) => ({
+    '.dockerconfigjson': Buffer.from(
+      JSON.stringify({ auths: { 'r.io': { username: user, password: 'p' } } }),
+    ).toString('base64'),
+  });
+  for (const name of ['old', 'new'])
+    kubelet.api.put('secrets', {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace: 'default' },
+      data: secret(name),
+    });
+  const of = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
+  kubelet.add('app', { ...image('r.io/app'), ...of('old', 'new', 'absent') });
+  await kubelet.pass(3_000);
+  t.ok(main(kubelet.pod('app'))?.ready);
+  t.same(pulls, ['old', 'new']);
+  t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
+  kubelet.add('public', { ...image('other.io/app'), ...of('new') });
+  await kubelet.pass(500);
+  t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
+  kubelet.add('refused', { ...image('r.io/other'), ...of('old', 'old') });
+  await kubelet.pass(500);
+  t.ok(
+    kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
+    'the same errors once',
+  );
+  kubelet.stop();
+});
+
+t.test('Always checks the registry each time, and a failure delays the next attempt', async (t) => {
+  let fails = true;
+  const { kubelet, pulls } = setUp(async () => {
+    if (fails) throw new RuntimeError('no such host');
+  });
+  kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
+  await kubelet.pass(5_000);
+  t.same(waiting(kubelet, 'a'), {
+    reason: 'ImagePullBackOff',
+    message: 'Back-off pulling image "web": ErrImagePull: no such host',
+  });
+  t.equal(pulls.length, 1);
+  fails = false;
+  await kubelet.pass(10_000);
+  t.ok(main(kubelet.pod('a'))?.ready);
+  kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
+  kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
+  await kubelet.pass(1_000);
+  t.equal(pulls.length, 3, 'b asks, c does not');
+  t.ok(main(kubelet.pod('c'))?.ready);
+  kubelet.stop();
+});
+
+t.test('invalid names and images', async (t) => {
+  const { kubelet, pulls } = setUp(async () => undefined);
+  kubelet.runtime.ImageStatus = async () => {
+    throw new RuntimeError('blob sha256:12 is damaged');
+  };
+  kubelet.add('name', image('Web:latest'));
+  kubelet.add('damaged', image('web'));
+  await kubelet.pass(1_000);
+  t.match(waiting(kubelet, 'name'), {
+    reason: 'InvalidImageName',
+    message:
+      /^Failed to apply default image tag "Web:latest": couldn't parse image name "Web:latest": .*lowercase$/,
+  });
+  t.match(waiting(kubelet, 'damaged'), { reason: 'ImageInspectError', message: /is damaged/ });
+  t.same(pulls, []);
+  kubelet.stop();
+});
+
+t.test('durations have the format of Go', async (t) => {
+  t.same([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
+});

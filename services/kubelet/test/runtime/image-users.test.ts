@@ -1,0 +1,33 @@
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { ImageStore } from '@kubelab/registry';
+import t from 'tap';
+import { UnpackedImages } from '../../src/runtime/namespace/image/unpacked.js';
+import { freshDirectory, world } from '../cluster.js';
+
+const directory = freshDirectory();
+mkdirSync(directory);
+t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+
+t.test('an image is kept for a container whose record was cut off', async (t) => {
+  const store = new ImageStore(world, `${directory}/store`);
+  const unpacked = new UnpackedImages(world, { store, toolsDirectory: directory });
+  const folder = `${directory}/store/unpacked/1`;
+  for (const name of ['rootfs', 'users']) mkdirSync(`${folder}/${name}`, { recursive: true });
+  await unpacked.use(`${folder}/rootfs`, directory);
+  const [name = ''] = await world.disk.list(`${folder}/users`);
+  writeFileSync(`${folder}/users/${name}`, '');
+  await unpacked.use(`${folder}/rootfs`, directory);
+  t.equal(readFileSync(`${folder}/users/${name}`, 'utf8'), directory);
+});
+
+t.test("a node keeps the files of another node's container, whose folder it does not see", async (t) => {
+  const store = new ImageStore(world, `${directory}/shared`);
+  const imagesOf = (separateNode: string) =>
+    new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
+  const rootfs = await imagesOf('node-1').rootOf([]);
+  await imagesOf('node-1').use(rootfs, `${directory}/container-of-node-1`);
+  await imagesOf('node-2').collect([], { layouts: true });
+  t.ok(await world.disk.exists(rootfs));
+  await imagesOf('node-1').collect([], { layouts: true });
+  t.notOk(await world.disk.exists(rootfs), 'its own node knows that it is gone');
+});

@@ -1,0 +1,157 @@
+import { execFile } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import type { DnsConfig, PodSandbox } from '../../src/runtime/cri.js';
+import { podFiles } from '../../src/runtime/namespace/pod-files.js';
+import { PodNames } from '../../src/runtime/process/names.js';
+
+const world = createRealWorld({ host: 'names-test' });
+const run = promisify(execFile);
+const dnsConfig: DnsConfig = {
+  servers: ['10.96.0.10'],
+  searches: ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'lan'],
+  options: ['ndots:5'],
+};
+const servers = { service: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
+
+function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
+  const namespaceOptions = { pid: 'CONTAINER', ipc: 'POD', userns: 'NODE' } as const;
+  return {
+    id: 'u',
+    uid: 'u',
+    name: 'p',
+    namespace: 'shop',
+    hostNetwork: false,
+    annotations: {},
+    ip: '127.0.0.1',
+    directory,
+    createdAtMs: 0,
+    linux: { hostname: 'p', dnsConfig: config, hostAliases: [], namespaceOptions, sysctls: {} },
+  };
+}
+
+t.test('only pods that use the DNS servers of the cluster get the variable for Node.js', async (t) => {
+  const names = new PodNames(world, servers);
+  const { KUBELAB_DNS = '{}' } = names.variables(sandbox('/x', dnsConfig));
+  t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
+  t.same(names.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
+  t.same(names.variables(sandbox('/x', undefined)), {});
+});
+
+t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
+  const pod = sandbox('/x', dnsConfig);
+  const own = await podFiles(world, pod);
+  t.match(own['etc-hosts'], /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
+  const node = await podFiles(world, { ...pod, hostNetwork: true });
+  const text = readFileSync('/etc/hosts', 'utf8');
+  t.ok(node['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
+});
+
+t.test('a pod that was a container starts without its resolv.conf where none is mounted', async (t) => {
+  const names = new PodNames(world, { service: [], endpoints: [] });
+  t.same(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+});
+
+t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
+  const names = new PodNames(world, servers);
+  const pod = sandbox(t.testdir({}), dnsConfig);
+  await names.prepare(pod);
+  const [program = '', ...args] = await names.command(pod, ['cat', '/etc/resolv.conf']);
+  const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
+  const isAllowed = await run('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).then(
+    () => true,
+    () => false,
+  );
+  t.equal(program, isAllowed ? '/usr/bin/unshare' : 'cat');
+  const { stdout } = await run(program, args);
+  t.equal(stdout.startsWith('nameserver 10.96.0.10\nsearch shop.svc.cluster.local '), isAllowed);
+});
+
+/** Knows one name. Answers have the address 127.0.0.77. */
+async function startServer(t: { teardown(after: () => void): void }, known: string): Promise<string> {
+  const socket = createSocket('udp4');
+  socket.on('message', (message, { port, address }) => {
+    const end = message.indexOf(0, 12) + 5;
+    const labels = message.toString('latin1', 12, end - 5).replace(/[^\w-]/g, '.');
+    const isFound = labels.slice(1) === known && message.readUInt16BE(end - 4) === 1;
+    const head = Buffer.from(message.subarray(0, end));
+    head.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
+    head.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
+    head.writeUInt32BE(0, 8);
+    const record = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
+    socket.send(isFound ? Buffer.concat([head, record]) : head, port, address);
+  });
+  await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
+  t.teardown(() => socket.close());
+  return `127.0.0.1:${socket.address().port}`;
+}
+
+t.test('Node.js programs find cluster names with the search list', async (t) => {
+  const server = await startServer(t, 'db.svc.cluster.local');
+  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const code = `
+    import { lookup } from 'node:dns';
+    import { promisify } from 'node:util';
+    import { lookup as ask } from 'node:dns/promises';
+    const one = (name, options) => new Promise((done) => lookup(name, options, (error, ...found) => done(error?.code ?? found)));
+    const found = [await one('db', {}), await one('db', { all: true }), await one('db.svc.cluster.local.', 4)];
+    found.push(await promisify(lookup)('db'), await ask('db', { all: true }), await one('127.0.0.5', {}));
+    console.log(JSON.stringify(found));`;
+  const env = {
+    ...process.env,
+    KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [server] }),
+    POD_IP: '127.0.0.1',
+  };
+  const { stdout } = await run(process.execPath, ['--require', preload, '--input-type=module', '-e', code], {
+    env,
+  });
+  const address = { address: '127.0.0.77', family: 4 };
+  t.same(JSON.parse(stdout), [
+    ['127.0.0.77', 4],
+    [[address]],
+    ['127.0.0.77', 4],
+    address,
+    [address],
+    ['127.0.0.5', 4],
+  ]);
+});
+
+t.test('names with many dots are tried as they are first, then with the search list', async (t) => {
+  const server = await startServer(t, 'db.shop.svc.cluster.local');
+  // Stands in for the servers of this machine, so that nobody asks them.
+  const machine = `
+    const dns = require('node:dns');
+    dns.promises.lookup = async (name) => {
+      if (name === 'a.example') return { address: '127.0.0.78', family: 4 };
+      throw Object.assign(new Error('not found: ' + name), { code: 'ENOTFOUND', syscall: 'getaddrinfo' });
+    };
+    dns.lookup = (name, ...others) => others.at(-1)(new Error('not by the search list'));`;
+  const directory = t.testdir({ 'machine.cjs': machine });
+  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const options = ['ndots:1'];
+  const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [server] }) };
+  const code = `
+    const { lookup } = require('node:dns');
+    for (const name of ['db.shop.svc', 'a.example', 'b.example'])
+      lookup(name, (error, address) => console.log(name, error?.message ?? address));`;
+  const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', code];
+  const { stdout } = await run(process.execPath, args, { env });
+  t.same(stdout.trim().split('\n').sort(), [
+    'a.example 127.0.0.78',
+    'b.example not found: b.example',
+    'db.shop.svc 127.0.0.77',
+  ]);
+});
+
+t.test('without an answer, Node.js programs get the error of getaddrinfo', async (t) => {
+  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  // Nobody listens on port 1.
+  const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };
+  const code = "require('dns').lookup('db', (error) => console.log(error.message))";
+  const { stdout } = await run(process.execPath, ['--require', preload, '-e', code], { env });
+  t.equal(stdout, 'getaddrinfo EAI_AGAIN db\n');
+});

@@ -1,0 +1,155 @@
+import { spawnSync } from 'node:child_process';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import type { Pod } from '@kubelab/api';
+import t from 'tap';
+import { isSingle } from '../../src/machine/user-ids.adapter.js';
+import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { privateFiles } from '../../src/runtime/namespace/host/host-layout.js';
+import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
+import { nodeNames } from '../../src/runtime/namespace/records.js';
+import { scriptPath } from '../../src/runtime/namespace/shell.js';
+import { identityOf } from '../../src/runtime/namespace/user.js';
+import { firstIdOf, refusalOfUserNamespace } from '../../src/runtime/namespace/user-namespace.js';
+import { freshDirectory, shellPod, world } from '../cluster.js';
+
+const container = { name: 'main', image: 'busybox' };
+
+t.test('the resources of a container as control group settings', async (t) => {
+  const of = (resources: object) =>
+    linuxContainer(shellPod('p', 'true'), { ...container, resources }).resources;
+  const table: [object, object][] = [
+    [{}, { cpuQuota: 0, cpuShares: 2, memoryLimitInBytes: 0 }],
+    [{ requests: { cpu: '250m' } }, { cpuQuota: 0, cpuShares: 256 }],
+    [
+      { limits: { cpu: '1500m', memory: '64Mi' } },
+      { cpuQuota: 150_000, cpuShares: 1536, memoryLimitInBytes: 67_108_864 },
+    ],
+    [{ limits: { cpu: '1m' } }, { cpuQuota: 1_000, cpuShares: 2 }],
+    [{ requests: { cpu: '1000' } }, { cpuShares: 262_144 }],
+  ];
+  for (const [resources, expected] of table) t.match(of(resources), expected, JSON.stringify(resources));
+});
+
+t.test('the privileges of a container have precedence over those of the pod', async (t) => {
+  const pod = shellPod('p', 'true', { securityContext: { runAsUser: 1, runAsNonRoot: true, fsGroup: 9 } });
+  const { securityContext } = linuxContainer(pod, { ...container, securityContext: { runAsUser: 2 } });
+  t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
+  t.equal(linuxSandbox(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
+});
+
+t.test('references select a manifest of an OCI layout', async (t) => {
+  const name = 'org.opencontainers.image.ref.name';
+  const of = (digest: string, ref?: string, architecture = 'amd64') => ({
+    digest,
+    size: 1,
+    platform: { os: 'linux', architecture },
+    ...(ref === undefined ? {} : { annotations: { [name]: ref } }),
+  });
+  const digestOf = (manifests: ReturnType<typeof of>[], reference: string) =>
+    chooseManifest({ manifests }, reference, 'amd64')?.digest;
+  t.equal(digestOf([of('a', '1'), of('b', '2')], 'tool:2'), 'b');
+  t.equal(digestOf([of('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the whole name');
+  t.equal(digestOf([of('a', '1')], 'tool:2'), undefined);
+  t.equal(digestOf([of('a')], 'tool:2'), 'a', 'a layout of one image without a name');
+  t.equal(digestOf([of('a', '1'), of('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
+  t.equal(digestOf([of('a', '1', 'arm64'), of('b', '1')], 'tool:1'), 'b');
+  t.equal(digestOf([of('sha256:a')], 'tool@sha256:b'), undefined, 'the digest counts, also without tags');
+  t.equal(digestOf([of('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
+  t.same(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
+});
+
+t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
+  const top = t.testdir({
+    etc: { public: '', 'a key': '', link: t.fixture('symlink', 'a key'), ssl: { key: '' } },
+    opt: { 'a key': '', app: { public: '' }, secrets: { key: '' }, node: { bin: { node: '' } } },
+  });
+  for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
+    chmodSync(`${top}/${path}`, 0o700);
+  const found = await privateFiles(world, {
+    configuration: `${top}/etc`,
+    programs: [`${top}/opt`, `${top}/missing`],
+    needed: [`${top}/opt/node/bin`],
+  });
+  t.same(found.files, [`${top}/etc/a key`]);
+  t.same(found.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
+});
+
+t.test('nodes have names of their own for interfaces and control groups', async (t) => {
+  const { bridge, cgroup } = nodeNames('/data/node-1');
+  t.ok(bridge.length <= 15 && bridge !== nodeNames('/data/node-2').bridge);
+  t.match(cgroup, /^kubelab-[0-9a-f]{8}$/);
+});
+
+t.test('users of containers by the files of their image', async (t) => {
+  const rootfs = t.testdir({
+    etc: {
+      passwd: 'root:x:0:0::/root:/bin/sh\nnginx:x:101:102::/var/www:/bin/false\n',
+      group: 'nginx:x:102:\nssl:x:103:postgres,nginx\nlogs:x:104:nginx\n',
+    },
+  });
+  const of = (securityContext: object, imageUser = 'nginx') => {
+    const { securityContext: context } = linuxContainer(
+      shellPod('p', 'true', { securityContext }),
+      container,
+    );
+    return identityOf(world, { context, imageUser, rootfs, container: 'main' });
+  };
+  t.match(await of({ supplementalGroups: [9, 103] }), { uid: 101, gid: 102, groups: [102, 9, 103, 104] });
+  t.same((await of({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups, [102, 9]);
+  await t.rejects(of({ runAsNonRoot: true }), /non-numeric user \(nginx\), cannot verify user is non-root/);
+  t.match(await of({ runAsNonRoot: true }, '101'), { uid: 101 });
+  t.match(await of({ runAsNonRoot: true, runAsUser: 5 }), { uid: 5, groups: [0] });
+});
+
+t.test('a user namespace with a single id is recognised', async (t) => {
+  t.equal(isSingle('         0       1001          1\n'), true);
+  t.equal(isSingle('         0       1001          1\n         1     100000      65536\n'), false);
+  t.equal(isSingle('         0          0 4294967295\n'), false);
+  t.equal(isSingle(''), false, 'not on Linux');
+});
+
+t.test('a user namespace needs 65,536 ids for each pod, which follow from its address', async (t) => {
+  const pod = (more: object): Pod => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a' },
+    spec: { hostUsers: false, containers: [], ...more },
+  });
+  const config = (more: object, hostNetwork = false) => ({
+    name: 'a',
+    namespace: 'default',
+    uid: 'a',
+    annotations: {},
+    hostNetwork,
+    linux: linuxSandbox(pod(more)),
+  });
+  const all = 2 ** 32 - 1;
+  t.equal(refusalOfUserNamespace(config({}), all), undefined);
+  t.match(refusalOfUserNamespace(config({}), 65_537), /needs 65536 user ids .* with 65537/);
+  t.equal(refusalOfUserNamespace(config({ hostUsers: true }), 1), undefined);
+  t.match(refusalOfUserNamespace(config({ hostPID: true }), all), /cannot be combined/);
+  t.match(refusalOfUserNamespace(config({}, true), all), /cannot be combined/);
+  t.equal(firstIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
+  t.equal(firstIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
+});
+
+t.test('an ordinary user has a copy of /etc without its private files', async (t) => {
+  const to = freshDirectory();
+  mkdirSync(to);
+  t.teardown(() => rmSync(to, { recursive: true, force: true }));
+  const copy = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
+  const isRoot = process.getuid?.() === 0;
+  if (isRoot) chownSync(to, 65_534, 65_534);
+  const other = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
+  const [program = '', ...words] = [...other, 'unshare', '--user', '--map-root-user', '--', '/bin/sh', '-ec'];
+  const { status, stderr } = spawnSync(program, [...words, `echo made >&2\n${copy}`, 'copy', '/etc', to], {
+    encoding: 'utf8',
+  });
+  if (!stderr.includes('made')) {
+    t.comment(`user namespaces are not allowed here: ${stderr}`);
+    return;
+  }
+  t.equal(status, 0, stderr);
+  t.equal(readFileSync(`${to}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
+  t.notOk(existsSync(`${to}/shadow`));
+});

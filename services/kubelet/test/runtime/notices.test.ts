@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import t from 'tap';
+import { Notices } from '../../src/runtime/namespace/notices.js';
+import { world } from '../cluster.js';
+
+const shell = (script: string, notices: Notices) =>
+  world.processes.spawn({
+    command: '/bin/sh',
+    args: ['-c', script],
+    env: { PATH: '/usr/bin:/bin' },
+    workingDirectory: '/',
+    notice: notices.take,
+  });
+
+t.test('words of a starting process arrive in order, and the last one closes the pipe', async () => {
+  const notices = new Notices(world, 'ready');
+  const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
+  const child = await shell(`trap '' PIPE; ${script}`, notices);
+  while (!notices.has('first')) await notices.next('first', child);
+  assert.equal(notices.has('ready'), false);
+  while (!notices.has('ready')) await notices.next('ready', child);
+  assert.equal((await child.exited).exitCode, 7, 'nobody reads any more');
+});
+
+t.test('waiting for a word ends with the process', async () => {
+  const notices = new Notices(world, 'ready');
+  const child = await shell('exit 3', notices);
+  await notices.next('ready', child);
+  assert.equal(notices.has('ready'), false);
+  assert.equal((await child.exited).exitCode, 3);
+});

@@ -1,0 +1,210 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import type { Container } from '@kubelab/api';
+import { capabilityNames } from '@kubelab/launcher';
+import t from 'tap';
+import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
+import { errorOfLog, runCommand } from '../../src/runtime/namespace/monitor.js';
+import { capabilitiesOf, ociSpec, type SpecInput } from '../../src/runtime/namespace/spec.js';
+import { refusalOfSysctls, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
+import { assertIdsExist } from '../../src/runtime/namespace/user.js';
+import { type VolumeMountsOptions, volumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
+import { freshDirectory, shellPod, world } from '../cluster.js';
+
+const sandboxOf = (spec: object = {}) => ({
+  name: 'p',
+  namespace: 'default',
+  uid: 'u',
+  id: 'u',
+  annotations: {},
+  hostNetwork: 'hostNetwork' in spec,
+  ip: '10.64.1.2',
+  directory: '/pod',
+  createdAtMs: 0,
+  linux: linuxSandbox(shellPod('p', 'true', spec)),
+});
+const contextOf = (securityContext: Container['securityContext'] = {}) =>
+  linuxContainer(shellPod('p', 'true'), { name: 'main', securityContext });
+
+function specOf(more: Partial<SpecInput> = {}) {
+  const streams = { stdin: false, stdinOnce: false, tty: false };
+  const words = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
+  return ociSpec({
+    config: {
+      name: 'main',
+      attempt: 0,
+      image: 'app',
+      mounts: [],
+      annotations: {},
+      linux: contextOf(),
+      ...streams,
+      ...words,
+    },
+    image: { entrypoint: ['run'], cmd: ['x'], env: { A: 'image', B: 'image' }, workingDir: 'srv' },
+    sandbox: sandboxOf(),
+    pausePid: 7,
+    targetPid: undefined,
+    identity: { uid: 0, gid: 0, groups: [0], home: '/root' },
+    capabilities: [],
+    seccomp: undefined,
+    volumes: [],
+    layered: [],
+    devices: [],
+    cgroups: {},
+    cgroupsPath: undefined,
+    needsNodev: false,
+    hasSingleId: false,
+    ...more,
+  });
+}
+
+t.test('the process has the image’s settings unless the pod replaces them', async (t) => {
+  const { args, env, cwd } = specOf().process;
+  t.same(
+    [args, cwd, env.filter((entry) => /^[AB]=/.test(entry))],
+    [['run', 'x'], '/srv', ['A=pod', 'B=image']],
+  );
+  t.throws(() => specOf({ image: { entrypoint: [], env: {}, workingDir: '' } }), /no command specified/);
+});
+
+t.test('a container joins the namespaces that its pod has', async (t) => {
+  const of = (spec: object, more: Partial<SpecInput> = {}) =>
+    specOf({ sandbox: sandboxOf(spec), ...more })
+      .linux.namespaces.map(({ type, path }) => path ?? type)
+      .join(' ');
+  const ofPod = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
+  t.equal(of({}), `mount cgroup pid ${ofPod}`);
+  t.equal(of({}, { targetPid: 9 }), `mount cgroup /proc/9/ns/pid ${ofPod}`);
+  t.equal(of({ shareProcessNamespace: true }), `mount cgroup /proc/7/ns/pid_for_children ${ofPod}`);
+  t.equal(of({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup');
+  t.equal(of({ hostUsers: false }), `mount cgroup pid ${ofPod} /proc/7/fd/10`);
+});
+
+t.test('where the kubelet has one id, a user namespace makes it that of another user', async (t) => {
+  const of = (uid: number) =>
+    specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
+  t.same(of(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
+  t.same(of(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
+  t.equal(of(0).linux.uidMappings, undefined);
+});
+
+t.test('terminals belong to the group tty, unless its id is too high for devpts', async (t) => {
+  const of = (ip: string) =>
+    specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
+      .mounts.find(({ type }) => type === 'devpts')
+      ?.options.filter((option) => option.startsWith('gid='));
+  t.same(of('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
+  t.same(of('10.64.128.2'), []);
+});
+
+t.test('an id that the pod’s user namespace lacks is refused with the range', async (t) => {
+  const identity = { uid: 1, gid: 1, groups: [1, 100_001], home: '/' };
+  t.throws(
+    () => assertIdsExist(identity, sandboxOf({ hostUsers: false })),
+    /group 100001: .* ids 0 to 65535/,
+  );
+});
+
+t.test('default capabilities, and the effect of add and drop', async (t) => {
+  const available = capabilityNames.filter((name) => name !== 'CAP_SYS_RESOURCE');
+  const of = (add: string[], drop: string[], privileged = false) =>
+    capabilitiesOf(contextOf({ privileged, capabilities: { add, drop } }).securityContext, available);
+  t.equal(of([], []).length, 13);
+  t.notOk(of([], []).includes('CAP_MKNOD'));
+  t.ok(of(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
+  t.notOk(of([], ['CHOWN']).includes('CAP_CHOWN'));
+  t.same(of(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
+  t.same(of(['ALL'], ['ALL']), []);
+  t.same(of(['ALL'], ['CHOWN']), available.slice(1));
+  t.same(of([], ['ALL'], true), available);
+});
+
+t.test(
+  'volumes come in the order of their depth, at the places to which the image’s links lead',
+  async (t) => {
+    const of = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
+      volumeMounts({
+        directory: '/c',
+        sandboxDirectory: '/pod',
+        mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', locked: [] })),
+        resolved: new Map([
+          ['/var/run', '/run'],
+          ['/var/run/link', '/elsewhere'],
+        ]),
+        imageVolumes: [],
+        shm: undefined,
+        hasOwnUsers: false,
+        ...more,
+      })
+        .mounts.filter(({ source }) => !source.startsWith('/pod/'))
+        .map(({ source, destination }) => `${source}:${destination}`);
+    t.same(of(['/var/run/link', '/var/run/', '/dev']), ['/volume:/run', '/volume:/dev', '/volume:/run/link']);
+    const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
+    t.same(of(['/data', '/dev/shm'], { imageVolumes }), [
+      '/volume:/data',
+      '/c/stage/1:/more',
+      '/volume:/dev/shm',
+    ]);
+  },
+);
+
+t.test('sysctls of the machine’s namespaces are refused, and a pod’s own replace the defaults', async (t) => {
+  const of = (name: string, more: object = {}) =>
+    sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...more });
+  const low = 'net.ipv4.ip_unprivileged_port_start';
+  t.equal(refusalOfSysctls(of(low)), undefined);
+  for (const pod of [
+    of(low, { hostNetwork: true }),
+    of('kernel/shm_rmid_forced', { hostIPC: true }),
+    of('vm.swappiness'),
+  ])
+    t.match(refusalOfSysctls(pod), /forbidden sysctl/);
+  t.same(sysctlsOf(of(low), 65_537), [
+    ['net/ipv4/ip_unprivileged_port_start', '5'],
+    ['net/ipv4/ping_group_range', '0 65536'],
+  ]);
+  t.same(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
+});
+
+t.test(
+  'the built-in runtime refuses what only crun and runc have, with the line that installs one',
+  async (t) => {
+    const directory = freshDirectory();
+    mkdirSync(directory);
+    t.teardown(() => rmSync(directory, { recursive: true }));
+    const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
+    const run = (spec: ReturnType<typeof specOf>) =>
+      runCommand(
+        { world, launcher, withoutPivotRoot: false },
+        { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
+        { steps: [] },
+      );
+    const meminfo = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
+    for (const [spec, feature] of [
+      [{ ...specOf(), process: { ...specOf().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
+      [specOf({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
+      [specOf({ volumes: [meminfo] }), 'a mount at /proc/meminfo'],
+    ] as const)
+      await t.rejects(run(spec), {
+        reason: 'CreateContainerError',
+        message: `support ${feature}; install crun or runc (Debian`,
+      });
+    await t.rejects(Launcher.install(world, { architecture: 's390x', directory }), /x86-64 or ARM64/);
+  },
+);
+
+t.test('the errors of all runtimes read like those of runc with containerd', async (t) => {
+  const line = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
+  const expected = 'exec: "x": executable file not found in $PATH: unknown';
+  const ofRunc =
+    'runc run failed: unable to start container process: exec: "x": executable file not found in $PATH';
+  t.equal(errorOfLog(line('error', ofRunc) + line('warning', 'later')), expected);
+  t.equal(
+    errorOfLog(
+      '2026-01-01T00:00:00.1Z: warned\n2026-01-01T00:00:00.2Z: executable file `x` not found in $PATH: No such file\n',
+    ),
+    expected,
+  );
+  t.equal(errorOfLog('exec: "x": executable file not found in $PATH\n'), expected);
+  t.equal(errorOfLog(`${line('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
+});

@@ -1,0 +1,353 @@
+import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { promisify } from 'node:util';
+import { GrpcError, grpcCode, timeoutText } from '@kubelab/wire/grpc';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
+import { writeRecord } from '../../src/runtime/process/files.js';
+import { toSandboxConfig } from '../../src/runtime/remote/convert.js';
+import { rotateLog } from '../../src/runtime/remote/logs.js';
+import { endRemoteNode } from '../../src/runtime/remote/node.js';
+import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
+import { serveCri } from './fake-cri.js';
+
+const pod = { uid: 'u', name: 'p', namespace: 'n', hostNetwork: false, annotations: {} };
+const container = {
+  name: 'c',
+  attempt: 0,
+  image: 'i',
+  command: [],
+  args: [],
+  workingDir: undefined,
+  envs: {},
+  mounts: [],
+  annotations: {},
+  stdin: false,
+  stdinOnce: false,
+  tty: false,
+};
+
+const world = createRealWorld({ host: 'remote-test' });
+const run = promisify(execFile);
+const inNamespaces = (program: string, ...args: readonly string[]) =>
+  run('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
+
+/** Runs a module where it may mount, with the functions that it needs. Returns what it prints. */
+const withMounts = async (text: string) => {
+  const source = (path: string) => JSON.stringify(new URL(path, import.meta.url));
+  const head = `
+    import { createRealWorld } from ${JSON.stringify(import.meta.resolve('@kubelab/world'))};
+    import { diskUse } from ${source('../../src/machine/disk-use.adapter.js')};
+    import { endRemoteNode } from ${source('../../src/runtime/remote/node.js')};
+    import { RemoteRuntime } from ${source('../../src/runtime/remote/runtime.js')};
+    import { serveCri } from ${source('fake-cri.js')};
+    const world = createRealWorld({ host: 'remote-test' });`;
+  const args = ['--input-type=module', '--eval', `${head}${text}process.exit();`];
+  const { stderr } = await inNamespaces(process.execPath, ...args).catch((error) => error);
+  return stderr;
+};
+
+t.test('volumes are not deleted with the folders in which their subPaths are mounted', async (t) => {
+  const volume = { folder: { a: 'kept', large: 'x'.repeat(1_000_000) }, file: 'kept' };
+  const directory = t.testdir({ volume, 'no de': {} });
+  const isAllowed = await inNamespaces('mount', '--bind', directory, directory).then(
+    () => true,
+    () => false,
+  );
+  if (!isAllowed) {
+    t.not(process.env.KUBELAB_REQUIRE_NAMESPACES, '1', 'this machine allows no namespaces');
+    return;
+  }
+  const mounts = Object.keys(volume).map((path) => ({
+    containerPath: `/${path}`,
+    hostPath: `${directory}/volume/${path}`,
+    subPath: { volume: `${directory}/volume`, path },
+  }));
+  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Paths of sockets are limited.
+  t.teardown(() => rm(short, { recursive: true }));
+  const createTwice = `
+    const socket = '${short}/' + process.pid;
+    await serveCri(socket, { createContainer: () => { throw new Error('no such user'); } });
+    const options = { world, dataDirectory: '${directory}/no de', socket, nodeIp: '' };
+    const runtime = new RemoteRuntime(options);
+    await runtime.RunPodSandbox(${JSON.stringify(pod)});
+    for (let attempt = 1; attempt <= 2; attempt += 1)
+      await runtime.CreateContainer('u', ${JSON.stringify({ ...container, mounts })}).catch((error) => {
+        if (!error.message.includes('no such user')) throw error;
+      });`;
+  const assertKept = async (when: string) => {
+    t.equal(await readFile(`${directory}/volume/folder/a`, 'utf8').catch(String), 'kept', when);
+    t.equal(await readFile(`${directory}/volume/file`, 'utf8').catch(String), 'kept', when);
+  };
+
+  const countUse = `if ((await diskUse('${directory}/no de/pods/u')) > 1_000_000) throw new Error('too much');`;
+  t.equal(await withMounts(`${createTwice}${countUse}await runtime.RemovePodSandbox('u');`), '');
+  await assertKept('the runtime refuses a container twice, and the pod is removed');
+
+  const node = `'${directory}/no de'`;
+  const end = `
+    await world.disk.writeFileAtomic(${node} + '/remote.json', '{"socket": "/nowhere"}');
+    await endRemoteNode(world, ${node}).catch(() => undefined);
+    await world.disk.remove(${node});`;
+  t.equal(await withMounts(`${createTwice}${end}`), '');
+  await assertKept('the node ends without its runtime, and its data directory is deleted');
+});
+
+t.test('a sandbox is privileged if one of its containers is', async (t) => {
+  const own = { node: '/n', logDirectory: '/l', attempt: 0 };
+  const isPrivileged = (privileged: boolean) => {
+    const containers = [{ name: 'a' }];
+    const initContainers = [{ name: 'b', securityContext: { privileged } }];
+    const spec = { containers, initContainers };
+    const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
+    return toSandboxConfig({ ...pod, linux }, own).linux?.securityContext?.privileged;
+  };
+  t.equal(isPrivileged(true), true);
+  t.equal(isPrivileged(false), false);
+});
+
+t.test('only two conditions decide whether a runtime is ready, and systemd gets a slice', async (t) => {
+  const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  let driver: 'SYSTEMD' | 'CGROUPFS' | undefined;
+  let isConfigured = false;
+  let parent: string | undefined;
+  const end = await serveCri(`${directory}/s`, {
+    runtimeConfig: () => {
+      if (driver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
+      return { linux: { cgroupDriver: driver } };
+    },
+    status: ({ verbose }) => {
+      const runtimes = { runc: { options: isConfigured ? { SystemdCgroup: true } : null } };
+      const value = JSON.stringify({ containerd: { defaultRuntimeName: 'runc', runtimes } });
+      const conditions = [
+        { type: 'ContainerdHasNoDeprecationWarnings', status: false },
+        { type: 'NetworkReady', status: false, message: 'no plugin' },
+      ];
+      return { status: { conditions }, info: verbose ? [{ key: 'config', value }] : [] };
+    },
+    createContainer: ({ sandboxConfig }) => {
+      parent = sandboxConfig?.linux?.cgroupParent;
+      return { containerId: 'c' };
+    },
+  });
+  const runtime = new RemoteRuntime({
+    world,
+    dataDirectory: directory,
+    socket: `${directory}/s`,
+    nodeIp: '',
+  });
+  t.teardown(async () => {
+    runtime.close();
+    end();
+    await rm(directory, { recursive: true });
+  });
+  t.equal((await runtime.status()).problem, 'NetworkReady: no plugin');
+  await runtime.RunPodSandbox(pod);
+  const table = [
+    ['SYSTEMD', false, '/kubelab.slice'],
+    ['CGROUPFS', true, '/k8s.io'],
+    [undefined, true, '/kubelab.slice'],
+    [undefined, false, '/k8s.io'],
+  ] as const;
+  for (const [attempt, row] of table.entries()) {
+    [driver, isConfigured] = row;
+    await runtime.status();
+    await runtime.CreateContainer('u', { ...container, attempt });
+    t.equal(parent, row[2], `driver ${driver}, SystemdCgroup ${isConfigured}`);
+  }
+});
+
+t.test('a pod that only sets a group runs with the user of its image', async (t) => {
+  const directory = t.testdir({});
+  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const images = { numbered: { uid: { value: 7 } }, named: { username: 'web' }, plain: {} };
+  const users: unknown[] = [];
+  const end = await serveCri(`${short}/s`, {
+    imageStatus: ({ image }) => ({ image: Reflect.get(images, image?.image ?? '') }),
+    createContainer: ({ config }) => {
+      const { runAsUser, runAsUsername, runAsGroup } = config?.linux?.securityContext ?? {};
+      users.push([runAsUser?.value ?? runAsUsername, runAsGroup?.value]);
+      return { containerId: 'c' };
+    },
+  });
+  const world = createRealWorld({ host: 'remote-test' });
+  const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket: `${short}/s`, nodeIp: '' });
+  t.teardown(async () => {
+    runtime.close();
+    end();
+    await rm(short, { recursive: true });
+  });
+  await runtime.RunPodSandbox(pod);
+  const create = (image: string, securityContext: object) => {
+    const own = { name: 'c', image, securityContext };
+    const spec = { containers: [own] };
+    const linux = linuxContainer({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }, own);
+    return runtime.CreateContainer('u', { ...container, image, linux });
+  };
+  for (const image of Object.keys(images)) await create(image, { runAsGroup: 5 });
+  await create('named', { runAsUser: 9, runAsGroup: 5 });
+  await create('named', {});
+  t.same(users, [
+    [7, 5],
+    ['web', 5],
+    [0, 5],
+    [9, 5],
+    ['', undefined],
+  ]);
+});
+
+t.test('newer fields are only sent to a runtime that knows them', async (t) => {
+  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const sent: unknown[] = [];
+  let isNew = false;
+  const end = await serveCri(`${short}/s`, {
+    status: () => ({
+      runtimeHandlers: isNew ? [{ name: '', features: { recursiveReadOnlyMounts: true } }] : [],
+      features: { supplementalGroupsPolicy: isNew },
+    }),
+    createContainer: ({ config }) => {
+      sent.push({ ...config?.linux?.securityContext, mount: config?.mounts.at(-1) });
+      return { containerId: 'c' };
+    },
+  });
+  const runtime = new RemoteRuntime({
+    world,
+    dataDirectory: t.testdir({}),
+    socket: `${short}/s`,
+    nodeIp: '',
+  });
+  t.teardown(async () => {
+    runtime.close();
+    end();
+    await rm(short, { recursive: true });
+  });
+  await runtime.RunPodSandbox(pod);
+  const own = { name: 'c', securityContext: { procMount: 'Unmasked' } };
+  const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/web' };
+  const spec = { containers: [own], securityContext: { supplementalGroupsPolicy: 'Strict' } };
+  const linux = linuxContainer(
+    { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', annotations }, spec },
+    own,
+  );
+  const mounts = [{ containerPath: '/v', hostPath: '/v', readonly: true, recursiveReadOnly: true }];
+  await t.rejects(runtime.CreateContainer('u', { ...container, linux }), /Strict is not supported/);
+  await t.rejects(runtime.CreateContainer('u', { ...container, mounts }), /recursiveReadOnly/);
+  isNew = true;
+  await runtime.CreateContainer('u', { ...container, linux, mounts });
+  t.match(sent, [
+    {
+      supplementalGroupsPolicy: 'Strict',
+      apparmor: { profileType: 'Localhost', localhostRef: 'web' },
+      maskedPaths: { length: 0 },
+      mount: { recursiveReadOnly: true },
+    },
+  ]);
+});
+
+t.test('names of sysctls are sent with dots', async (t) => {
+  const names = [
+    'kernel/shm_rmid_forced',
+    'net/ipv4/conf/eth0.7/rp_filter',
+    'net.ipv4.conf.eth0/8.rp_filter',
+  ];
+  const spec = { containers: [], securityContext: { sysctls: names.map((name) => ({ name, value: '1' })) } };
+  const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
+  const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
+  t.same(
+    sent?.map(({ key }) => key),
+    ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
+  );
+});
+
+t.test('time limits have the format of gRPC, also with a long grace period', async (t) => {
+  t.equal(timeoutText(120_000), '120000m');
+  t.equal(timeoutText(0), '1m');
+  t.equal(timeoutText(30 * 24 * 3_600_000 + 120_000), '2592120S');
+  t.equal(timeoutText(Number.MAX_SAFE_INTEGER), '99999999S');
+});
+
+t.test('a container that was just removed has no log to rotate', async (t) => {
+  t.equal(await rotateLog(createRealWorld({ host: 'remote-test' }), t.testdir({})), false);
+});
+
+t.test('a full disk loses the images that no container uses, the longest unused first', async (t) => {
+  const directory = t.testdir({});
+  const socket = `${await mkdtemp(`${tmpdir()}/cri-`)}/s`;
+  const removed: string[] = [];
+  let nowMs = 0;
+  let used = 'sha256:a';
+  const image = (id: string, pinned = false) => ({ id: `sha256:${id}`, repoTags: [`${id}:1`], pinned });
+  const stop = await serveCri(socket, {
+    listImages: () => ({
+      images: [
+        image('pause', true),
+        image('registry.k8s.io/pause'),
+        image('a'),
+        image('b'),
+        image('c'),
+        image('d'),
+      ],
+    }),
+    // A container of another client of the runtime names its image by a tag.
+    listContainers: () => ({ containers: [{ imageRef: used }, { image: { image: 'd:1' } }] }),
+    removeImage: ({ image: spec }) => {
+      removed.push(spec?.image ?? '');
+      if (spec?.image === 'sha256:b') throw new Error('busy');
+      return {};
+    },
+  });
+  const real = createRealWorld({ host: 'remote-test' });
+  const world = { ...real, clock: { ...real.clock, nowMs: () => nowMs, monotonicMs: () => nowMs } };
+  const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '10.0.0.1' });
+  t.teardown(() => {
+    runtime.close();
+    stop();
+  });
+  await runtime.CollectImages(async () => true);
+  t.same(removed, [], 'all are new');
+  nowMs = 300_000;
+  await runtime.CollectImages(async () => false);
+  t.same(removed, [], 'there is room');
+  used = 'sha256:none';
+  nowMs = 500_000;
+  await t.rejects(
+    runtime.CollectImages(async () => removed.length < 3),
+    /busy/,
+  );
+  t.same(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not keep the others');
+});
+
+t.test('a node whose runtime was removed can be ended, with a message', async (t) => {
+  const directory = t.testdir();
+  const network = { name: 'kl-removed', podCidr: '10.95.1.0/24', serviceCidr: '' };
+  await writeRecord(world, `${directory}/remote.json`, { socket: `${directory}/none.sock`, network });
+  t.match(
+    await endRemoteNode(world, directory),
+    /none.sock does not answer, so pods .* were not ended: .*ENOENT/,
+  );
+});
+
+t.test('a pod that the runtime cannot measure does not hide the traffic of the others', async (t) => {
+  const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const socket = `${directory}/socket`;
+  let measurable = pod.uid;
+  const end = await serveCri(socket, {
+    listPodSandboxStats: ({ filter }) => {
+      if (!filter?.labelSelector.some(({ value }) => value === measurable)) throw new Error('cgroup deleted');
+      const network = { defaultInterface: { name: 'eth0', txBytes: { value: 7 } } };
+      return { stats: [{ attributes: { id: 'remote' }, linux: { network } }] };
+    },
+  });
+  const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '' });
+  t.teardown(async () => {
+    await runtime.close();
+    end();
+    await rm(directory, { recursive: true });
+  });
+  await runtime.RunPodSandbox(pod);
+  t.match(await runtime.ListPodSandboxStats(), [{ podSandboxId: 'u', interfaces: [{ sent: { bytes: 7 } }] }]);
+  measurable = 'none';
+  await t.rejects(runtime.ListPodSandboxStats(), /cgroup deleted/);
+});

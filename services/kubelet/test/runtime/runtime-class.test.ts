@@ -1,0 +1,155 @@
+import { readlinkSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import t, { type Test } from 'tap';
+import { stopAllPods } from '../../src/cleanup.js';
+import { readMachine } from '../../src/machine/machine.adapter.js';
+import type { ContainerRuntime, ContainerStatus } from '../../src/runtime/cri.js';
+import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { openRuntime, type RuntimeName } from '../../src/runtime/open.js';
+import { recordedProcess } from '../../src/runtime/recorded.js';
+import {
+  eventually,
+  freshDirectory,
+  log,
+  main,
+  PodApi,
+  shellPod,
+  startKubeletOn,
+  world,
+} from '../cluster.js';
+
+const machine = { ...readMachine(), kernelVersion: '5.12.0' };
+const octet = 1 + world.random.int(250);
+
+/** Opens the runtimes of a node like the kubelet. */
+const open = (runtime: RuntimeName) => async (directory: string) => {
+  const network = runtime === 'process' ? '127.94' : '10.94';
+  const node = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
+  const opened = await openRuntime({
+    world,
+    log,
+    machine,
+    runtime,
+    ...node,
+    network: 'loopback',
+    serviceCidr: '',
+    podCidr: `${network}.${octet}.0/24`,
+    nodeIp: `${network}.${octet}.1`,
+  });
+  handlers = opened.handlers.map(({ name = '' }) => name);
+  recursiveHandlers = opened.handlers.flatMap(({ name = '', features }) =>
+    features?.recursiveReadOnlyMounts ? [name] : [],
+  );
+  return opened.runtime;
+};
+let handlers: readonly string[] = [];
+let recursiveHandlers: readonly string[] = [];
+
+/** An API with RuntimeClasses of these names, whose handlers have the same names. */
+function apiWith(...names: readonly string[]): PodApi {
+  const api = new PodApi();
+  for (const name of names)
+    api.put('runtimeclasses', {
+      apiVersion: 'node.k8s.io/v1',
+      kind: 'RuntimeClass',
+      metadata: { name },
+      handler: name,
+    });
+  return api;
+}
+
+const eventsOf = (api: PodApi, pod: string) =>
+  api.events.flatMap(({ name, reason, message }) => (name === pod ? [`${reason}: ${message}`] : []));
+const isRunning = (api: PodApi, name: string) => () => main(api.pod(name))?.state?.running !== undefined;
+
+t.test('a pod whose RuntimeClass has an unknown handler waits, with the event of Kubernetes', async (t) => {
+  const api = apiWith('process', 'runc', 'kata');
+  const kubelet = await startKubeletOn(open('process'), freshDirectory(), api);
+  t.teardown(() => kubelet.destroy());
+  t.same(handlers, ['', 'process', 'runc']);
+  for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
+    api.putPod(shellPod(runtimeClassName, 'exec sleep 60', { runtimeClassName }));
+  await eventually('the pod with a known handler runs', isRunning(api, 'process'));
+  await eventually("the pod with containerd's default runs", isRunning(api, 'runc'));
+  const refused = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
+  const unknown =
+    'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
+  await eventually('an event', () => eventsOf(api, 'kata').includes(`${refused}${unknown}`));
+  const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
+  await eventually('an event', () => eventsOf(api, 'gone').includes(`${refused}${gone}`));
+  t.equal(main(api.pod('kata'))?.state?.running, undefined);
+});
+
+/** Probes reset their connections, which is no reason to end. */
+const answer = '(s) => s.on("error", () => {}).end("hello")';
+const server = `require("net").createServer(${answer}).listen(8080, process.env.POD_IP)`;
+
+/** Uses the pods of both runtimes as clients do. */
+async function check(t: Test, runtime: ContainerRuntime): Promise<void> {
+  const own = readlinkSync('/proc/self/ns/pid');
+  const stats = await runtime.ListContainerStats();
+  for (const { id, podSandboxId, logPath } of await runtime.ListContainers()) {
+    const isProcess = podSandboxId === 'uid-process';
+    const { output } = await runtime.ExecSync(id, ['readlink', '/proc/self/ns/pid'], 10_000);
+    t.equal(output.trim() === own, isProcess, `exec in ${podSandboxId}: ${output.trim()}`);
+    t.ok((stats.find((entry) => entry.id === id)?.memoryBytes ?? 0) > 0, `the memory of ${podSandboxId}`);
+    t.ok(await world.disk.exists(logPath), `the log of ${podSandboxId}`);
+    const connection = await runtime.PortForward(podSandboxId, 8080);
+    let text = '';
+    for await (const chunk of connection.data) text += new TextDecoder().decode(chunk);
+    t.equal(text, 'hello', `port-forward to ${podSandboxId}`);
+  }
+}
+
+t.test('a node runs containers, and processes for pods with the handler `process`', async (t) => {
+  const missing = await missingForNamespaces(world);
+  if (missing.length > 0) {
+    t.notOk(process.env.KUBELAB_REQUIRE_NAMESPACES === '1', `not looked at: ${missing.join(', ')}`);
+    return;
+  }
+  const directory = freshDirectory();
+  const api = apiWith('process', 'namespace');
+  let kubelet = await startKubeletOn(open('namespace'), directory, api);
+  t.teardown(async () => {
+    await kubelet.stop();
+    await stopAllPods(world, { dataDirectory: `${directory}/node` });
+    await world.disk.remove(directory);
+  });
+  t.same(handlers, ['', 'namespace', 'runc', 'process']);
+  t.same(recursiveHandlers, ['', 'namespace', 'runc']);
+  const names = ['default', 'namespace', 'process'];
+  for (const name of names) {
+    const spec = name === 'default' ? {} : { runtimeClassName: name };
+    const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
+    api.putPod(shellPod(name, `exec '${process.execPath}' -e '${server}'`, spec, container));
+  }
+  for (const name of names) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
+
+  await check(t, kubelet.runtime);
+  t.equal(new Set(names.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each has its own address');
+
+  await kubelet.stop();
+  kubelet = await startKubeletOn(open('namespace'), directory, api);
+  await check(t, kubelet.runtime);
+  api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
+  await eventually('a later pod runs', isRunning(api, 'later'));
+  const addresses = [...names, 'later'].map((name) => api.pod(name)?.status?.podIP);
+  t.equal(new Set(addresses).size, 4, 'addresses of both runtimes are taken');
+  t.same(
+    names.map((name) => main(api.pod(name))?.restartCount),
+    [0, 0, 0],
+    'a restarted kubelet keeps the pods of both',
+  );
+
+  const shimOf = ({ logPath }: ContainerStatus) => recordedProcess(world, logPath.replace(/log$/, 'shim'));
+  const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
+  t.equal(shims.filter((shim) => shim !== undefined).length, 4);
+  await kubelet.stop();
+  await stopAllPods(world, { dataDirectory: `${directory}/node` });
+  for (const shim of shims) t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has ended');
+  const left = Object.values(networkInterfaces()).flatMap((all) => all?.map(({ address }) => address) ?? []);
+  t.notOk(
+    left.some((address) => addresses.includes(address)),
+    'no address of a pod is left',
+  );
+});

@@ -133,8 +133,8 @@ function keep(annotations: Record<string, string>, key: string, value: unknown):
 }
 
 /**
- * Removes and returns a value from the annotations. Texts that are not valid JSON were
- * not written here and are kept.
+ * Removes and returns a value from the annotations. A value that is not valid JSON did not come from a
+ * conversion, so it stays.
  */
 function take(annotations: Record<string, string>, key: string): unknown {
   const text = annotations[key];

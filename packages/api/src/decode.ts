@@ -103,7 +103,7 @@ class Walk {
     for (const name in value) {
       const given = value[name];
       const field = fields.get(name);
-      // Most fields are strings, which need no path because they have no error.
+      // Fast path for strings, the most common fields: they cannot fail, so no error path is built.
       if (typeof given === 'string' && field?.type.is === 'scalar' && field.type.scalar === 'string') {
         result[name] = given;
         continue;
@@ -179,7 +179,7 @@ class Walk {
   }
 
   #scalar(type: ScalarType, given: unknown): unknown {
-    // Only values without a type keep integers that a number does not hold exactly.
+    // Only untyped fields keep bigints. For all other fields they are converted to numbers.
     const value = typeof given === 'bigint' && type !== 'any' ? Number(given) : given;
     switch (type) {
       case 'any':

@@ -101,7 +101,7 @@ function filledFields(typeName: string): readonly { name: string; type: FieldTyp
   return fields;
 }
 
-/** Fields that contain an object in every object of the type, even if it is empty. */
+/** Non-pointer struct fields: Go always serializes them, even when they are empty. */
 function structs(typeName: string): readonly string[] {
   return goType(typeName).present.flatMap(({ name, type }) =>
     type.is === 'object' && name !== 'metadata' && name !== 'status' ? [name] : [],
@@ -117,7 +117,7 @@ function innerType(type: FieldType): string | undefined {
 const before: Readonly<Record<string, Defaulter>> = {
   '/PersistentVolume': (object) => {
     pending(object);
-    // The same type has no defaults in a VolumeAttachment.
+    // These defaults belong to the kind, because a PersistentVolumeSpec in a VolumeAttachment gets none.
     object.spec = Object.assign(
       { persistentVolumeReclaimPolicy: 'Retain', volumeMode: 'Filesystem' },
       object.spec,
@@ -136,14 +136,17 @@ function pending(object: KubeObject): void {
   object.status = { phase: 'Pending', ...(isObject(object.status) ? object.status : {}) };
 }
 
-/** Both then share one map, so that the labels which a new Job adds to its template become its own, too. */
+/**
+ * Defaults an object's labels to its template's labels. They share one map, so the labels that are generated
+ * later for a Job's template also appear on the Job.
+ */
 function copyTemplateLabels({ metadata, spec }: KubeObject): void {
   const labels = isObject(spec) ? templateLabels(spec) : undefined;
   if (labels !== undefined && Object.keys(metadata.labels ?? {}).length === 0)
     Object.assign(metadata, { labels });
 }
 
-/** Not a default of the type JobSpec, because the template of a CronJob is not changed. */
+/** These defaults belong to the kind Job, because the JobSpec in a CronJob's template gets none. */
 function job(spec: JsonObject): void {
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
@@ -219,7 +222,10 @@ function podSpec(spec: Partial<PodSpec>): void {
   for (const item of spec.volumes ?? []) volume(item);
 }
 
-/** Defaults of pods that templates do not get. So a template's requests follow when its limits change. */
+/**
+ * Defaults for pods but not for pod templates. Requests default to the limits only in the pod, so changing a
+ * template's limits also changes the requests of its future pods.
+ */
 function podOnly(spec: PodSpec): void {
   spec.enableServiceLinks ??= true;
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
@@ -309,7 +315,7 @@ function service(object: Service): void {
   const { spec } = object;
   spec.type ??= 'ClusterIP';
   spec.sessionAffinity ??= 'None';
-  // So a client ends the affinity with this field alone.
+  // This lets a client turn affinity off without also clearing sessionAffinityConfig.
   if (spec.sessionAffinity === 'None') delete spec.sessionAffinityConfig;
   if (
     spec.sessionAffinity === 'ClientIP' &&

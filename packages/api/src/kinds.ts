@@ -173,7 +173,7 @@ function storedKind(name: string): KindInfo {
 /** Further versions of stored kinds: HorizontalPodAutoscaler in autoscaling/v1 and Event in events.k8s.io. */
 export const viewKinds: readonly KindInfo[] = further.filter((kind) => kind.storedAs !== undefined);
 
-/** Kinds with which clients ask questions. They are answered, but not stored. */
+/** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
 export const reviewKinds: readonly KindInfo[] = [
   review('authentication.k8s.io', 'SelfSubjectReview', 'selfsubjectreviews'),
   review('authentication.k8s.io', 'TokenReview', 'tokenreviews'),
@@ -243,7 +243,7 @@ export function findKind(wanted: { group: string; version: string; kind: string 
   return byKind.get(`${wanted.group}/${wanted.version}/${wanted.kind}`);
 }
 
-/** Like findKind, for kinds that the program needs. */
+/** Like findKind, but throws if the kind is unknown. */
 export function knownKind(group: string, version: string, kind: string): KindInfo {
   const found = findKind({ group, version, kind });
   if (found === undefined) throw new Error(`the table of kinds has no ${group}/${version} ${kind}`);

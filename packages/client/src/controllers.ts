@@ -84,7 +84,7 @@ class SharedInformers {
 
 /**
  * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If a
- * kind is forbidden, only the controllers wait that have asked for its informer in `start`.
+ * kind is forbidden, only the controllers that requested its informer in `start` keep waiting.
  */
 export async function runControllers<Base extends ControllerBase>(
   controllers: readonly ControllerOf<Base & ControllerRun>[],

@@ -3,7 +3,7 @@ const similarWindowMs = 600_000;
 /** From this number of different messages on, similar events are combined into one. */
 const similarMax = 10;
 const combinedPrefix = '(combined from similar events): ';
-/** Limit of each kind of record. The one that was unused for the longest time is dropped first. */
+/** Size limit of each cache. The least recently used record is evicted first. */
 const rememberedMax = 4_096;
 /** Rate limit per source, object and type: this many events at once, then one every five minutes. */
 const burst = 25;

@@ -25,7 +25,7 @@ interface RecorderOptions {
 }
 
 /**
- * Writes Events in the background, in order and without guarantee, correlated like in client-go
+ * Writes Events in the background, in order and best-effort, correlated like in client-go
  * (event-correlator.ts).
  */
 export class EventRecorder {

@@ -3,16 +3,16 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 
 /** A caller starts new checks if the last ones are older than this. */
 const refreshMs = 500;
-/** It waits for their results if the last ones are older than this. */
+/** A caller waits for the new results if the last checks are older than this. */
 const staleMs = 1_000;
 /** A component that has not answered for this long is slow. No caller waits longer for a check. */
 const slowMs = 250;
-/** One that has not answered for this long is down. A busy machine can stall for seconds. */
+/** A component that has not answered for this long is down. A busy machine can stall for seconds. */
 const downMs = 5_000;
 
 export interface HealthTarget {
   readonly name: string;
-  /** Its wire port. */
+  /** The address of the component's wire port. */
   readonly address: Address;
 }
 
@@ -54,15 +54,15 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
 }
 
 /**
- * Tells a proxy which components answer. A TCP connection cannot, because the kernel also accepts it for a
- * paused process. Only calls of `whenKnown` cause checks, so an idle proxy does nothing.
+ * Health checks of a proxy's backends. A TCP connect is not enough, because the kernel accepts connections
+ * even for a paused process. Only calls of `whenKnown` cause checks, so an idle proxy does nothing.
  */
 export class HealthChecks {
   readonly #world: World;
   readonly #openProbe: OpenProbe;
   readonly #byName = new Map<string, Checked>();
   #checkedAtMs = Number.NEGATIVE_INFINITY;
-  /** Callers that wait for the running checks. The proxy's limit of connections is also theirs. */
+  /** Callers that wait for the running checks. The proxy's connection limit bounds this list. */
   #waiting: (() => void)[] | undefined;
 
   constructor(world: World, openProbe: OpenProbe) {
@@ -83,7 +83,7 @@ export class HealthChecks {
         this.#byName.set(target.name, new Checked(target.address, this.#openProbe(target)));
   }
 
-  /** Calls `then` once, as soon as `of` is up to date. Under steady traffic that is at once. */
+  /** Calls `then` as soon as the results of `of()` are fresh. Under steady traffic they always are. */
   whenKnown(then: () => void): void {
     const nowMs = this.#world.clock.monotonicMs();
     const ageMs = nowMs - this.#checkedAtMs;
@@ -96,7 +96,7 @@ export class HealthChecks {
     else this.#waiting.push(then);
   }
 
-  /** A component that is not followed counts as well. */
+  /** An unknown component counts as healthy. */
   of(name: string): Health {
     return this.#byName.get(name)?.health(this.#world.clock.monotonicMs()) ?? 'well';
   }
@@ -130,7 +130,7 @@ class Checked {
     this.probe = probe;
   }
 
-  /** Starts a check, unless one is running. Resolves with its end. */
+  /** Starts a check, unless one is running. Resolves when the check finishes. */
   check(nowMs: number): Promise<void> {
     this.#running ??= {
       sinceMs: nowMs,

@@ -7,7 +7,10 @@ const retryDelayMinMs = 50;
 const retryDelayMaxMs = 5_000;
 /** A longer Retry-After is shortened to this. */
 const retryAfterMaxMs = 60_000;
-/** A kind counts as forbidden when it was refused for this long. A new cluster gets its roles sooner. */
+/**
+ * A kind counts as forbidden when it was refused for this long. The delay gives a new cluster time to create
+ * its RBAC roles.
+ */
 const forbiddenAfterMs = 5_000;
 
 export interface InformerHandlers<T> {
@@ -117,7 +120,7 @@ export class Informer<T extends KubeObject> {
     return this.#synced ? Promise.resolve() : new Promise((resolve) => this.#syncWaiters.push(resolve));
   }
 
-  /** Resolves when it is synced, or when the server keeps forbidding the list. */
+  /** Resolves when the informer is synced, or when the server keeps forbidding the list. */
   whenSettled(): Promise<void> {
     if (this.#synced || this.#isForbidden) return Promise.resolve();
     return new Promise((resolve) => this.#settleWaiters.push(resolve));
@@ -178,7 +181,7 @@ export class Informer<T extends KubeObject> {
         if (!(error instanceof ApiError)) throw error;
         if (signal.aborted) return;
         if (!this.#synced) this.#noteRefusal(error);
-        // A watch that reaches no server burdens none, and must continue as soon as one is back.
+        // Retry quickly while no server is reachable: it causes no load, and the watch resumes sooner.
         if (version !== undefined && error.code === 503) delayMs = retryDelayMinMs;
         askedMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
         // 410: the changes since this version are no longer available, so list again.

@@ -15,7 +15,7 @@ export const electionTimes = {
   /** Pause after a failed attempt. */
   retryPeriodMs: 2_000,
 } as const;
-/** The times while `ElectionOptions.isUrgent` holds. Others look four times per duration. */
+/** The timings while `ElectionOptions.isUrgent` is true. Standbys poll four times per lease duration. */
 const urgentTimes = { leaseDurationMs: 3_000, renewPeriodMs: 1_000 } as const;
 /**
  * Until an instance has seen the lease, its pauses grow by this much, up to retryPeriodMs. The first attempts
@@ -28,8 +28,9 @@ const namespace = 'kube-system';
 /** Annotation of the Lease with its holder's address, HOST:PORT. */
 const holderAddress = 'kubelab.dev/holder-address';
 /**
- * Annotation with the identity to which that address belongs. client-go keeps all annotations when it takes
- * a Lease, so the address may be that of an earlier holder, whose end says nothing about the present one.
+ * Annotation with the identity to which that address belongs. client-go keeps all annotations when it takes a
+ * Lease, so the address may be that of an earlier holder, whose exit does not mean that the current holder
+ * has exited.
  */
 const addressOwner = 'kubelab.dev/holder-address-of';
 /** Annotation with the name of the holder's instance, if its program has chosen another identity. */
@@ -97,7 +98,7 @@ export class LeaderElector {
   #firstPauseMs = 0;
   #observed: { readonly version: string; readonly atMs: number } | undefined;
   #lease: Lease | undefined;
-  /** The last holder that this instance has seen, also after that has released the lease. */
+  /** The last holder that this instance has seen, even if that holder has released the lease. */
   #lastHolder: string | undefined;
   #holder: { readonly address: string; readonly watch: ProcessWatch } | undefined;
   #waking = new AbortController();
@@ -170,8 +171,8 @@ export class LeaderElector {
   }
 
   /**
-   * Until the next attempt to acquire the lease. If another instance holds it,
-   * nothing changes until it can expire.
+   * The delay before the next attempt to acquire the lease. If another instance holds it, nothing changes
+   * until it can expire.
    */
   #pauseMs(): number {
     const { retryPeriodMs } = electionTimes;
@@ -230,9 +231,9 @@ export class LeaderElector {
   }
 
   /**
-   * Checks whether the holder's process has ended. This must follow the read of the lease: its writer was
-   * listening when it wrote. If nobody listens now, the writer has ended, and not merely a successor with the
-   * same name that is still starting.
+   * Checks whether the holder's process has ended. Call this only after reading the lease. The holder was
+   * listening when it wrote the lease, so a refused connection afterwards proves that it has exited. An
+   * earlier refusal could come from a restarted holder that was not listening yet.
    */
   async #holderEnded(): Promise<boolean> {
     return (await this.#holder?.watch.confirmEnded()) === true;

@@ -1,6 +1,6 @@
 import { failureOf, type StepCause, secondsText, type Tracer } from '@kubelab/telemetry';
 
-/** A Lease that expires within this time after its holder gave it up has waited for the end of an outage. */
+/** If a Lease expires within this time after its holder stopped leading, both count as one outage. */
 const outageMs = 3_600_000;
 
 interface Elector {

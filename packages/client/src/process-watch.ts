@@ -14,7 +14,7 @@ export interface ProcessWatch {
    * runs, or while nothing is known.
    */
   readonly endedAtMs: number | undefined;
-  /** Whether it has ever answered during this watch. */
+  /** Whether the process has ever answered during this watch. */
   readonly hasAnswered: boolean;
   /** False while the process has ended or is silent. A connection without answers closes after seconds. */
   readonly isConnected: boolean;

@@ -5,9 +5,9 @@ export function podSubject({ metadata }: Pick<KubeObject, 'metadata'>): string {
   return `pod/${metadata.namespace}/${metadata.name}`;
 }
 
-/** A pod that a Service begins or stops to use. */
+/** A pod that was added to or removed from a Service's ready endpoints. */
 export interface EndpointChange {
-  /** The subject of steps about it. `service` is NAMESPACE/NAME, and `pod` a name. */
+  /** The subject of steps about this change. `service` is NAMESPACE/NAME, and `pod` a name. */
   readonly subject: string;
   readonly service: string;
   readonly pod: string;

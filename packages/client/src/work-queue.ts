@@ -219,7 +219,7 @@ function reconcileSpan(
   return span;
 }
 
-/** A patch with a uid has met a new object of the same name. */
+/** Whether a patch with a uid failed because the object was deleted and recreated under the same name. */
 function isReplaced({ status }: ApiError): boolean {
   return status.details?.causes?.[0]?.field === 'metadata.uid';
 }

@@ -10,7 +10,7 @@ export interface ComponentConfig {
   /** Address of the component's wire server, which serves its API, if it has one, and the debug service. */
   readonly listen: Address;
   readonly tls: TlsMaterial;
-  /** It runs outside of a kubelab cluster and has no certificate, so it must not listen. */
+  /** The component runs outside of a kubelab cluster and has no certificate, so it must not listen. */
   readonly isStandalone?: boolean;
   readonly telemetry: Telemetry;
   readonly links: Links;
@@ -35,7 +35,7 @@ export interface RunningComponent {
     readonly name: string;
     readonly pid: number;
     memoryBytes(): number;
-    /** Its last output, after it has ended. */
+    /** The program's last output, once it has exited. */
     failure(): string | undefined;
   };
   /** Time limit for stop(). Default 5 s. */
@@ -48,7 +48,7 @@ export interface RunningComponent {
   /** Stops gracefully. Idempotent. */
   stop(): Promise<void>;
   /**
-   * Ends everything else that fails with the whole machine, such as a kubelet's pods. Called after stop().
+   * Kills everything else that a machine failure would kill, such as a kubelet's pods. Called after stop().
    */
   endMachine?(): Promise<void>;
 }

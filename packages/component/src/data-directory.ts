@@ -3,8 +3,8 @@ import { DiskError, type World } from '@kubelab/world';
 import type { RunningComponent } from './contract.js';
 
 /**
- * Time to wait for a previous process. If its supervisor was killed, it notices within a second,
- * and then needs a moment to end.
+ * Time to wait for a previous process to release the directory. An orphaned process notices within a second
+ * that its supervisor is gone, and then needs a moment to exit.
  */
 const predecessorMs = 5_000;
 

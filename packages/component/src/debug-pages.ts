@@ -36,7 +36,7 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
   };
 }
 
-/** Pages and methods that others than operators may use. */
+/** Pages and methods that callers outside the operators group may use. */
 export function mayRead({ organizations }: Identity, path: string): boolean {
   if (path === '/healthz' || path === '/readyz' || path === 'debug.ready') return true;
   return path === '/metrics' && organizations.includes(monitoringGroup);

@@ -121,7 +121,7 @@ function spansFeed({ telemetry: { tracer } }: DebugOptions, sinceMs: number): Fe
   };
 }
 
-/** Only spans of one trace, because all spans would be too many for a head. */
+/** Returns the spans of one trace. All spans together would not fit into a frame's head. */
 function spansOf({ tracer }: Telemetry, head: unknown): readonly SpanRecord[] {
   if (!isRecord(head) || typeof head.traceId !== 'string')
     throw new WireError('invalidArgument', 'expected { traceId: 32 hexadecimal digits }');

@@ -22,7 +22,7 @@ export interface FlagSpec {
    * The default as text. A flag without a default is required, except for booleans, which default to false.
    */
   readonly default?: string;
-  /** It names other components, so it follows --peers-file. Its value is a `Changing`. */
+  /** The flag names other components, so --peers-file updates it at run time. Its value is a `Changing`. */
   readonly changes?: true;
 }
 

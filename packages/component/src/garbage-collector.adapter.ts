@@ -23,7 +23,7 @@ function exposed(): Collect {
 }
 
 /**
- * A flag must not stay set, because V8 would then refuse all compiled code that was made without it
+ * Sets a V8 flag temporarily. If it stayed set, V8 would reject the code cache, which was built without it
  * (scripts/load-program.cjs).
  */
 function withFlag<T>(name: string, work: () => T): T {

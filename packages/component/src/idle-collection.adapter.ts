@@ -16,9 +16,9 @@ const quietBytes = 4 * 2 ** 20;
  */
 const firstPause = 2;
 const lastPause = 32;
-/** They end when the process uses at most this many times as much memory as at its lowest. */
+/** These extra collections stop once memory use is within this factor of its lowest value. */
 const enough = 1.2;
-/** Gaps between objects are a large part of a small heap. Closing them in a large one takes too long. */
+/** Only heaps up to this size are compacted: small heaps gain the most, and large ones take too long. */
 const compactedHeapMax = 48 * 2 ** 20;
 
 /**
@@ -49,7 +49,7 @@ interface UsedMemory {
  * kept until it is compacted, after ten minutes at most. That is why a few more collections follow.
  */
 export function idleCollector(collect: () => void, used: () => UsedMemory): () => void {
-  /** After the latest collection. There is always a first one, for the garbage of the start. */
+  /** Memory use after the latest collection. The initial value forces one collection, for startup garbage. */
   let kept: UsedMemory = { heap: Number.NEGATIVE_INFINITY, buffers: 0 };
   let last: UsedMemory = { heap: 0, buffers: 0 };
   let lowest = Number.POSITIVE_INFINITY;

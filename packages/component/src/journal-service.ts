@@ -4,7 +4,7 @@ import type { Timer, World } from '@kubelab/world';
 
 /**
  * The stream with which history-0 reads a journal:
- * - request `{ cursors: { LANE: { run, last } } }`: what it has stored
+ * - request `{ cursors: { LANE: { run, last } } }`: the last line that the reader has stored in each lane
  * - the first answer has the head `{ run }`, and each further one a JournalHead and lines of JSON
  * - the reader sends `{ lane, last }` for lines that the component may forget
  */

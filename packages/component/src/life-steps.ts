@@ -4,7 +4,7 @@ import type { RunningComponent } from './contract.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const commandMs = 10_000;
-/** Readiness is asked this often at first. The pause grows if the component stays unready. */
+/** Readiness is polled this often at first. The pause grows if the component stays unready. */
 const readyCheckMs = 20;
 const readyCheckMaxMs = 1_000;
 
@@ -56,7 +56,7 @@ export async function withLifeSteps(
   };
 }
 
-/** Records why the process ends in a moment, and sends the journal with its last log lines. */
+/** Records why the process is about to exit, and sends the journal with its last log lines. */
 export function recordCrash({ tracer, journal, instance }: Telemetry, reason: string): void {
   const causes = [{ ...failureOf(instance), inferred: true } as const];
   tracer.step({

@@ -11,8 +11,8 @@ const standardErrorFd = 2;
 const everyMs = 50;
 
 /**
- * Writes the component's role to an open file descriptor as soon as the component is ready, and closes it. So
- * the process that started it learns that without connecting to it.
+ * Writes the component's role to an open file descriptor as soon as the component is ready, and closes it.
+ * The parent process can thus wait for readiness without connecting to the component.
  */
 export function announceReady(fd: number, running: Pick<RunningComponent, 'role' | 'ready'>): void {
   if (!isPipe(fd)) return;

@@ -218,7 +218,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
       links,
       debug: joined(debug, self),
     };
-    // Before the start: members of a new store wait for each other, and Swarm only resolves healthy ones.
+    // Health files must exist before the component starts: members of a new store wait for each other, and
+    // Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     const readiness = { ready: () => running?.ready() ?? false };
     if (directory !== '')
@@ -240,7 +241,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   if (common['exit-with-parent']) stopWithParent();
 }
 
-/** Begins before the component starts, because its start may wait for a peer that is only added then. */
+/** Call this before the component starts: the start may wait for a peer that is added to the file later. */
 function followPeers(path: string, { log }: Telemetry, update: () => readonly string[]): void {
   if (path === '') return;
   followPeersFile(path, log, () => {
@@ -295,7 +296,7 @@ function dieLoudly(telemetry: Telemetry, what: string, error: unknown): void {
     `${telemetry.instance}: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
   );
   recordCrash(telemetry, error instanceof Error ? error.message : String(error));
-  // Connections write at the end of this turn. No timer and no message is handled before the exit.
+  // Exits after connections have flushed at the end of this tick, but before any timer or message runs.
   queueMicrotask(() => process.nextTick(() => process.exit(1)));
 }
 

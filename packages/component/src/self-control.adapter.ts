@@ -101,7 +101,7 @@ function requireInit(name: string, signal: string): void {
     );
 }
 
-/** The address at which it waits for the request to continue. */
+/** The address at which a stopped or paused component waits for the request to continue. */
 function holdAddress({ listen, name }: SelfControlOptions): Address {
   const port = listen.port + holdPortOffset;
   if (port <= 65_535) return { host: listen.host, port };
@@ -157,8 +157,8 @@ async function expire(options: SelfControlOptions, later: (work: () => void) => 
 }
 
 /**
- * The service of a component that is stopped, paused or cannot be reached: `debug.status` {} ->
- * { held, notAfter? }, and the request to continue. `notAfter` is the end of an expired certificate.
+ * The service of a component that is stopped, paused or cannot be reached: `debug.status` {} -> { held,
+ * notAfter? }, and the request to continue. `notAfter` is the expiry time of the certificate.
  */
 export function holdService(
   held: 'down' | 'asleep' | 'expired',

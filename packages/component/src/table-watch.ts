@@ -3,7 +3,7 @@ import type { ChildProcess, Timer, World } from '@kubelab/world';
 
 /** A program that replaces its own table removes it for a moment. */
 const settleMs = 100;
-/** By then, `nft monitor` has begun to listen. A check finds earlier losses. */
+/** Time for `nft monitor` to start listening. One check afterwards finds tables that were removed earlier. */
 const listeningMs = 1_000;
 /** `nft monitor` is started again at most once in this time. */
 const restartMs = 10_000;
@@ -11,8 +11,8 @@ const commandTimeoutMs = 20_000;
 const outputBytesMax = 2 ** 20;
 const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
 /**
- * Ends with this process, whose lifeline is the standard input, or when `nft` ends. It also reports new
- * tables, because nft 1.1 rejects the filter `destroy`.
+ * This script exits when `nft` exits, or when its stdin closes because this process has exited. It reports
+ * new tables too, because nft 1.1 rejects the filter `destroy`.
  */
 const monitor = `{ nft monitor tables >&3; kill -9 0; } &
 read -r _
@@ -119,7 +119,7 @@ export class TableWatch {
 
   async #check(): Promise<void> {
     const { log } = this.#options;
-    // Tables that are written meanwhile may be missing in the list.
+    // Take the snapshot first: a table that is created while nft runs may be missing from nft's list.
     const followed = [...this.#tables.keys()];
     const present = await this.#list().catch((error: unknown) => {
       log.warn({ error }, 'the nftables tables could not be listed');

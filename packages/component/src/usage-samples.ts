@@ -2,10 +2,10 @@ import { atSampleTimes, type FigureValues, sampleOf } from '@kubelab/history/usa
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
-/** The first sample waits for the next time if the component has run for less than this. */
+/** A sample is skipped if the component has run for less than this. */
 const windowMinMs = 1_000;
 
-/** Reads the counters and histograms whose change since the previous sample is a figure. */
+/** Reads the cumulative counters and histograms. A sample reports their change since the previous sample. */
 function totalsOf(metrics: MetricValues) {
   return {
     counters: {

@@ -1,6 +1,6 @@
 import type { Change } from './changes.js';
 
-/** A write that was sent this much later than another was also stored later. */
+/** Writes that were sent at least this far apart are assumed to have been stored in that order. */
 const overlapMs = 15_000;
 
 /**

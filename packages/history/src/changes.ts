@@ -52,7 +52,7 @@ export interface ChangeRecord extends Change {
   readonly object?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** Limits a question to a period. */
+/** Limits a query to a time range. */
 export interface PeriodQuery {
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -76,7 +76,7 @@ export interface ChangeQuery extends Partial<ObjectPlace>, PeriodQuery {
 export interface ChangeList {
   /** The latest matching changes, oldest first. */
   readonly changes: readonly Change[];
-  /** At least this many older changes match. Ask with `untilMs` for them. */
+  /** At least this many older changes match. Set `untilMs` to fetch them. */
   readonly more: number;
   readonly position: string;
   /** The time of the oldest change that is kept. Absent if there is none. */
@@ -87,7 +87,7 @@ export interface ChangeList {
 
 /**
  * The answer of `history.revisions { group, resource, namespace, name, limit? }`: the latest writes under
- * that name, also those of earlier objects. `limit` is at most 500, and an answer ends at 4 MiB.
+ * that name, also those of earlier objects. `limit` is at most 500, and the answer is truncated at 4 MiB.
  */
 export interface ObjectRevisions {
   /** Oldest first. */
@@ -137,11 +137,11 @@ export interface RolloutList {
 export interface EventQuery extends PeriodQuery {
   /** The namespace of the Events. */
   readonly namespace?: string | undefined;
-  /** The object that they are about. */
+  /** The object that the Events are about. */
   readonly uid?: string | undefined;
   readonly kind?: string | undefined;
   readonly name?: string | undefined;
-  /** Default and maximum: 1,000. An answer also ends at 4 MiB. */
+  /** Default and maximum: 1,000. An answer is also truncated at 4 MiB. */
   readonly limit?: number | undefined;
 }
 
@@ -157,7 +157,9 @@ export interface TraceSummary {
   readonly lastMs: number;
   readonly spans: number;
   readonly components: readonly string[];
-  /** Its earliest span. `about` is a path or an object, and `user` is '' unless the span is a request. */
+  /**
+   * The trace's earliest span. `about` is a path or an object, and `user` is '' unless the span is a request.
+   */
   readonly first: {
     readonly name: string;
     readonly instance: string;

@@ -15,7 +15,9 @@ export interface ContainerOrigin {
   readonly pod: string;
   readonly uid: string;
   readonly container: string;
-  /** The pod's controller as `KIND/NAME` in lower case. A ReplicaSet is followed by its Deployment. */
+  /**
+   * The pod's controller as `KIND/NAME` in lower case. If that is a ReplicaSet, its Deployment comes next.
+   */
   readonly owners: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly restarts: number;

@@ -3,7 +3,9 @@ import type { ObjectPlace } from './changes.js';
 /** Replaces each value that the history must not contain. */
 export const hiddenValue = '(not kept)';
 
-/** Tools copy a Secret's values, or hashes of them, into annotations. These are known to have neither. */
+/**
+ * Tools copy a Secret's values, or hashes of them, into annotations. These annotations are known to be safe.
+ */
 const harmlessAnnotations = [
   'kubernetes.io/service-account.name',
   'kubernetes.io/service-account.uid',
@@ -13,7 +15,9 @@ const privateKey = 'PRIVATE KEY-----';
 const endings =
   '(?:passw(?:or)?d|secret|token|credentials?|authorization|(?:api|access|private|secret)[_-]?key)';
 const credentialName = new RegExp(`${endings}$`, 'i');
-/** Finds such a name in JSON, also in JSON within a string, like last-applied-configuration. */
+/**
+ * Finds a credential-like `name` in JSON, including JSON within a string, like last-applied-configuration.
+ */
 const namedInJson = new RegExp(String.raw`"name\\?": ?\\?"[\w.-]{0,200}${endings}\\?"`, 'i');
 
 /**
@@ -24,7 +28,7 @@ const namedInJson = new RegExp(String.raw`"name\\?": ?\\?"[\w.-]{0,200}${endings
  */
 export function withoutCredentials(place: Pick<ObjectPlace, 'group' | 'resource'>, json: string): string {
   if (place.group === '' && place.resource === 'secrets') return JSON.stringify(emptied(JSON.parse(json)));
-  // Most objects have none of these, and need not be parsed.
+  // Most objects contain no credentials and need not be parsed.
   if (!json.includes(privateKey) && !namedInJson.test(json)) return json;
   return JSON.stringify(JSON.parse(json), hideCredential);
 }

@@ -2,10 +2,10 @@ import type { StepKind, StepWait } from '@kubelab/telemetry';
 import type { Gap } from './status.js';
 
 /**
- * - `ongoing`: the cluster has not made up for the failure yet
+ * - `ongoing`: the cluster has not recovered from the failure yet
  * - `recovered`: others have taken over, but something is still down, or the fault is still active
- * - `resolved`: nothing is left of it
- * - `unknown`: it was not resolved when its first steps were removed, so its story does not go on
+ * - `resolved`: everything is repaired
+ * - `unknown`: its first steps were deleted before it was resolved, so it is no longer tracked
  */
 export type IncidentState = 'ongoing' | 'recovered' | 'resolved' | 'unknown';
 
@@ -20,7 +20,7 @@ export interface IncidentSummary {
   readonly recoveredMs?: number | undefined;
   /** The time of its latest step. */
   readonly lastMs: number;
-  /** The problems that last, as sentences: `node-1 is down`. Empty if it is resolved. */
+  /** The problems that remain, as sentences: `node-1 is down`. Empty if the incident is resolved. */
   readonly open: readonly string[];
   /** The things that failed: `component/node-1`, `pod/default/web-1`, and the fault as `fault/ID`. */
   readonly subjects: readonly string[];
@@ -31,7 +31,7 @@ export interface IncidentStep {
   /** Counts from 1. A step comes after all of its causes. */
   readonly number: number;
   readonly timeMs: number;
-  /** The component that did it. With `text` it makes a sentence: `scheduler-1` `binds pod ...`. */
+  /** The component that acted. With `text` it makes a sentence: `scheduler-1` `binds pod ...`. */
   readonly instance: string;
   readonly text: string;
   readonly kind: StepKind;
@@ -44,7 +44,7 @@ export interface IncidentStep {
   readonly wait?: StepWait | undefined;
   /** Only for sampled traces. */
   readonly traceId?: string | undefined;
-  /** It is on the chain of causes from the failure to the recovery, or to the repair. */
+  /** The step is on the chain of causes from the failure to the recovery, or to the repair. */
   readonly isMain: boolean;
 }
 

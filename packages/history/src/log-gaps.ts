@@ -3,7 +3,7 @@ import type { Gap } from './status.js';
 
 export type LogEntry = { readonly line: LogLine } | { readonly gap: Gap };
 
-/** An answer has at most 200 gaps, so this many are enough to recognise those that it repeats. */
+/** An answer has at most 200 gaps, so remembering this many is enough to detect repeats. */
 const rememberedMax = 1_000;
 
 export function gapText({ count, source }: Gap): string {
@@ -28,11 +28,11 @@ export function withGaps(lines: readonly LogLine[], gaps: readonly Gap[]): LogEn
   return entries;
 }
 
-/** Several answers to one query can name the same gap. This lets each pass once. */
+/** Deduplicates gaps, because several answers to one query can report the same gap. */
 export class SeenGaps {
   readonly #keys = new Set<string>();
 
-  /** Returns the gaps that no earlier call has had, oldest first. */
+  /** Returns the gaps that no earlier call has returned, oldest first. */
   add(gaps: readonly Gap[]): Gap[] {
     const keyOf = ({ source, timeMs, count }: Gap) => `${timeMs} ${count} ${source}`;
     const unseen = gaps.filter((gap) => !this.#keys.has(keyOf(gap)));

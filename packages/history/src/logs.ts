@@ -18,9 +18,9 @@ export interface LogLine {
 }
 
 /**
- * Selects lines. All given fields must match. With a field for pods, there are no lines of components, and
- * the reverse. Lines that the reader may not see are left out; if a namespace or a component is named that
- * the reader may not see, the answer is `permissionDenied`.
+ * Selects lines. All given fields must match. A pod field excludes the lines of components, and vice versa.
+ * Lines that the reader may not see are left out; if a namespace or a component is named that the reader may
+ * not see, the answer is `permissionDenied`.
  */
 export interface LogFilter {
   /** Only lines of all pods, or only those of all components. */
@@ -44,13 +44,13 @@ export interface LogFilter {
 
 /** The request of `history.logs`. */
 export interface LogQuery extends LogFilter {
-  /** The number of lines. Default 1,000, at most 10,000. An answer also ends at 4 MiB. */
+  /** The number of lines. Default 1,000, at most 10,000. An answer is also truncated at 4 MiB. */
   readonly limit?: number | undefined;
   /** Also count all matching lines, in this many equal periods (at most 240). Needs `sinceMs`. */
   readonly buckets?: number | undefined;
-  /** `position` of an earlier answer: only lines that were stored after it, the first ones if too many. */
+  /** The `position` of an earlier answer. Selects lines stored after it; beyond the limit, the oldest win. */
   readonly after?: string | undefined;
-  /** `older` of an earlier answer: the lines before those. */
+  /** The `older` cursor of an earlier answer. Selects the page of lines before that answer. */
   readonly before?: string | undefined;
 }
 

@@ -11,7 +11,7 @@ export interface Gap {
   /** `steps`, `logs`, `changes`, `spans`, `usage` or `decisions` */
   readonly lane: string;
   readonly count: number;
-  /** The time of the first record after them. */
+  /** The time of the first record after the gap. */
   readonly timeMs: number;
 }
 
@@ -28,7 +28,7 @@ export interface PartStatus {
 export interface HistoryStatus {
   readonly ageMaxMs: number;
   readonly parts: readonly PartStatus[];
-  /** The latest ones, oldest first. */
+  /** The latest gaps, oldest first. */
   readonly gaps: readonly Gap[];
   /** Components that history-0 does not reach at the moment. */
   readonly unreached: readonly string[];

@@ -5,7 +5,7 @@ import { type TimeScale, timeScale } from './story-scale.js';
 import type { StoryLinks } from './story-sequence.js';
 import { offsetText, settingText, spanText, waitText } from './story-words.js';
 
-/** A bar needs this share of the axis to hold its duration, and this to hold Kubernetes' default, too. */
+/** Minimum width of a bar, as a share of the axis, to show its duration, or also Kubernetes' default. */
 const barWidthMin = { duration: 0.07, both: 0.22 };
 
 const percent = (share: number) => `${(share * 100).toFixed(2)}%`;

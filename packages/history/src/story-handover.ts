@@ -14,7 +14,7 @@ export async function incidentAbout(ask: AskHistory, subject: string): Promise<I
   return id === undefined ? undefined : ask<Incident>('incident', { id });
 }
 
-/** Returns the steps which say that the process of the component is gone. Each end can have two of them. */
+/** Returns the steps that record an exit of the component's process. One exit can have two such steps. */
 export function endsOf({ steps }: Incident, instance: string): IncidentStep[] {
   return steps.filter(
     ({ kind, subject }) =>
@@ -22,17 +22,17 @@ export function endsOf({ steps }: Incident, instance: string): IncidentStep[] {
   );
 }
 
-/** The steps that follow the end of a component. Each is absent until it has happened. */
+/** The steps that follow a component's exit. Each is absent until it has happened. */
 export interface Handover {
   readonly victim: string;
-  /** The time of the command that ended it, or else of the end. */
+  /** The time of the command that killed the component, or of its exit if there was no command. */
   readonly fromMs: number;
-  /** The successor is its `instance`. */
+  /** The step in which a successor took over. The step's `instance` is that successor. */
   readonly succession: IncidentStep | undefined;
   readonly back: IncidentStep | undefined;
 }
 
-/** Follows one of the steps of `endsOf`. A component can end several times in one incident. */
+/** Finds the handover after one step from `endsOf`. A component can exit several times in an incident. */
 export function handoverAfter({ steps }: Incident, end: IncidentStep): Handover {
   const victim = componentOf(end.subject) ?? end.instance;
   const command = causesOf(end, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');

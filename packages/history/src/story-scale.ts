@@ -37,7 +37,7 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
   const early = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
   const earlyMs = early.reduce((sum, pause) => sum + lengthOf(pause), 0);
-  // If the cluster worked all the time, there is no part to favour.
+  // If there was no outage, no part of the axis needs true proportions.
   const baseMs = earlyMs > 0 ? earlyMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
   const cutMs = baseMs * cutShare;
   const cut = pauses.filter((pause) => !early.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutMs));

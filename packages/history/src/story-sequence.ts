@@ -11,11 +11,11 @@ const bend = 7;
 const pauseShownMs = 1_000;
 
 export interface StoryLinks {
-  /** The address of a step of this story. */
+  /** Returns the URL of a step of this story. */
   step(number: number): string;
   /** Links to other views, such as the logs around a step. */
   beside(step: IncidentStep): readonly { readonly text: string; readonly href: string }[];
-  /** The number of the step that the address names. */
+  /** The number of the step that the URL selects. */
   readonly chosen?: number | undefined;
 }
 

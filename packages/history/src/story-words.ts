@@ -41,7 +41,7 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Returns the time from the failure until the cluster worked again, or undefined if it does not yet. */
+/** Returns the time from the failure until the cluster worked again, or undefined if it has not recovered. */
 export function recoveryText({ startMs, recoveredMs }: IncidentSummary): string | undefined {
   return recoveredMs === undefined ? undefined : spanText(recoveredMs - startMs);
 }

@@ -34,7 +34,7 @@ export function storyRows({ steps }: Incident, { all }: { readonly all: boolean 
     for (const cause of causesOf(step, byNumber)) if (hidden.has(cause)) show(cause);
   };
   for (const step of steps) if (step.isMain || !hidden.has(step)) show(step);
-  // Later waves come first, because their causes also stand for the earlier waves.
+  // Goes backwards: showing a step also shows its causes, which may already give earlier waves a row.
   for (const wave of waves.toReversed()) if (wave.every((step) => hidden.has(step))) show(wave[0]);
   const foldedInto = new Map(
     waves.map((wave) => [wave.find((step) => !hidden.has(step)), wave.filter((step) => hidden.has(step))]),
@@ -76,7 +76,7 @@ function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>)
   return { ...step.wait, fromMs, toMs: step.timeMs };
 }
 
-/** Other settings are switches, such as `--elect-on-disconnect`, which explain why a step came early. */
+/** Whether the setting is a duration. Other settings are switches, such as `--elect-on-disconnect`. */
 export function isTimer({ value }: StepWait): boolean {
   return /^\d/.test(value);
 }

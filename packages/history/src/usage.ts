@@ -12,7 +12,7 @@ export type Unit = 'cores' | 'bytes' | 'bytesPerSecond' | 'seconds' | 'perSecond
 export interface Figure {
   readonly title: string;
   readonly unit: Unit;
-  /** How a point is made of several samples. */
+  /** How several samples are aggregated into one point. */
   readonly merge: 'mean' | 'max' | 'sum';
 }
 
@@ -87,7 +87,7 @@ export interface UsageQuery {
   /** `Deployment/web`. A pod without a controller is its own workload, `Pod/NAME`. */
   readonly workload?: string | undefined;
   readonly node?: string | undefined;
-  /** A series is the sum of the pods of such a group. Default: `pod`. */
+  /** Groups the pods. Each series is the sum over one group. Default: `pod`. */
   readonly by?: PodGrouping | undefined;
   /** Default: 10. If there are more series, those with the largest total of the figure `top` are returned. */
   readonly limit?: number | undefined;
@@ -96,9 +96,9 @@ export interface UsageQuery {
 }
 
 export interface UsageSeries {
-  /** Of the node, component, pod, workload or namespace. */
+  /** The name of the node, component, pod, workload or namespace. */
   readonly name: string;
-  /** Of a pod or a workload; otherwise empty. */
+  /** The namespace of a pod or a workload; otherwise empty. */
   readonly namespace: string;
   /** One value for each point, or null if it has no sample. Figures without any sample are absent. */
   readonly curves: { readonly [Name in FigureName]?: readonly (number | null)[] };
@@ -115,7 +115,9 @@ export interface UsageAnswer {
   readonly isLimited: boolean;
 }
 
-/** A line of the journal's lane `usage`. It is a table, because names of figures would fill most of it. */
+/**
+ * A line of the journal's lane `usage`. It has the form of a table, to avoid repeating the names of figures.
+ */
 export interface UsageSample {
   readonly scope: UsageScope;
   /** A multiple of `sampleStepMs`. Rates are those since the previous sample. */

@@ -51,10 +51,16 @@ export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: 
 
 export const endWithParent = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
 
-/** Closes the descriptors from `first` on. Before Linux 5.9 they stay, but the kubelet passes on none. */
+/**
+ * Closes all descriptors from `first` up. This does nothing before Linux 5.9, which is harmless because the
+ * kubelet passes no further descriptors.
+ */
 export const closeFrom = (plan: Plan, first: number) => plan.attempt('close_range', first, 0xffffffff);
 
-/** Adds flags to a mount. It keeps its others, which a user namespace may not drop (mount_namespaces(7)). */
+/**
+ * Adds flags to a mount. It keeps the existing flags, which a user namespace may not drop
+ * (mount_namespaces(7)).
+ */
 export function restrictMount(plan: Plan, path: string, flags: number): void {
   const statfs = plan.memory(new Uint8Array(120));
   plan.call(`statfs ${path}`, 'statfs', path, statfs);
@@ -71,12 +77,12 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
 export const makeAllReadOnly = (plan: Plan, path: string): Variable =>
   plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.words(MS.RDONLY, 0, 0, 0), 32);
 
-/** Makes a folder without content the only thing that can be seen at the path. */
+/** Hides a folder by mounting an empty one over it. */
 export function hideFolder(plan: Plan, path: string): void {
   plan.call(`hide ${path}`, 'mount', 'tmpfs', path, 'tmpfs', MS.RDONLY, 'size=4k');
 }
 
-/** Mounts and unmounts of the machine still arrive in this mount namespace, but none leaves it. */
+/** Lets mounts and unmounts propagate from the host into this mount namespace, but not back. */
 export function detachMounts(plan: Plan): void {
   plan.call('make mounts slaves', 'mount', 0, '/', 0, MS.REC | MS.SLAVE);
 }
@@ -118,10 +124,10 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
 }
 
 /**
- * Starts the launcher again, with these arguments, from a sealed copy in memory. A process that containers
- * can see needs that, because they could otherwise change its file through /proc/PID/exe (CVE-2019-5736).
- * If the kernel forbids such copies (vm.memfd_noexec), the plan goes on from the file, which cannot be
- * written while any pod runs.
+ * Starts the launcher again, with these arguments, from a sealed copy in memory. Otherwise a container that
+ * sees this process could overwrite the launcher's file through /proc/PID/exe (CVE-2019-5736). If the kernel
+ * forbids such copies (vm.memfd_noexec), the plan goes on from the file, which cannot be written while any
+ * pod runs.
  */
 export function sealExecutable(plan: Plan, args: readonly string[]): void {
   const [addSeals, getSeals, allSeals, closeOnExecAndSealable] = [1033, 1034, 0xf, 3];

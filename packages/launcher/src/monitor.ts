@@ -39,7 +39,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   plan.call(`chdir ${directory}`, 'chdir', directory);
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
   plan.attempt('umask', 0o022);
-  // A shell ignores some signals in the commands that it runs in the background.
+  // Resets the signals that a shell sets to "ignore" for background commands.
   for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
     plan.attempt('rt_sigaction', signal, plan.words(0, 0, 0, 0), 0, 8);
   // Containers must not have the keys of the user's session. Not every kernel has keyrings.
@@ -83,7 +83,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   return plan.encode();
 }
 
-/** Descriptor 3 is a socket of the kubelet, which may have ended. That must not cause SIGPIPE. */
+/** Descriptor 3 is a socket to the kubelet. If the kubelet has exited, the write must not raise SIGPIPE. */
 function notify(plan: Plan): void {
   const noSignal = 0x4000;
   plan.attempt('sendto', 3, 'ok\n', 3, noSignal);

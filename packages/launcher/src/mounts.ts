@@ -94,7 +94,8 @@ export function enterRootfs(plan: Plan, spec: Spec, ownFiles: () => void): void 
   plan.call('chroot', 'chroot', '.');
   plan.call('chdir', 'fchdir', container);
   pivotRoot(plan);
-  // The working directory and the program could be named through these (CVE-2024-21626).
+  // If these stayed open, the working directory or the program's path could reach the host through
+  // /proc/self/fd (CVE-2024-21626).
   for (const descriptor of [
     machine,
     container,

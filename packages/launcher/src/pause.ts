@@ -25,7 +25,7 @@ export interface PauseOptions {
   readonly record: string;
   /** An empty folder. It gets the pod's shared memory, in the mount namespace of the pause process. */
   readonly shm: { readonly path: string; readonly sizeBytes: number };
-  /** The pod's own namespaces besides that of mounts. */
+  /** The namespaces that the pod gets in addition to its mount namespace. */
   readonly namespaces: Readonly<Record<'network' | 'uts' | 'ipc' | 'pid', boolean>>;
   /** The machine's ids for a user namespace, which then owns the network, uts and ipc namespaces. */
   readonly users: { readonly firstId: number; readonly count: number } | undefined;
@@ -40,7 +40,7 @@ export const userNamespaceDescriptor = 10;
 
 /**
  * Returns the plan of the process that holds a pod's namespaces. It writes `ready` to descriptor 3 when they
- * exist, and errors to descriptor 2. A pid namespace is its `pid_for_children`.
+ * exist, and errors to descriptor 2. The pod's pid namespace, if any, is this process's `pid_for_children`.
  */
 export function pausePlan(options: PauseOptions): Uint8Array {
   const { shm, namespaces, users, hostname } = options;
@@ -91,7 +91,10 @@ export function pausePlan(options: PauseOptions): Uint8Array {
 
 const sleep = (plan: Plan) => plan.loop(() => plan.attempt('ppoll'));
 
-/** A child makes the namespaces, and stops. This process maps its ids, takes the namespaces and kills it. */
+/**
+ * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
+ * namespaces and kills the child.
+ */
 function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, flags: number): void {
   const untilStopped = 2;
   const stop = () => {
@@ -128,7 +131,7 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
     hideFolder(plan, emptyFolder);
     plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
     pivotRoot(plan);
-    // Both fail where the kubelet has a single id.
+    // Both calls fail if the kubelet's user namespace maps only one id.
     plan.attempt('setresgid', nobody, nobody, nobody);
     plan.attempt('setresuid', nobody, nobody, nobody);
     setCapabilities(plan, { effective: [], permitted: [] });
@@ -139,7 +142,7 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
       plan.attempt('close', descriptor);
     sleep(plan);
   });
-  // A kubelet without SYS_PTRACE could not open the namespaces of this process, which no container sees.
+  // Lets a kubelet without SYS_PTRACE open this process's namespaces. That is safe: no container sees it.
   plan.attempt('prctl', PR.SET_DUMPABLE, 1);
   plan.attempt('close', confined.writer);
   plan.when(plan.attempt('read', confined.reader, plan.words(0), 1), 'zero', () => plan.exit(1));

@@ -86,7 +86,7 @@ export class Plan {
     return { address: this.words(initial) };
   }
 
-  /** Makes a system call, and goes on also if it fails. */
+  /** Makes a system call, and continues even if it fails. */
   attempt(name: string, ...args: readonly Value[]): Variable {
     const number = architectures[this.architecture][0].syscalls.get(name);
     if (number === undefined) throw new Error(`${this.architecture} has no system call ${name}`);
@@ -118,7 +118,7 @@ export class Plan {
     this.attempt('exit_group', code);
   }
 
-  /** Division is that of unsigned numbers. */
+  /** Division is unsigned. */
   compute(operation: keyof typeof operations, left: Value, right: Value): Variable {
     return this.#step(operations[operation], [left, right], this.variable());
   }

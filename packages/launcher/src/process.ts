@@ -38,7 +38,7 @@ export function becomeProcess(
   plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
   const groups = plan.memory(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
   const grouped = plan.attempt('setgroups', user.additionalGids.length, groups);
-  // A user namespace with a single id forbids the call.
+  // A user namespace with a single id forbids setgroups.
   if (user.additionalGids.length > 0) plan.check('setgroups', grouped);
   plan.call('setgid', 'setresgid', user.gid, user.gid, user.gid);
   plan.call('setuid', 'setresuid', user.uid, user.uid, user.uid);

@@ -77,7 +77,7 @@ function startProcess(
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
   const pidFile = open(plan, monitorFiles.pid, O.WRONLY | O.CREAT | O.TRUNC);
   const monitor = terminal ? connectToMonitor(plan) : undefined;
-  // All are opened first, because another mount namespace has another /proc.
+  // Opens all namespaces before joining any, because joining a mount namespace changes /proc.
   const opened = namespaces.map(({ type, path }) => ({
     type,
     file: path === undefined ? undefined : open(plan, path, O.RDONLY),
@@ -134,7 +134,7 @@ function enterUserNamespace(plan: Plan, file: Variable | undefined, linux: Spec[
     return;
   }
   const maps = { uid_map: linux.uidMappings ?? [], gid_map: linux.gidMappings ?? [] };
-  // From within, a process can map only its own id (user_namespaces(7)).
+  // From inside the namespace, a process can map only its own id (user_namespaces(7)).
   if (Object.values(maps).some((mappings) => mappings.length !== 1 || mappings[0]?.size !== 1))
     throw new UnsupportedFeatureError('a new user namespace with several ids');
   plan.call('make a user namespace', 'unshare', NEW.user);

@@ -146,7 +146,10 @@ interface Run {
   readonly program: readonly Instruction[];
 }
 
-/** Finds the run of a system call's number by halving. Long jumps have no condition. */
+/**
+ * Emits a binary search for the range that contains the system call's number. BPF's conditional jumps are
+ * short, so an unconditional jump skips the left half.
+ */
 function search(runs: readonly Run[]): Instruction[] {
   const [first] = runs;
   if (runs.length <= 1) return [...(first?.program ?? [])];
@@ -170,7 +173,7 @@ function ofArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): In
     if (String(runs.at(-1)?.program) !== String(program)) runs.push({ from, program });
   };
   for (let number = 0; number <= last; number += 1) add(number, decide(rules.get(number) ?? [], otherwise));
-  // Programs try newer calls and take ENOSYS for an older kernel, but EPERM for a failure.
+  // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
   add(last + 1, give(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : otherwise));
   add(x32Bit, give(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));

@@ -91,7 +91,7 @@ export class InvalidBundleError extends Error {
   override readonly name = 'InvalidBundleError';
 }
 
-/** A feature that crun and runc have, but the built-in runtime has not. The message names the feature. */
+/** A feature that crun and runc have, but the built-in runtime lacks. The message names the feature. */
 export class UnsupportedFeatureError extends Error {
   override readonly name = 'UnsupportedFeatureError';
 }

@@ -33,7 +33,7 @@ export type StageStep =
       readonly source: string;
       /** A path in the source. It must not lead through a link, which another container may have made. */
       readonly subPath?: string | undefined;
-      /** Shows the files with the ids that they have on disk also in the pod's user namespace. */
+      /** An idmapped mount: files keep their on-disk ids inside the pod's user namespace. */
       readonly mapsIds?: boolean;
     }
   /** Binds a folder of another mount namespace. */
@@ -54,7 +54,7 @@ export type StageStep =
   | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
 
 const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
-/** A descriptor that paths can name. */
+/** A fixed descriptor number, so that a /proc/self/fd path can be written into the plan. */
 const pinned = 100;
 const pinnedPath = `/proc/self/fd/${pinned}`;
 
@@ -93,7 +93,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         borrow(plan, step, directory);
         break;
       case 'overlay': {
-        // The options cannot contain every path.
+        // Passes the lower folder as a descriptor, because mount options cannot hold a path with `,` or `:`.
         renumber(plan, open(plan, step.lower, O.PATH), pinned);
         const options = `lowerdir=${pinnedPath},upperdir=${step.upper},workdir=${step.work}${step.options}`;
         const flags = step.allowsDevices ? 0 : MS.NODEV;

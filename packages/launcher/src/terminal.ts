@@ -56,7 +56,7 @@ export function openTerminal(plan: Plan, socket: Variable, owner: number): void 
 export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const [setFlags, namedPipe, readable] = [4, 0o10600, 2 ** 32];
   const message = descriptorMessage(plan);
-  // The runtime has ended, so waiting for it would never end.
+  // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
   const name = plan.words(plan.memory(new Uint8Array(copyBytes)), copyBytes);
@@ -65,7 +65,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const master = plan.compute('and', message.descriptor, 0xffffffff);
   plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));
   plan.attempt('fcntl', master, setFlags, 0);
-  // Otherwise reading fails whenever the process has closed its terminal, which it may open again.
+  // Holds the slave side open. Otherwise reads would fail while the process has its terminal closed.
   plan.attempt('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
   plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, namedPipe);
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
@@ -84,7 +84,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const inChild = (steps: () => void) =>
     fork(plan, () => {
       endWithParent(plan);
-      // The monitor of a short command may have ended before that.
+      // The monitor of a short command may have exited before the parent-death signal was set.
       plan.whenEqual(plan.attempt('getppid'), monitor, steps);
       plan.exit(0);
     });

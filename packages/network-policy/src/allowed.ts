@@ -40,7 +40,7 @@ function isItself(from: Party, to: Party): boolean {
   return sender.namespace === receiver.namespace && sender.name === receiver.name;
 }
 
-/** Tells whether `party` is the node on which the pod `other` runs: the kubelet's probes come from there. */
+/** Whether `party` is the node on which the pod `other` runs: the kubelet's probes come from there. */
 function isNodeOf(party: Party, other: Party): boolean {
   if (!('pod' in other) || !hasOwnNetwork(other.pod)) return false;
   const { hostIP, hostIPs = [] } = other.pod.status ?? {};

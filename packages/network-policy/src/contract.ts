@@ -5,8 +5,7 @@ export interface PolicyWorld {
   readonly pods: readonly Pod[];
   readonly namespaces: readonly Namespace[];
   /**
-   * The endpoints of Services. Only those of components matter that policies select like pods of the
-   * namespace `kube-system`:
+   * The endpoints of Services. They locate the components that policies treat as pods in `kube-system`:
    * - the DNS servers have the label `k8s-app: kube-dns` and port 53,
    * - the ingress controller has the label `app.kubernetes.io/name: kubelab-ingress`, and the ports 80 and
    *   443.
@@ -34,7 +33,7 @@ export type Direction = 'ingress' | 'egress';
 /**
  * The reason why a direction of a connection is open or closed.
  * - `notIsolated`: no policy selects the pod for this direction.
- * - `notPod`: this side is no pod with a network of its own, so policies cannot select it.
+ * - `notPod`: this side is not a pod with a network of its own, so policies cannot select it.
  * - `rule`: the rule number `rule` (from 0) of `policy` (`namespace/name`) allows it.
  * - `noRule`: `policies` select the pod, and none of their rules fits.
  */

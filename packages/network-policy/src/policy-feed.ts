@@ -13,7 +13,10 @@ import {
 } from '@kubelab/api';
 import { PolicyIndex } from './policy-index.js';
 
-/** A local copy of all objects of a kind that follows their changes. `Informer` of packages/client is one. */
+/**
+ * A local copy of all objects of a kind that follows their changes. `Informer` of packages/client implements
+ * it.
+ */
 export interface ObjectCopy<T> {
   /** True after the first list. */
   readonly synced: boolean;
@@ -36,8 +39,8 @@ export interface PolicyFeedOptions {
 }
 
 /**
- * Follows the objects that decide about connections. Pods, namespaces and nodes are watched from the first
- * NetworkPolicy on, because most clusters have none.
+ * Watches the objects that NetworkPolicies depend on. Pods, namespaces and nodes are watched only once a
+ * NetworkPolicy exists, because most clusters have none.
  */
 export class PolicyFeed {
   readonly #policies: ObjectCopy<NetworkPolicy>;

@@ -20,7 +20,7 @@ export interface PodFacts {
   readonly labels: Labels;
   readonly namespaceLabels: Labels;
   readonly addresses: readonly IpAddress[];
-  /** Those of each IP family, as text. */
+  /** The pod's addresses of each IP family, as text. */
   readonly ipv4: readonly string[];
   readonly ipv6: readonly string[];
   readonly ports: readonly { readonly name: string; readonly protocol: string; readonly number: number }[];
@@ -71,7 +71,7 @@ export class PolicyIndex {
 
   /**
    * Returns the pod that has this address, or the address itself if it belongs to something else, such as a
-   * node. Servers that are components are no pods here, because others can share their address.
+   * node. Components such as DNS servers are not returned as pods, because they may share their address.
    */
   partyAt(address: string): Party {
     const pod = this.#podsByAddress.get(address);
@@ -128,7 +128,7 @@ export class PolicyIndex {
     return facts;
   }
 
-  /** Tells whether a peer of a policy in `namespace` stands for the given party. */
+  /** Whether a peer of a policy in `namespace` matches the given party. */
   isPeer(peer: Peer, namespace: string, party: Party): boolean {
     if (peer.kind === 'block') return this.#addressesOf(party).some((address) => isInBlock(peer, address));
     return 'pod' in party && hasOwnNetwork(party.pod) && isSelected(peer, namespace, this.factsOf(party.pod));
@@ -146,7 +146,7 @@ export function hasOwnNetwork({ spec }: Pod): boolean {
   return spec?.hostNetwork !== true;
 }
 
-/** The addresses of pods that have ended can belong to other pods already. */
+/** Whether the pod has finished. Its addresses may then already belong to another pod. */
 export function isOver({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
@@ -157,7 +157,7 @@ export function addressesOf({ status }: Pod): string[] {
   return [...new Set([podIP, ...podIPs.map(({ ip }) => ip)])].filter((address) => address !== '');
 }
 
-/** Tells whether a peer of a policy in `namespace` selects the pod. */
+/** Whether a peer of a policy in `namespace` selects the pod. */
 export function isSelected(
   peer: {
     readonly namespaces: readonly Requirement[] | undefined;
@@ -177,10 +177,7 @@ function isInBlock({ cidr, except }: Extract<Peer, { kind: 'block' }>, address: 
   return containsIp(cidr, address) && !except.some((excluded) => containsIp(excluded, address));
 }
 
-/**
- * Tells whether a rule's ports include this port of the target. Names are those
- * of the target pod's own ports.
- */
+/** Whether a rule's ports include this port of the target. Named ports are resolved in the target pod. */
 export function includesPort(
   ports: Ports,
   target: PodFacts | undefined,

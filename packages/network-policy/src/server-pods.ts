@@ -2,13 +2,13 @@ import type { EndpointSlice, Pod } from '@kubelab/api';
 import type { Protocol } from './contract.js';
 
 /**
- * A part of the cluster that elsewhere runs as pods, and that NetworkPolicies select by these labels. Here it
- * is a component. Its endpoints are in the slices of the Service `name`.
+ * A kubelab component that would run as pods in other clusters. NetworkPolicies select it by these labels.
+ * Its endpoints are in the slices of the Service `name`.
  */
 interface Role {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The port by which policies know it, whichever port the component listens on. */
+  /** The port number that policies use, regardless of the port that the component listens on. */
   readonly port: (title: string) => number;
 }
 
@@ -32,7 +32,7 @@ export interface ServerPod {
     readonly protocol: Protocol;
     /** The port on which it really listens. */
     readonly port: number;
-    /** The port by which policies know it. */
+    /** The port number that policies use for it. */
     readonly known: number;
   }[];
 }

@@ -14,8 +14,8 @@ export interface RegistryFolders {
 }
 
 /**
- * Returns the credentials for pulls that bring none, from the first `FOLDER/config.json` that has some for
- * the image. The file has Docker's format. Rejects with RegistryError if it cannot be read.
+ * Returns the credentials for pulls without pull secrets, from the first `FOLDER/config.json` that has some
+ * for the image. The file has Docker's format. Rejects with RegistryError if it cannot be read.
  */
 export async function sharedCredentials(
   world: World,
@@ -37,8 +37,8 @@ export async function sharedCredentials(
 }
 
 /**
- * Runs work that asks a registry. In a container, its RegistryError gets the paths and addresses that apply
- * on the user's machine.
+ * Runs a registry operation. In a container, it rewrites the paths and addresses in a RegistryError to those
+ * of the user's machine.
  */
 export async function withPathsOfUser<T>(
   { hostsFolders: [folder], shownFolder }: RegistryFolders,

@@ -59,7 +59,7 @@ async function tokenOf(
   if (!URL.canParse(realm))
     throw new RegistryError('unavailable', `${server.host} names no token server, but '${realm}'`);
   const url = new URL(realm);
-  // Otherwise anybody between could read the credentials.
+  // Refuse a downgrade to plain HTTP, where an eavesdropper could read the credentials.
   if (server.protocol === 'https:' && url.protocol !== 'https:')
     throw new RegistryError('denied', `${server.host} names a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);

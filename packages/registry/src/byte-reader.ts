@@ -7,7 +7,9 @@ export class ByteReader {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** Returns the next bytes and leaves them for the next read. They are fewer only at the end. */
+  /**
+   * Returns the next bytes and leaves them for the next read. Returns fewer only at the end of the stream.
+   */
   async peek(bytes: number): Promise<Buffer> {
     const parts = [this.#rest];
     for (let have = this.#rest.length; have < bytes; ) {
@@ -20,7 +22,7 @@ export class ByteReader {
     return this.#rest.subarray(0, bytes);
   }
 
-  /** Returns the next bytes. They are fewer only at the end. */
+  /** Returns the next bytes. Returns fewer only at the end of the stream. */
   async take(bytes: number): Promise<Buffer> {
     const taken = this.#rest.length < bytes ? await this.peek(bytes) : this.#rest.subarray(0, bytes);
     this.#rest = this.#rest.subarray(taken.length);
@@ -41,7 +43,7 @@ export class ByteReader {
     return left;
   }
 
-  /** Discards the next bytes, and returns how many there were. They are fewer only at the end. */
+  /** Discards the next bytes and returns their count, which is lower only at the end of the stream. */
   async discard(bytes: number): Promise<number> {
     let discarded = 0;
     for await (const piece of this.pieces(bytes)) discarded += piece.length;

@@ -49,10 +49,10 @@ interface Ask {
  */
 export class RegistryClient {
   readonly #options: RegistryClientOptions;
-  /** The header `Authorization` for each host, once a host has asked for it. Tokens end with this client. */
+  /** The header `Authorization` for each host, once a host has asked for it. Tokens are cached per client. */
   readonly #authorizations = new Map<RegistryHost, string>();
   readonly #storage = new Map<RegistryHost, TlsSettings>();
-  /** Mirrors that could not be reached, and why. That may take minutes, so they are asked only once. */
+  /** Mirrors that could not be reached, and why. A failure may take minutes, so they are not tried again. */
   readonly #unreachable = new Map<RegistryHost, string>();
   /** Hosts on this machine that turned out to have no TLS. */
   readonly #plain = new Set<RegistryHost>();
@@ -105,7 +105,7 @@ export class RegistryClient {
     offset: number,
   ): Promise<{ readonly start: number; readonly chunks: AsyncIterable<Uint8Array>; close(): void }> {
     const range: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
-    // An encoded answer would have another digest.
+    // Compression in transit would change the blob's digest.
     const response = await this.#ask(`blobs/${digest}`, {
       headers: { 'accept-encoding': 'identity', ...range },
     });
@@ -211,7 +211,7 @@ export class RegistryClient {
   #storageTls(host: RegistryHost): TlsSettings | undefined {
     if (host.tls === undefined) return undefined;
     const { ca, skipVerify } = host.tls;
-    // Connections are shared by requests with the same object.
+    // Cached, because requests share a connection only if they pass the same settings object.
     const settings = this.#storage.get(host) ?? { ca, skipVerify };
     this.#storage.set(host, settings);
     return settings;
@@ -257,10 +257,7 @@ export class RegistryClient {
 
 const agentHeader = { 'user-agent': 'kubelab' };
 
-/**
- * A limit of requests without Retry-After lasts for hours, as that of Docker Hub,
- * so another attempt is of no use.
- */
+/** A rate limit without Retry-After, such as Docker Hub's, lasts for hours, so retrying is pointless. */
 function mayRetry({ status, headers }: HttpResponse): boolean {
   if (status === 429) return headers['retry-after'] !== undefined || headers['ratelimit-limit'] === undefined;
   return [408, 500, 502, 503, 504].includes(status);

@@ -12,7 +12,7 @@ export type OpenBlob = (
 export const hashOf = (digest: string): Hash =>
   createHash(digest.startsWith('sha512:') ? 'sha512' : 'sha256');
 
-/** A file that grows until it is the blob. */
+/** A partly downloaded blob on disk. */
 export class Download {
   readonly #file: DiskFile;
   readonly #descriptor: Descriptor;
@@ -25,7 +25,7 @@ export class Download {
     this.#hash = hashOf(descriptor.digest);
   }
 
-  /** Takes up what an earlier download has left. */
+  /** Resumes from the partial file of an earlier download, if there is one. */
   static async open({ disk }: World, path: string, descriptor: Descriptor): Promise<Download> {
     const file = await disk.open(path, { create: true });
     const download = new Download(file, descriptor);

@@ -17,7 +17,7 @@ export const isWithoutTls = (error: unknown): boolean =>
   /wrong version number|packet length too long|http request/i.test(String(Object(error).message)) ||
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'EPROTO'].includes(codeOf(error));
 
-/** Explains why a server could not be asked, and what to do. */
+/** Explains why a server could not be reached, and what to do. */
 export function connectionFailure(error: unknown, url: URL): RegistryError {
   if (error instanceof RegistryError) return error;
   const code = codeOf(error);
@@ -43,7 +43,7 @@ function explain(code: string, message: string, error: unknown, { host, hostname
   return message;
 }
 
-/** Explains an answer that is no success. Reads the registry's own message, which is often the only hint. */
+/** Explains an error response. Reads the registry's own message, which is often the only hint. */
 export async function statusFailure(response: HttpResponse, what: string): Promise<RegistryError> {
   const { status, headers } = response;
   const message = await messageOf(response);

@@ -16,6 +16,6 @@ export async function isFolder(path: string): Promise<boolean> {
   return path !== standardInput && (await stat(path)).isDirectory();
 }
 
-/** Go's name of this machine's processor. */
+/** This machine's CPU architecture, as Go names it. */
 export const machineArchitecture: string =
   { x64: 'amd64', ia32: '386' }[process.arch as string] ?? process.arch;

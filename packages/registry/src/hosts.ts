@@ -10,7 +10,7 @@ export interface RegistryHost {
   readonly url: URL;
   /** Set for mirrors: the registry's name, which they get as the parameter `ns`. */
   readonly namespace: string | undefined;
-  /** Whether this server may say which digest a tag has. */
+  /** Whether this server is trusted to resolve tags to digests. */
   readonly resolves: boolean;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls: TlsSettings | undefined;
@@ -18,7 +18,7 @@ export interface RegistryHost {
   readonly plainAllowed: boolean;
 }
 
-/** The folder that messages advise. */
+/** The folder that error messages recommend. */
 export const userFolder = '~/.config/kubelab/certs.d';
 
 /** Returns the folders with hosts.toml files: those given, the user's, and the machine's. */
@@ -71,7 +71,7 @@ export async function textOf(
   }
 }
 
-/** Docker Hub's API has another address than its name says. */
+/** Docker Hub is special: the API of `docker.io` is served at `registry-1.docker.io`. */
 function serverOf(registry: string): RegistryHost {
   const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry;
   const url = new URL(`https://${host}/v2/`);
@@ -103,7 +103,7 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
   const hosts = await Promise.all(mirrors.map(({ server, table }) => of(server, table)));
-  // The settings at the top are those of `server`. Without it, the registry itself comes last.
+  // Top-level settings apply to `server`, the host that is tried last. It defaults to the registry itself.
   const server = top.field('server');
   if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a text');
   const last =
@@ -139,7 +139,7 @@ function tableOf(
 
 const capabilities = ['pull', 'resolve', 'push', 'referrers'];
 
-/** Like containerd, ignores case and takes an empty list for all capabilities. */
+/** Like containerd, ignores case and treats an empty list as all capabilities. */
 function capabilitiesOf({ field, error }: Table): readonly string[] {
   const given = field('capabilities') ?? [];
   if (!Array.isArray(given)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
@@ -197,7 +197,7 @@ async function tlsOf(
   };
   const names = (value: unknown) => [value ?? []].flat().map(String);
   const ca = await Promise.all(names(field('ca')).map(read));
-  // `client` is one file with both, or a list of pairs [certificate, key].
+  // `client` is one file with certificate and key, or a list of pairs [certificate, key].
   const [cert, key = cert] = names([field('client') ?? []].flat(2));
   const skipVerify = flagOf(table, 'skip_verify');
   if (ca.length === 0 && cert === undefined && !skipVerify) return undefined;

@@ -215,7 +215,9 @@ class TunnelAgent extends HttpsAgent {
     return tunnel(carrier, target, proxyAuthorization(proxy));
   }
 
-  /** The time limits of a request begin when it has a connection, so this needs one of its own. */
+  /**
+   * The TLS handshake needs its own timeout, because a request's timeouts start only once it is connected.
+   */
   #secured(socket: Duplex, options: object): Promise<Duplex> {
     const { handshakeMs = idleMsMax } = this.#options;
     return new Promise((resolve, reject) => {
@@ -237,7 +239,7 @@ class TunnelAgent extends HttpsAgent {
 
 let trusted: readonly string[] | undefined;
 
-/** Node.js's own list and the machine's, which may have those of a company. */
+/** The CAs of Node.js plus those of the machine, which may include corporate CAs. */
 function authorities(): readonly string[] {
   trusted ??= [
     ...rootCertificates,

@@ -112,7 +112,7 @@ async function ofDocker(
   return found;
 }
 
-/** Completes the names in the file. */
+/** Expands the image names in the file to fully qualified names. */
 function namesOf({ name, path }: LoadOptions, found: readonly string[]): string[] {
   const names = name === undefined ? found : [name];
   if (names.length === 0)
@@ -154,8 +154,8 @@ async function ofLayout(options: LoadOptions, source: Source): Promise<StoredIma
 }
 
 /**
- * A layout has complete names or only tags. Then the image is called like the file: `oci:busybox:latest`, as
- * skopeo calls it, is `busybox:latest`.
+ * A layout names its images in full or only by tag. With only a tag, the file's name becomes the repository:
+ * skopeo's `oci:busybox:latest` is loaded as `busybox:latest`.
  */
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
   const given = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);
@@ -212,7 +212,7 @@ async function archive(store: ImageStore, file: ImageFile): Promise<Source> {
       continue;
     }
     next = await entries.next();
-    // `docker save` of older versions writes a layer that several images have once, and links to it.
+    // Older versions of `docker save` write a shared layer once, and use symlinks for further images.
     if (entry.type === 'symlink') links.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
     if (entry.type !== 'file') continue;
     const { sizeBytes } = entry;

@@ -24,7 +24,7 @@ export interface ImageManager {
   /** `name` is for an image that has none in the file. */
   load(file: ImageFile, name: string | undefined): Promise<string[]>;
   pull(name: string, credentials: Credentials | undefined): Promise<string>;
-  /** Removes all of them or, if one is unknown, none. Containers that run keep their files. */
+  /** Removes all the images, or none if a name is unknown. Running containers keep their files. */
   remove(names: readonly string[]): Promise<string[]>;
 }
 

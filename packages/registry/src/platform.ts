@@ -35,7 +35,7 @@ export function choosePlatform(
   );
 }
 
-/** Like choosePlatform. Throws RegistryError that lists the platforms there are. */
+/** Like choosePlatform. Throws RegistryError that lists the available platforms. */
 export function requirePlatform(index: ImageIndex, architecture: string): Descriptor {
   const manifests = (index.manifests ?? []).filter((manifest) => isDigest(Object(manifest).digest));
   const found = choosePlatform(manifests, architecture);

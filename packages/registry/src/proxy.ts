@@ -14,10 +14,10 @@ export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '[::1]' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host);
 
 /**
- * Returns the proxy for a URL, or undefined for a direct connection. This machine's loopback addresses
- * never need a proxy. NO_PROXY has the form that Go's programs accept: `example.com` (also its
- * subdomains), `.example.com` (only those), addresses, CIDRs, each with or without a port, and `*`. Throws
- * TypeError if the proxy is no URL.
+ * Returns the proxy for a URL, or undefined for a direct connection. This machine's loopback addresses never
+ * need a proxy. NO_PROXY has the form that Go's programs accept: `example.com` (also its subdomains),
+ * `.example.com` (only its subdomains), addresses, CIDRs, each with or without a port, and `*`. Throws
+ * TypeError if the proxy is not a URL.
  */
 export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySettings): URL | undefined {
   const text = url.protocol === 'https:' ? httpsProxy : httpProxy;

@@ -43,8 +43,8 @@ export interface ArrivingImage {
 }
 
 /**
- * Fetches an image, unless the store has what the registry has for this name. Always asks the registry, so it
- * also checks the credentials. Rejects with RegistryError.
+ * Fetches an image, unless the store already has the current digest for this name. Always asks the registry,
+ * so it also checks the credentials. Rejects with RegistryError.
  */
 export function pullImage(options: PullOptions, reference: ImageReference): Promise<StoredImage> {
   const { world, store, http, signal } = options;
@@ -96,7 +96,9 @@ async function fetchImage(
   return image;
 }
 
-/** Whether the store has what the registry has. HEAD does not count as a pull at Docker Hub. */
+/**
+ * Whether the store already has the registry's current digest. HEAD does not count as a pull at Docker Hub.
+ */
 async function isCurrent(
   store: ImageStore,
   client: RegistryClient,
@@ -108,7 +110,7 @@ async function isCurrent(
     const blobs = await blobsOf(store, known.name, known.manifest);
     return (await Promise.all(blobs.map((blob) => store.has(blob.digest)))).every((has) => has);
   } catch (error) {
-    // Some registries refuse HEAD, and GET then reports the error. Or the image's files were removed.
+    // Fall back to a full pull: some registries refuse HEAD, or the image's files may have been removed.
     if (error instanceof RegistryError) return false;
     throw error;
   }
@@ -156,7 +158,7 @@ const isDescriptor = (descriptor: Descriptor | null): boolean =>
   Number.isSafeInteger(descriptor.size) &&
   descriptor.size >= 0;
 
-/** Fetches several blobs at a time. The first failure ends the others, which continue with the next pull. */
+/** Fetches several blobs at a time. The first failure cancels the others; the next pull resumes them. */
 async function fetchBlobs(
   { store, signal, arriving }: PullOptions,
   client: RegistryClient,
@@ -190,7 +192,7 @@ async function fetchBlobs(
     }
   };
   const results = await Promise.allSettled(Array.from({ length: downloadsMax }, work));
-  // Report the failure that came first. It cancelled the other downloads, whose errors say nothing else.
+  // Report the failure that came first. It cancelled the other downloads, whose errors add no information.
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   const [first = undefined] = errors.filter((error) => error !== failed.signal.reason);
   if (errors.length === 0) return;

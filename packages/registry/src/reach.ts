@@ -60,7 +60,7 @@ async function ask(
   // `resolves` only restricts which mirrors may answer for tags.
   const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
   const client = new RegistryClient({ world, http: observed, hosts, reference, credentials, signal });
-  // A mirror that has answered may be fetching the image.
+  // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const silence = () =>
     hasAnswered ? undefined : `${host.url.host} did not answer within ${answerMs / 1000} s`;
   const failure = (error: unknown) => {

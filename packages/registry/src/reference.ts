@@ -5,11 +5,11 @@ export interface ImageReference {
   /** `library/nginx` */
   readonly repository: string;
   readonly tag: string | undefined;
-  /** `sha256:...`. It decides if there is a tag, too. */
+  /** `sha256:...`. It takes precedence over the tag. */
   readonly digest: string | undefined;
 }
 
-/** The text is no image name. The messages are Docker's. */
+/** The text is not a valid image name. The messages are Docker's. */
 export class ImageNameError extends Error {
   override readonly name = 'ImageNameError';
 }
@@ -23,7 +23,7 @@ const tagForm = /^\w[\w.-]{0,127}$/;
 const digestForm = /^(?:sha256:[a-f0-9]{64}|sha512:[a-f0-9]{128})$/;
 const nameCharactersMax = 255;
 
-/** False also for other types, which a registry's JSON may have. */
+/** Also false for non-strings, which a registry's JSON may contain. */
 export const isDigest = (text: string): boolean => typeof text === 'string' && digestForm.test(text);
 
 /**

@@ -185,8 +185,8 @@ export class ImageStore {
   }
 
   /**
-   * Runs a pull or a load, and lists it as in progress meanwhile. `blobs` tells which blobs it needs, once
-   * that is known. Blobs are not collected while it runs.
+   * Runs a pull or a load, and lists it as in progress meanwhile. The work calls `blobs` once it knows which
+   * blobs it needs. Blobs are not collected while it runs.
    */
   async during<T>(
     name: string,
@@ -218,7 +218,7 @@ export class ImageStore {
     };
     let telling: Promise<unknown> = tell();
     await telling;
-    // A collection that began before this record was written ends first.
+    // Waits for any garbage collection that started before this pull's record was written.
     await this.exclusively('collect', () => Promise.resolve());
     const timer = timers.setInterval(() => {
       telling = telling.then(tell).catch(() => undefined); // Progress is for information only.
@@ -248,7 +248,9 @@ export class ImageStore {
     return (await Promise.all(running)).flat();
   }
 
-  /** A process that is paused, or whose clock is wrong, keeps its lock. */
+  /**
+   * Tests the pull's lock. Unlike a timestamp, that works even if the puller is paused or its clock is off.
+   */
   async #isPulling(record: string): Promise<boolean> {
     const options = { holder: 'a look at running pulls', waitMs: 0 };
     try {
@@ -316,7 +318,7 @@ export class ImageStore {
     return `${this.directory}/partial/${checked(digest).replace(':', '-')}`;
   }
 
-  /** A hash, because names may have slashes and be longer than a file's. */
+  /** Uses a hash, because an image name may contain slashes or be too long for a file name. */
   #nameFile(name: string): string {
     return `${this.directory}/names/${createHash('sha256').update(name).digest('hex')}.json`;
   }
@@ -350,7 +352,7 @@ export class ImageStore {
     }
   }
 
-  /** The store may contain private images, and setuid programs. */
+  /** The folder is private, because the store may contain private images and setuid programs. */
   async #makeFolder(name: string): Promise<void> {
     await this.#world.disk.makeDirectory(this.directory, { private: true });
     await this.#world.disk.makeDirectory(`${this.directory}/${name}`);

@@ -8,7 +8,7 @@ import { TarError } from './tar.js';
 
 const magicBytes = 4;
 const frameMagic = 0xfd2fb528;
-/** The lowest four bits of this number are free. */
+/** The magic number of skippable frames. Its lowest four bits may have any value. */
 const skippableMagic = 0x184d2a50;
 const blockHeaderBytes = 3;
 const checksumBytes = 4;
@@ -26,7 +26,7 @@ export function isZstd(start: Buffer): boolean {
 
 /**
  * Yields each frame that has content, in pieces of at most one block, which unpacks to at most 128 KiB. The
- * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is no zstd.
+ * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is not zstd.
  */
 export async function* zstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
   for (let start = await source.peek(magicBytes); start.length > 0; start = await source.peek(magicBytes)) {

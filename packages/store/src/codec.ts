@@ -184,7 +184,7 @@ function readTxn(reader: ByteReader, depth: number): TxnRequest {
 }
 
 export function encodeTxn(request: TxnRequest): Uint8Array {
-  // Most transactions have one value, and little else.
+  // Estimates the size from the first operation: most transactions have one value and little else.
   const [first] = request.success;
   const writer = new ByteWriter(256 + (first?.type === 'put' ? first.value.byteLength : 0));
   writeTxn(writer, request);

@@ -217,7 +217,7 @@ export interface LeaseLeasesResponse {
  * the next revision is gone. It ends when `signal` aborts.
  */
 export interface StoreWatch extends AsyncIterable<WatchResponse> {
-  /** Requests a response that says how far the watch has come. Caches use it for consistent reads. */
+  /** Requests a progress notification with the watch's revision. Caches use it for consistent reads. */
   requestProgress(): void;
   close(): void;
 }

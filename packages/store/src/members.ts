@@ -60,14 +60,14 @@ export class Member {
     return true;
   }
 
-  /** Whether another member means this one by `leader`; undefined if that is not known yet. */
+  /** Whether `leader`, as reported by another member, names this member. Undefined if not known yet. */
   is(leader: string): boolean | undefined {
     if (this.connected || this.#name !== undefined) return this.#name === leader;
     const { host, port } = this.address;
     return host === leader || `${host}:${port}` === leader ? true : undefined;
   }
 
-  /** Whether it is still connecting: no attempt has failed, and `patienceMs` is not over. */
+  /** Whether the member is still connecting: no attempt has failed, and `patienceMs` has not elapsed. */
   hopeful(nowMs: number): boolean {
     if (this.#client === undefined || this.#client.dialFailures > 0) return false;
     this.#tryingSinceMs ??= nowMs;
@@ -100,8 +100,7 @@ export class Member {
 /**
  * Chooses the member for each request. A client has one connection, to a random member (`home`). It opens
  * another only if that one fails, is silent, has known no leader for `patienceMs`, or names another member as
- * leader. So a thousand clients that start together make a thousand TLS handshakes, and at most as many again
- * to find the leader if its name contains no address.
+ * leader. This keeps the number of TLS handshakes low when many clients start together.
  */
 export class Members {
   readonly #world: Clock;
@@ -201,7 +200,7 @@ export class Members {
     if (this.#leader !== undefined && member.is(this.#leader) === true) this.#leader = undefined;
     if (this.#at(this.#home) !== member) return;
     const answers = store !== undefined;
-    // During an election all members report the same, so a member that answers is kept for a while.
+    // During an election no member knows a leader, so stay with a responsive member for a while.
     if (answers && failingMs < patienceMs) return;
     const there = answers ? undefined : this.#members.find((other) => other !== member && usable(other));
     this.#home = there === undefined ? this.#home + 1 : this.#members.indexOf(there);
@@ -236,7 +235,10 @@ export class Members {
     return usable(home) ? home : undefined;
   }
 
-  /** Takes one step towards a connection. Dials at most one member, and waits for it while there is hope. */
+  /**
+   * Takes one step towards a connection. Dials at most one member, and waits for it until it fails or times
+   * out.
+   */
   #choose(nowMs: number, forWatch: boolean): Member | undefined {
     const leader = forWatch ? undefined : this.#chooseLeader(nowMs);
     if (leader === 'wait') return undefined;
@@ -255,7 +257,7 @@ export class Members {
     return undefined;
   }
 
-  /** Starts to connect if necessary. Returns false once there is no more hope. */
+  /** Starts to connect if necessary. Returns false once the attempt has failed or timed out. */
   #awaits(member: Member, nowMs: number): boolean {
     if (member.connected) return false;
     member.dial();

@@ -18,8 +18,8 @@ export class Silence {
   }
 
   /**
-   * Records a request. Call the returned function when the request is over, with the time of the answer,
-   * or undefined if there was none.
+   * Records a request. Call the returned function when the request finishes, with the time of the answer, or
+   * undefined if there was none.
    */
   asked(nowMs: number): (answeredAtMs: number | undefined) => void {
     const request = { sinceMs: nowMs };

@@ -114,7 +114,7 @@ export class ResumingWatch implements StoreWatch {
   }
 }
 
-/** Equal watches on one connection receive the same payload object, which is decoded only once. */
+/** Identical watches on one connection receive the same payload object, which is decoded only once. */
 const decoded = new WeakMap<Uint8Array, WatchResponse>();
 
 function decodeOnce(payload: Uint8Array): WatchResponse {

@@ -1,6 +1,6 @@
 import type { Clock } from '@kubelab/world';
 
-/** The most urgent lane is the first. */
+/** In order of priority, highest first. */
 export const lanes = ['steps', 'logs', 'changes', 'spans', 'usage', 'decisions'] as const;
 export type Lane = (typeof lanes)[number];
 
@@ -29,8 +29,8 @@ export interface JournalBatch {
 }
 
 /**
- * Everything that a component has for history-0, until that has stored it. Adding never waits and never
- * fails, so a component is not affected if history-0 is down.
+ * Buffers a component's records until history-0 has stored them. Adding never waits and never fails, so a
+ * component is not affected if history-0 is down.
  */
 export interface Journal {
   /** False if nobody will read it, as in `startCluster()`. Then add() does nothing. */

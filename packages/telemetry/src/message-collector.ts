@@ -45,13 +45,13 @@ export function createMessageCollector(
 }
 
 /**
- * Clients choose all texts, their own name and the trace included. Returns the message itself if they are
- * short, which is almost always the case.
+ * Truncates long strings, because clients control all of them, including the sender's name and the trace.
+ * Usually nothing is too long, and the message itself is returned.
  */
 function shortened(message: MessageRecord): MessageRecord {
   const { from, to, kind, key, trace } = message;
   if (!(isLong(from) || isLong(to) || isLong(kind) || isLong(key) || isLong(trace))) return message;
   const short = { from: shortText(from), to: shortText(to), kind: shortText(kind), key: shortText(key) };
-  // A trace context has a fixed length, so a long text is none.
+  // A valid trace context has a fixed length, so an overlong one is dropped.
   return { ...message, ...short, trace: isLong(trace) ? undefined : trace };
 }

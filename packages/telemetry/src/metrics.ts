@@ -185,10 +185,7 @@ class SeriesMap<T> {
   readonly #labelNames: readonly string[];
   readonly #empty: () => T;
   readonly #byLabels = new Map<string, T>();
-  /**
-   * Finds a known series without formatting its labels, which takes longer than
-   * most things that are measured.
-   */
+  /** Finds a known series without formatting its labels, which takes longer than most measured operations. */
   #known = new Level<T>();
 
   constructor(name: string, labelNames: readonly string[], empty: () => T) {

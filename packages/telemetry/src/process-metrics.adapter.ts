@@ -55,7 +55,7 @@ function linuxMetrics(metrics: Metrics): void {
       .filter((line) => line.startsWith(start))
       .map((line) => line.slice(start.length).trim().split(/\s+/));
   };
-  // `unlimited` is no number.
+  // The value `unlimited` becomes NaN.
   const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;
   metrics.collect((isScrape) => {
     if (!isScrape) return;

@@ -69,7 +69,7 @@ export interface RaftMemberStatus {
   readonly followers?: readonly RaftFollowerStatus[] | undefined;
   /** The terms of the latest entries, oldest first. A recording may lack them. */
   readonly terms?: readonly RaftTermStart[] | undefined;
-  /** Leaders and learners have none, and a recording may lack it. */
+  /** Absent for leaders and learners. A recording may also lack it. */
   readonly electionTimer?: RaftElectionTimer | undefined;
 }
 
@@ -80,7 +80,7 @@ export interface RaftTermStart {
 }
 
 export interface RaftElectionTimer {
-  /** The time that the member has drawn. A message of its leader restarts the timer with it. */
+  /** The member's randomized election timeout. Each message from the leader resets the timer to it. */
   readonly timeoutMs: number;
   /** The time until the member starts an election. */
   readonly leftMs: number;

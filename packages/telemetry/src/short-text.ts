@@ -6,7 +6,7 @@ export function isLong(text: string | undefined): boolean {
 
 /**
  * Cuts a text for a record that is kept for a while. Clients choose the length of paths, keys and names. The
- * result is a copy, because in V8 a part of a long text keeps all of it in memory.
+ * result is a copy, because in V8 a substring keeps the whole original string in memory.
  */
 export function shortText(text: string): string {
   return isLong(text) ? Buffer.from(text.slice(0, textLengthMax)).toString() : text;

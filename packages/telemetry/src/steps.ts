@@ -24,7 +24,8 @@ export type StepKind =
   // Subject `link/FROM/TO`, where TO is a kind of component.
   | 'connection.lost'
   | 'connection.moved'
-  // Subject `component/MEMBER`; `term/N` from raft.elected on; `vote/N/CANDIDATE[/VOTER]` between.
+  // Subject `component/MEMBER` for the first two kinds, `vote/N/CANDIDATE[/VOTER]` for campaigns and votes,
+  // and `term/N` for the last three.
   | 'raft.leaderLost'
   | 'raft.steppedDown'
   | 'raft.preCampaign'
@@ -81,7 +82,7 @@ export interface StepCause {
   readonly inferred?: true | undefined;
   /** Only a step that is at most this old counts. */
   readonly withinMs?: number | undefined;
-  /** It only counts if none of the causes before it in the list is found. */
+  /** A fallback: this cause counts only if none of the earlier causes in the list is found. */
   readonly otherwise?: true | undefined;
 }
 
@@ -111,9 +112,9 @@ export interface Step {
   readonly timeMs?: number | undefined;
   /** Components that a command or a fault acts on. The step can also be named as `component/TARGET`. */
   readonly targets?: readonly string[] | undefined;
-  /** The fault ends or pauses its targets. It can also be named as `process/TARGET`. */
+  /** The fault kills or pauses its targets. It can also be named as `process/TARGET`. */
   readonly sendsSignals?: boolean | undefined;
-  /** The cluster works although nothing follows from this step, as after the eviction of a bare pod. */
+  /** Recovery needs no further step after this one. Example: an evicted bare pod is never replaced. */
   readonly endsHere?: true | undefined;
   /** Failures with the same group belong to one incident, as long as they keep coming. */
   readonly group?: string | undefined;

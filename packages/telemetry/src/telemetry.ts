@@ -18,7 +18,7 @@ export interface TelemetryOptions {
   readonly component: string;
   readonly instance: string;
   readonly world: Pick<World, 'clock' | 'random'>;
-  /** Part of the new traces that is sampled. Default 0.01. */
+  /** The fraction of new traces that are sampled. Default 0.01. */
   readonly samplingRatio?: number | undefined;
   readonly level?: LogLevel | undefined;
   /** File to which lines are appended; absent: standard output. */

@@ -68,6 +68,6 @@ export function traceIdOf(trace: Traceparent | undefined): string | undefined {
 }
 
 function hex(bytes: Uint8Array): string {
-  // To read `bytes.buffer` would move the bytes out of V8's heap, which takes longer.
+  // Reading `bytes.buffer` would move the bytes out of V8's heap, which takes longer.
   return Buffer.from(bytes).toString('hex');
 }

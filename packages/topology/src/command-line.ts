@@ -17,8 +17,9 @@ export interface Deployment {
   /** The folder of certificates and keys. */
   readonly pki: string;
   /**
-   * The place of the flags in `peerFlagNames`. Default: `flags`, the command line alone. With `file`, only
-   * the instance's file of peers has them, so its command line stays the same when the shape changes.
+   * Selects how the flags in `peerFlagNames` are passed. Default: `flags`, the command line alone. With
+   * `file`, only the instance's file of peers has them, so its command line stays the same when the shape
+   * changes.
    */
   readonly peersIn?: 'flags' | 'flagsAndFile' | 'file';
 }

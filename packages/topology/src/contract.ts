@@ -17,9 +17,12 @@ export interface Description<Kind extends string = string> {
   readonly instancePrefix?: string;
   /** Only one instance is active at a time. Faults can name it as `active KIND`. */
   readonly elected?: true;
-  /** It watches or heals the others. Faults for `*` leave it out, and its links have no faults. */
+  /**
+   * The component monitors or heals other components. Faults for `*` leave it out, and its links have no
+   * faults.
+   */
   readonly observer?: true;
-  /** The kinds whose wire port it calls. It waits for them, and faults can be set on these links. */
+  /** The kinds whose wire port this component calls. It waits for them, and these links can have faults. */
   readonly calls: readonly string[];
   /** Further kinds that it waits for. */
   readonly waitsFor?: readonly string[];
@@ -39,7 +42,7 @@ export interface Description<Kind extends string = string> {
 export interface Shape {
   readonly etcdMembers: number;
   readonly apiservers: number;
-  /** The instances of the scheduler, and those of the controller-manager. */
+  /** The number of scheduler instances, which is also the number of controller-manager instances. */
   readonly standbys: number;
   readonly nodes: number;
   /** Default: 0. */
@@ -65,9 +68,12 @@ export interface Shape {
 
 /** The differences between one instance and the others of its kind. */
 export interface OwnSettings extends NodeSettings {
-  /** Set while it is added, removed or replaced. Clients do not call such a member or apiserver. */
+  /**
+   * Set while the instance is being added, removed or replaced. Clients do not call such a member or
+   * apiserver.
+   */
   readonly phase?: 'joining' | 'leaving' | 'replacing';
-  /** A member of a store whose members have changed, so it must not found a new one. */
+  /** The store's membership has changed, so this member must join it and never bootstrap a new store. */
   readonly joins?: true;
   /** Another program runs in the place of kubelab's. */
   readonly program?: Program;
@@ -77,7 +83,7 @@ export interface NodeSettings {
   /** The node's capacity, as quantities: `2`, `500m`; `4Gi`. Default: that of the machine. */
   readonly cpu?: string;
   readonly memory?: string;
-  /** They include the zone, as `topology.kubernetes.io/zone`. */
+  /** The node's labels, including its zone as `topology.kubernetes.io/zone`. */
   readonly labels?: Readonly<Record<string, string>>;
   /** `KEY=VALUE:EFFECT` or `KEY:EFFECT`. */
   readonly taints?: readonly string[];
@@ -100,7 +106,7 @@ export interface Identity {
   /** The user in the certificate (its common name). Default: the instance's name. */
   readonly user?: (instance: string) => string;
   readonly groups?: readonly string[];
-  /** It serves the API, so its certificate has the names of the Service `kubernetes`. */
+  /** The component serves the API, so its certificate has the names of the Service `kubernetes`. */
   readonly servesApi?: true;
   /** Users connect to it, so its certificate has the address at which the cluster is published. */
   readonly servesUsers?: true;
@@ -176,7 +182,7 @@ export interface Network {
   readonly loadBalancerCidr: string;
   /** The address of the Service `kube-dns`. */
   readonly dnsService: string;
-  /** Returns the HOST:PORT on which a DNS server listens for questions. */
+  /** Returns the HOST:PORT on which a DNS server listens for queries. */
   dnsListen(index: number): string;
 }
 
@@ -193,7 +199,7 @@ export interface Settings {
   readonly cgroupRoot?: string | undefined;
   /** A further HOST:PORT of the endpoint, for nodes on other machines. */
   readonly advertisedApi?: string | undefined;
-  /** The range of all pods, if some are behind other nodes' addresses. */
+  /** The CIDR of all pods. Set if some pods are reached through other nodes' addresses. */
   readonly clusterCidr?: string | undefined;
   /** The range of Services for which kubelets set a local route. */
   readonly localServiceCidr?: string | undefined;
@@ -203,15 +209,15 @@ export interface Settings {
   readonly imageStore?: string | undefined;
   /** The folder of hosts.toml files. */
   readonly registryConfig?: string | undefined;
-  /** Its path on the user's machine, if that is another. */
+  /** The path of `registryConfig` on the user's machine, if it differs. */
   readonly registryConfigName?: string | undefined;
   /** The folder of persistent volumes. */
   readonly volumeDirectory: string;
   /** The folder of disks, which all nodes and cloud-controller-managers share. Swarm has none. */
   readonly diskDirectory?: string | undefined;
-  /** The address at which kube-proxies meet that share a network. */
+  /** The address at which kube-proxies that share a network coordinate with each other. */
   readonly proxyMeeting?: string | undefined;
-  /** The supervisor to which chaos-0 leaves it to kill and pause processes. */
+  /** The supervisor that kills and pauses processes on behalf of chaos-0. */
   readonly supervisor?: string | undefined;
   /** The supervisor of docker compose. Only history-0 calls it. */
   readonly containerSupervisor?: string | undefined;
@@ -242,11 +248,14 @@ export interface ProcessSettings {
 
 export interface Container {
   /**
-   * A number: instance N has an address of its own, which ends with this number + N. `machine`: it shares
-   * the network of a node. That is its own node with `perNode`, and otherwise node N + 1.
+   * With a number, instance N gets its own address, whose last byte is that number + N. With `machine`, the
+   * instance shares the network of a node. That is its own node with `perNode`, and otherwise node N + 1.
    */
   readonly address: number | 'machine';
-  /** In Swarm, instance 0 with an address of its own runs on this machine, 1 on the next. Default: 1. */
+  /**
+   * In Swarm, the machine of instance 0. Further instances run on the following machines. Applies only to
+   * instances with their own address. Default: 1.
+   */
   readonly firstMachine?: number;
   /** It has a volume with its own name, for `Site.dataDirectory`. */
   readonly keepsData?: true;

@@ -1,6 +1,6 @@
 import type { Flags, Program, Site } from './contract.js';
 
-/** Returns the path at which a container has the user's program. The name of the file stays. */
+/** Returns the path at which the user's program is mounted in a container. The file keeps its name. */
 export const mountedPathOf = ({ path }: Program): string => `/program/${path.split('/').at(-1)}`;
 
 /** Returns the flags with which an instance runs another program, if it has one. */
@@ -11,7 +11,8 @@ export function programFlags({ own: { program }, shape, dataDirectory }: Site): 
     // docker compose would take a dollar sign for the beginning of a variable.
     'program-args': JSON.stringify(program.args).replaceAll('$', '\\u0024'),
     'program-dir': shape.containers === true ? '/run/kubelab/program' : dataDirectory,
-    // The supervisor of containers cannot read the output of one that has ended, so it has to ask in time.
+    // The supervisor cannot read an exited container's output, so a failed host stays up long enough to
+    // report it.
     'program-failure-ms': shape.containers === true ? '5000' : undefined,
   };
 }

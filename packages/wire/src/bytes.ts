@@ -1,7 +1,10 @@
 import { writeBigVarint, writeVarint } from './varint.js';
 
 const maxUint64 = 2n ** 64n - 1n;
-/** A large field is usually the last one but for some numbers. With room for them it is copied only once. */
+/**
+ * Spare room after growing. A large field is usually followed only by a few numbers, which then fit without
+ * another copy.
+ */
 const headroomBytes = 64;
 
 /** Writes numbers (LEB128, exact below 2^53), bytes and text into a growing buffer. */
@@ -10,7 +13,7 @@ export class ByteWriter {
   #length = 0;
 
   constructor(sizeHint = 256) {
-    // Memory from Node's pool costs a quarter of a zeroed buffer of its own. Callers that keep the
+    // Allocating from Node's pool is four times as fast as allocating a zeroed buffer. Callers that keep the
     // result for long should copy it.
     this.#buffer = Buffer.allocUnsafe(sizeHint);
   }

@@ -11,7 +11,7 @@ interface Pending {
   readonly label: FrameLabel;
   /** On this side's monotonic clock. */
   readonly deadlineAtMs: number;
-  /** The connection that carries it, and its id there; undefined while it waits for a connection. */
+  /** The connection that carries the request, and its id there; undefined while it waits for a connection. */
   carrier: { readonly session: ClientSession; readonly id: number } | undefined;
 }
 
@@ -137,7 +137,7 @@ export class ClientSession {
   datagram(method: string, message: Message, trace: string | undefined): void {
     if (!this.#sendsDatagrams) {
       this.#sendsDatagrams = true;
-      // Otherwise silence would be noticed only after the time for unused connections.
+      // Without this, a dead server would be noticed only after the longer timeout for idle connections.
       this.#session.expectAnswer();
     }
     this.#session.send(

@@ -188,8 +188,8 @@ export interface WireClient {
   /** Never throws; failures appear when reading the stream. */
   openStream(method: string, message: Message, options?: CallOptions): WireStream;
   /**
-   * Sends without guarantee: the datagram is dropped if there is no connection, or if more than 4 MiB wait to
-   * be sent. Returns whether it was passed to the connection.
+   * Sends best-effort: the datagram is dropped if there is no connection, or if more than 4 MiB wait to be
+   * sent. Returns whether it was passed to the connection.
    */
   datagram(method: string, message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
   close(): Promise<void>;
@@ -210,9 +210,9 @@ export interface StreamMessage extends Message {
  * `resourceExhausted`, so memory is limited, and the reader can resume.
  */
 export interface WireStream extends AsyncIterable<StreamMessage> {
-  /** Returns false once the stream is over. Never blocks; use writable() to limit the speed. */
+  /** Returns false once the stream has ended. Never blocks; use writable() to limit the speed. */
   send(message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
-  /** Resolves when the queue is empty, or when the stream is over. */
+  /** Resolves when the queue is empty, or when the stream has ended. */
   writable(): Promise<void>;
   /** Bytes that wait until the receiver accepts more. */
   readonly queuedBytes: number;
@@ -220,7 +220,7 @@ export interface WireStream extends AsyncIterable<StreamMessage> {
   end(): void;
   /** Ends both directions; the other side's reader gets this error. */
   fail(error: WireError): void;
-  /** Aborts when the stream is over for any reason. */
+  /** Aborts when the stream ends for any reason. */
   readonly signal: AbortSignal;
 }
 

@@ -16,8 +16,8 @@ export class FailoverSteps {
   #lost: string | undefined;
 
   /**
-   * `kind` is that of the servers. `isUrgent`: the client looks for another server at once, and not only with
-   * its next request.
+   * `kind` is the servers' component kind. `isUrgent`: the client looks for another server at once, and not
+   * only with its next request.
    */
   constructor(telemetry: Telemetry, kind: string, { isUrgent }: { readonly isUrgent: boolean }) {
     this.#telemetry = telemetry;

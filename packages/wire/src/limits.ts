@@ -22,8 +22,9 @@ export const limits = {
   /** A peer that does not read its responses is disconnected beyond this. */
   connectionBufferBytesMax: 64 * 2 ** 20,
   /**
-   * Silence after which a client sends a ping: while it waits for something, after it has sent datagrams, and
-   * otherwise. An unused connection need not be tested, because the next request notices that nobody answers.
+   * Idle times after which a client sends a ping. The three values apply while it awaits a response, after it
+   * has sent datagrams, and while the connection is unused. An unused connection need not be tested, because
+   * the next request notices that nobody answers.
    */
   quietMs: 1_500,
   datagramQuietMs: 5_000,
@@ -39,8 +40,9 @@ export const limits = {
   redialDelayMinMs: 50,
   redialDelayMaxMs: 2_000,
   /**
-   * The longest delay during the first rounds in which all addresses refuse: their servers are starting, and
-   * whoever needs them starts at the same time. A refused attempt costs a tenth of a millisecond.
+   * The maximum backoff during the first rounds in which all addresses refuse. It is short, because the
+   * servers are probably starting together with their clients. A refused attempt costs a tenth of a
+   * millisecond.
    */
   refusedDelayMaxMs: 150,
   refusedRoundsMax: 64,

@@ -175,7 +175,7 @@ export class LinkSender {
     return freeAtMs - nowMs;
   }
 
-  /** The delay by which TCP replaces loss. */
+  /** The retransmission delay: over TCP, packet loss shows up as latency. */
   #retransmissionMs(fault: LinkFault | undefined): number {
     const lossRate = fault?.lossRate ?? 0;
     let lateMs = 0;

@@ -163,7 +163,7 @@ export class Session {
     if (this.#batch.bytes > limits.batchBytesMax) this.#flush();
     else if (!this.#flushing) {
       this.#flushing = true;
-      // A microtask, not a later turn of the event loop, because somebody waits for the message.
+      // Flushes in a microtask, because waiting for the next turn of the event loop would add latency.
       queueMicrotask(() => this.#flush());
     }
     return bytes;

@@ -133,7 +133,7 @@ export class StreamEnd implements WireStream {
   }
 
   receiveGrant(bytes: number): void {
-    // Both sides count equally, so the credit can never exceed the window.
+    // Both sides count bytes the same way, so a valid grant never raises the credit above the window.
     if (bytes <= 0 || this.#creditBytes + bytes > limits.streamWindowBytes)
       throw new ProtocolError(`a grant of ${bytes} bytes on a stream that has ${this.#creditBytes}`);
     this.#creditBytes += bytes;

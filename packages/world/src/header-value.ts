@@ -14,7 +14,7 @@ export function headerValue(text: string): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for.
 const unchanged = /^(?![ \t])[^\x00-\x1f\x7f]+(?<![ \t])$/;
 
-/** Returns whether the receiver of a header reads this name as it is. Names that fail must not be sent. */
+/** Whether a name passes through an HTTP header unchanged. Other names must not be sent. */
 export function survivesHeader(name: string): boolean {
   return unchanged.test(name);
 }

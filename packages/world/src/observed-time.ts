@@ -1,10 +1,9 @@
 import type { Clock, Timer, World } from './world.js';
 
 /**
- * Measures how long an observer has really been watching, to decide that others are silent. An observer
- * that was stopped, starved or busy heard nobody, so the gap between two looks counts as `lookEveryMs`
- * at most. A limit of 40 s then means 40 looks a second apart, and takes longer on a machine that is
- * too busy to look every second.
+ * Measures the time during which this process was actually running, for timeouts on peers. A paused or
+ * starved process cannot receive heartbeats, so the gap between two calls of look() counts as at most
+ * `lookEveryMs`. A timeout of 40 s then means 40 checks a second apart, and takes longer on a busy machine.
  */
 export class ObservedTime {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -12,14 +11,14 @@ export class ObservedTime {
   #lookedAtMs: number;
   #observedMs = 0;
 
-  /** `lookEveryMs`: the longest gap between two looks of an observer that runs on time. */
+  /** `lookEveryMs` is the longest gap between two calls of look() in a process that runs on time. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, lookEveryMs: number) {
     this.#clock = clock;
     this.#lookEveryMs = lookEveryMs;
     this.#lookedAtMs = clock.monotonicMs();
   }
 
-  /** Records a look. Returns the milliseconds observed since construction. */
+  /** Advances the measurement. Returns the milliseconds observed since construction. */
   look(): number {
     const nowMs = this.#clock.monotonicMs();
     this.#observedMs += Math.min(this.#lookEveryMs, nowMs - this.#lookedAtMs);
@@ -28,7 +27,7 @@ export class ObservedTime {
   }
 }
 
-/** Number of looks within one timeout. If that many are missed, the timeout takes twice as long. */
+/** Number of checks within one timeout. Each missed check extends the timeout by one interval. */
 const looks = 10;
 
 /**

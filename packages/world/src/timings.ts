@@ -1,12 +1,12 @@
 import type { World } from './world.js';
 
-/** kubelab's own times let users see the effect of a failure within seconds. */
+/** kubelab's own timings let users see the effect of a failure within seconds. */
 const kubelab = {
   /** Peers act on a refused connection. Otherwise they wait for the election timeout or for the Lease. */
   noticesEndedProcesses: true,
   /** A member without a leader asks for pre-votes before its election timeout. */
   electsEarly: true,
-  /** Each renewal is a write that the store syncs to disk. Two failed ones still leave time to retry. */
+  /** Each renewal is a write that the store syncs to disk. Two failed renewals still leave time to retry. */
   leaseRenewMs: 5_000,
   leaseLookMs: 4_000,
   /** The leader takes a short Lease while it serves Ingresses. */

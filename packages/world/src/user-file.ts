@@ -44,7 +44,9 @@ export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): P
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** Decodes a file and parses its text. Throws UserFileError, and adds the file to those of `parse`. */
+/**
+ * Decodes a file and parses its text. Throws UserFileError, and adds the file's name to errors from `parse`.
+ */
 export function parseUserFile<T>(file: string, bytes: Uint8Array, parse: (text: string) => T): T {
   if (bytes.length > userFileBytesMax)
     throw new UserFileError({ file }, `the file is larger than ${userFileBytesMax / 2 ** 20} MiB`);

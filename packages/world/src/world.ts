@@ -100,8 +100,8 @@ export interface ListenOptions {
   readonly accept: (connection: Connection) => void;
   /**
    * Answers plain HTTPS GET requests on this port, for health checks and Prometheus; they need a client
-   * certificate too. Without this function, or if it returns undefined, the answer is 426 with a hint what
-   * the port is for. The simulated network ignores it.
+   * certificate too. Without this function, or if it returns undefined, the answer is 426 with a hint about
+   * the port's purpose. The simulated network ignores it.
    */
   readonly page?: ((path: string, peer: Identity) => Promise<Page | undefined>) | undefined;
 }
@@ -163,8 +163,8 @@ export interface Connection {
 }
 
 /**
- * `refused`: nobody listens at the address. `unreachable`: the connection failed
- * without telling whether anybody does.
+ * `refused`: nobody listens at the address. `unreachable`: the connection failed for another reason, so a
+ * listener may exist.
  */
 export type NetworkErrorCode =
   | 'refused'
@@ -203,7 +203,10 @@ export interface Disk {
     options?: { readonly create?: boolean; readonly truncate?: boolean; readonly mode?: number },
   ): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array>;
-  /** Follows links. Undefined for a folder, a pipe or a device, whose reading may never end. */
+  /**
+   * Returns a regular file's size, following links. Undefined for a folder, a pipe or a device, whose reading
+   * may never end.
+   */
   fileSize(path: string): Promise<number | undefined>;
   /**
    * Replaces the file completely or not at all; the change is durable when the promise resolves. It writes a

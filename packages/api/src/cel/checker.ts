@@ -24,7 +24,7 @@ const typeNames: Readonly<Record<string, Type>> = {
 export interface Declarations {
   readonly functions: Functions;
   readonly variables: ReadonlyMap<string, Type>;
-  /** Finds the type of which an expression creates an object: `Object{...}`. */
+  /** Looks up the type that an object literal such as `Object{...}` names. */
   readonly structOf: (name: string) => Type | undefined;
   /** Whether lists and maps may mix values of different types. */
   readonly allowsMixed: boolean;
@@ -37,7 +37,7 @@ export interface Checked {
   readonly typeOf: (expr: Expr) => Type;
   /** The signatures that fit the arguments of a call. */
   readonly overloadsOf: (expr: Expr) => readonly Overload[];
-  /** The variable or type that `a.b` names, if it is no selection of a field. */
+  /** The variable or type that `a.b` names. Undefined if `a.b` is a field selection. */
   readonly nameOf: (expr: Expr) => string | undefined;
   /** Names of the variables in the expression. */
   readonly variables: ReadonlySet<string>;
@@ -303,7 +303,7 @@ class Checker {
   }
 }
 
-/** Structs without a list of fields have all fields. */
+/** A struct that declares no fields accepts any field name. */
 function declaredType({ fields }: Type, field: string): Type | undefined {
   return fields === undefined ? types.dyn : fields.get(field)?.type;
 }

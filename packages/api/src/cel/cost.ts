@@ -7,7 +7,7 @@ export interface Range {
   readonly max: number;
 }
 
-/** cel-go counts in 64 bits and stops there. */
+/** cel-go's costs are 64-bit integers, which saturate at this value. */
 const most = 2 ** 64;
 const limited = (value: number) => Math.min(value, most);
 
@@ -45,10 +45,7 @@ export interface CostRule {
   readonly estimate: (args: readonly Operand[]) => { readonly cost: Range; readonly size?: Range };
 }
 
-/**
- * Reading a character costs a tenth, and each character of a regular expression a
- * quarter for every unit of text.
- */
+/** Reading a character costs 0.1. A regex match multiplies that cost by 0.25 per pattern character. */
 const perCharacter = 0.1;
 const perPattern = 0.25;
 const read = (size: number) => Math.ceil(size * perCharacter);
@@ -74,7 +71,10 @@ export function readingCost(times = 1, keepsSize = false): CostRule {
   };
 }
 
-/** For functions that parse a text. Kubernetes' estimate grows with the text, so it refuses more rules. */
+/**
+ * For functions that parse a string. Our estimate is constant. Kubernetes' estimate grows with the string, so
+ * Kubernetes rejects some rules that we accept.
+ */
 export const parsingCost: CostRule = {
   actual: (args) => read(at(args, 0)),
   estimate: () => ({ cost: exactly(1) }),

@@ -80,7 +80,7 @@ export class CelEnvironment {
     try {
       return this.#compile(source);
     } catch (error) {
-      // The stack is full: a sum of thousands of terms is as deep as it is long.
+      // Stack overflow: a sum of thousands of terms has a syntax tree with thousands of levels.
       if (!(error instanceof RangeError)) throw error;
       throw new CompileError(source, [{ at: 0, message: 'expression recursion limit exceeded' }]);
     }

@@ -5,7 +5,7 @@ import { type MapValue, Opaque, typeNameOf, type Value } from './values.js';
 /** One signature of a function. */
 export interface Overload {
   readonly name: string;
-  /** Whether the first argument stands before the function: `text.startsWith(prefix)`. */
+  /** True for a method call, whose first argument is the receiver: `text.startsWith(prefix)`. */
   readonly isMember: boolean;
   readonly args: readonly Type[];
   readonly result: Type;
@@ -78,10 +78,7 @@ function isMap(value: Value): value is MapValue {
   return typeof value === 'object' && value !== null && 'keys' in value && 'get' in value;
 }
 
-/**
- * Whether values of the type are always accepted by parameters to which the type was assigned,
- * so that accepts() is not needed.
- */
+/** Whether static type checking is enough for this type, so that accepts() can be skipped at run time. */
 export function isCertain({ kind, isNullable, params }: Type): boolean {
   return (
     kind !== 'dyn' && kind !== 'param' && kind !== 'error' && isNullable !== true && params.every(isCertain)

@@ -92,7 +92,7 @@ function numberValue(written: string, at: number): Value {
       if (value >= 2n * intMax) throw new SyntaxProblem(at, 'Syntax error: invalid uint literal');
       return new Uint(value);
     }
-    // The parser rejects the largest one unless a minus precedes it.
+    // 2^63 passes here because -2^63 is a valid int. The parser rejects it if no minus sign precedes it.
     if (value > intMax) throw new SyntaxProblem(at, 'Syntax error: invalid int literal');
     return value;
   }

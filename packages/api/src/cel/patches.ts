@@ -30,9 +30,9 @@ export const patchLibrary: Library = [
 ];
 
 /**
- * Finds objects whose type is not named after their place: in `Object{spec: Object.wrong{}}`, the
- * field `spec` must have the type `Object.spec`. Lists and maps do not count as places, and the value
- * of a JSON patch can have any type.
+ * Finds objects whose type is not named after their field path: in `Object{spec: Object.wrong{}}`, the field
+ * `spec` must have the type `Object.spec`. Lists and maps add nothing to the path, and the value of a JSON
+ * patch can have any type.
  */
 export function misplacedTypes(value: Value, place?: string): string[] {
   if (isList(value)) {

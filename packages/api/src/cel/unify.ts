@@ -17,10 +17,7 @@ export class Mapping {
     return { kind: 'param', name: `_var${this.#count}`, params: [] };
   }
 
-  /**
-   * Whether values of each type can be used for the wanted one. Only then, type parameters keep the
-   * types that were found for them.
-   */
+  /** Whether each given type is assignable to its wanted type. Type parameters are bound only on success. */
   assign(given: readonly Type[], wanted: readonly Type[]): boolean {
     const before = new Map(this.#known);
     const fits = this.#areAssignable(given, wanted);

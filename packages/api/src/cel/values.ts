@@ -248,9 +248,9 @@ export function isList(value: Value): value is readonly Value[] {
 const numberOf = (value: Value) => (value instanceof Uint ? value.value : value);
 
 /**
- * A list can contain another one twice, and this one another one twice, so a short expression can describe
- * more parts than anybody can visit. All functions that visit nested values count them here. Evaluations are
- * synchronous, so they can share the counter.
+ * Lists that contain the same list twice double in size at each level, so a short expression can build an
+ * exponentially large value. All functions that visit nested values count their visits against this limit.
+ * Evaluations are synchronous, so they can share the counter.
  */
 const partsMax = 5_000_000;
 let partsLeft = partsMax;
@@ -310,7 +310,7 @@ export function sizeOf(value: Value): number {
 
 /** Counts code points. */
 export function lengthOf(text: string): number {
-  // Surrogate pairs are seldom, so this avoids an array of all characters.
+  // Surrogate pairs are rare, so this avoids an array of all characters.
   const pairs = text.match(/[\ud800-\udbff][\udc00-\udfff]/g);
   return text.length - (pairs?.length ?? 0);
 }

@@ -79,7 +79,7 @@ export function quantityError(text: string): string {
 
 const layoutParts = ['2006', '-', '01', '-', '02', 'T', '15', ':', '04', ':', '05', '.000000', 'Z07:00'];
 
-/** Names the first part of Go's layout that the text lacks. */
+/** Returns Go's error for a malformed time, which names the first layout element that does not match. */
 export function timeError(text: string, type: 'time' | 'microTime'): string {
   const parts = layoutParts.filter((part) => part !== '.000000' || type === 'microTime');
   let rest = text;
@@ -94,7 +94,7 @@ export function timeError(text: string, type: 'time' | 'microTime'): string {
   return `parsing time "${text}": ${rest === '' ? 'out of range' : `extra text: "${rest}"`}`;
 }
 
-/** Returns the sort of a type that a message names: `slice`, `map`, `struct`, or the name of a scalar. */
+/** Returns the kind of a Go type for error messages: `slice`, `map`, `struct`, or the name of a scalar. */
 export function goKindOf(name: string): string {
   if (name.startsWith('[]')) return 'slice';
   if (name.startsWith('map[') || name === 'v1.ResourceList') return 'map';

@@ -67,7 +67,7 @@ function changedSpans(before: readonly string[], after: readonly string[]): Span
   return changes;
 }
 
-/** Of several longest blocks, it returns the first. */
+/** Returns the longest block of common lines, or the first such block if there is a tie. */
 function longestBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
   let [best, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.

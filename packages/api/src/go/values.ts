@@ -59,7 +59,7 @@ export function goStruct(typeName: string, object: JsonObject, layout = shortTyp
   return printed;
 }
 
-/** Internally, the namespaces of a pod belong to its security context. */
+/** In Kubernetes' internal types, fields such as hostNetwork are part of the pod's security context. */
 function withInternalContext(spec: JsonObject): JsonObject {
   const { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace } = spec;
   const namespaces = { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace };

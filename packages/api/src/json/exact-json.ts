@@ -5,8 +5,8 @@
  */
 const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /**
- * Begins the text that stands for a bigint in an intermediate text. Texts that
- * begin with it get a second one.
+ * Prefix of the strings that temporarily replace bigints. A real string that starts with this character is
+ * escaped by doubling it.
  */
 const mark = '\u0001';
 const escapedMark = '"\\u0001';
@@ -15,8 +15,8 @@ const escapedMark = '"\\u0001';
 const digitsMin = 16;
 
 /**
- * A run of 16 digits contains every 16th position, so the others need not be read: a twentieth of
- * the time of JSON.parse and less.
+ * Samples every 16th character, which is enough to hit any run of 16 digits. This takes at most a twentieth
+ * of the time of JSON.parse.
  */
 function hasLongNumber(text: string): boolean {
   const isDigit = (at: number) => {

@@ -33,7 +33,7 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   }
   return (value) =>
     steps.reduce<unknown[]>(
-      // `..a..a` finds the same objects by many ways, and each further step would multiply them.
+      // Deduplicates: `..a..a` reaches an object by many routes, and each further step would multiply them.
       (found, step) =>
         (step.is === 'deep' ? [...new Set(found)] : found).flatMap((parent) => take(step, parent)),
       [value],

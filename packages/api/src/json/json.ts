@@ -78,7 +78,7 @@ function parseBodyText(text: string): unknown {
     if (isDeeperThan(value, depthMax)) throw tooDeep();
     return value;
   } catch (error) {
-    // The stack is full: long integers are read recursively.
+    // Stack overflow: JSON with long integers is parsed recursively.
     if (error instanceof RangeError) throw tooDeep();
     if (!(error instanceof SyntaxError)) throw error;
     throw statusErrors.badRequest(`error decoding JSON: ${error.message}`);
@@ -161,8 +161,8 @@ export function deepEqual(a: unknown, b: unknown): boolean {
 }
 
 /**
- * Returns the same text for equal values, in whatever order their fields are. With it, the equal values of
- * long lists are found in a set or map: to compare all of them with each other takes quadratic time.
+ * Returns a canonical string: equal values get the same string, regardless of field order. Callers use it as
+ * a Set or Map key to find duplicates in linear time.
  */
 export function equalityText(value: unknown): string {
   const sorted = (_name: string, inner: unknown) => {
@@ -186,7 +186,10 @@ export function deepClone(value: unknown): unknown {
   return copy;
 }
 
-/** Sets a field whose name a client has chosen. To assign `__proto__` would change the object's prototype. */
+/**
+ * Sets a field whose name a client has chosen. A plain assignment to `__proto__` would change the object's
+ * prototype.
+ */
 export function setField(object: JsonObject, name: string, value: unknown): void {
   if (name !== '__proto__') object[name] = value;
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
@@ -195,7 +198,7 @@ export function setField(object: JsonObject, name: string, value: unknown): void
 /** Reads a field whose name a client has chosen. Every object inherits some, such as `constructor`. */
 export function getField<T>(object: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
   const value = object?.[name];
-  // No inherited field is a string, and most look-ups are for labels.
+  // Fast path for labels: a string is never an inherited property, so it needs no further check.
   if (object === undefined || value === undefined || typeof value === 'string') return value;
   return Object.hasOwn(object, name) ? value : undefined;
 }

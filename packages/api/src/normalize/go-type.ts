@@ -32,7 +32,7 @@ export function goType(typeName: string): GoType {
   return type;
 }
 
-/** A list that TypeScript's interface requires is empty where Go has null. */
+/** Whether an unset list becomes `[]` instead of Go's null, because the TypeScript type requires it. */
 export function isKeptEmpty({ unset, required, type }: GoField): boolean {
   return unset === 'null' && required && type.is === 'list';
 }

@@ -4,7 +4,7 @@ import { isObject, type JsonObject } from '../json/json.js';
 import { shortType } from '../rules/index.js';
 import { goType } from './go-type.js';
 
-/** A change that Kubernetes makes to each value of a type, and that earlier releases did not make. */
+/** A change that Kubernetes makes to each value of a type, and that earlier kubelab releases did not make. */
 interface Rule {
   readonly type: string;
   applies(value: JsonObject): boolean;

@@ -14,7 +14,9 @@ export type FieldSet = { readonly [element: string]: FieldSet };
 export const emptySet: FieldSet = {};
 export const self = '.';
 
-/** Fields without an owner, and the metadata, of which only a part has owners. */
+/**
+ * Top-level fields that managedFields does not track. Metadata is handled separately: it is partly tracked.
+ */
 export const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 /** The identity of an object, and fields that the server writes. */
 export const untrackedMetadata: ReadonlySet<string> = new Set([
@@ -58,7 +60,7 @@ interface NamedField {
 
 const elementsByType = new WeakMap<ObjectType, ReadonlyMap<string, NamedField>>();
 
-/** The fields of a type with their path elements, because joining texts takes longer than a look-up. */
+/** Caches the path element of each field of a type, because a look-up is faster than concatenation. */
 export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const fields = objectType(typeName);
   const known = elementsByType.get(fields);

@@ -31,7 +31,10 @@ export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | und
   return other?.storedAs === undefined && kind.storedAs === undefined ? undefined : other;
 }
 
-/** Owners in a removed version are forgotten if a webhook converted it, as it may have renamed fields. */
+/**
+ * Whether managedFields entries of this version are kept. If the kind has a conversion webhook, entries of a
+ * removed version are dropped, because their fields may have had other names.
+ */
 export function isKnownVersion(kind: KindInfo, apiVersion: string): boolean {
   const { version, convert } = kind.custom ?? {};
   return convert === undefined || version === undefined || version(apiVersion) !== undefined;
@@ -94,7 +97,10 @@ export function abandonedFields(
   return emptySet;
 }
 
-/** Leaves out parts of a value that remains, and that is atomic in the version of the previous apply. */
+/**
+ * Returns the paths in `gone` that may be removed. A path is kept if it lies inside a remaining value that is
+ * atomic in the version of the previous apply.
+ */
 function removableIn(previous: KindInfo, versions: Versions, merged: KubeObject, gone: FieldSet): FieldSet {
   const { kind } = versions;
   if (previous === kind || isEmpty(gone)) return gone;

@@ -85,7 +85,7 @@ function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
       manager,
       operation,
       apiVersion,
-      // Kubernetes loses the time when it maps the owners of a Scale back to the object.
+      // Kubernetes drops the timestamp when it copies a Scale's managedFields back to the object.
       ...(time === '' || subresource === 'scale' ? {} : { time }),
       fieldsType: 'FieldsV1',
       fieldsV1: set,
@@ -161,7 +161,10 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
 
 const emptyObjects = new WeakMap<KindInfo, KubeObject>();
 
-/** A creation is an update of this object, so the creator does not own the structs that are always there. */
+/**
+ * A create is tracked as an update of this empty object, so the creator does not own the structs that every
+ * object has.
+ */
 function emptyObject(kind: KindInfo): KubeObject {
   const known = emptyObjects.get(kind);
   if (known !== undefined) return known;
@@ -256,7 +259,7 @@ function removeAbandoned(
     ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: wanted }])
     : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, wanted));
   if (isEmpty(abandoned)) return abandoned;
-  // Entries of other versions have other paths, so all that remains counts as owned.
+  // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
   const owned = isMixed ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
   const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
   removePaths(kind.schema, merged, abandoned, { owned, wanted, applied });
@@ -305,8 +308,9 @@ interface Conflict {
 }
 
 /**
- * Leaves out conflicts about empty values that are not stored. Updates do not own them, although entries of
- * earlier releases say so. Appliers own `args: []`, but not a list that is merged, such as `env: []`.
+ * Drops conflicts about empty values that are not stored. An Update entry cannot own such values, although
+ * earlier kubelab releases listed them. An Apply entry can own an empty atomic list (`args: []`), but not an
+ * empty merged list (`env: []`).
  */
 function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
   const { entry, set } = conflict;

@@ -14,8 +14,9 @@ interface Owners {
 /**
  * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
  * container is kept if anybody owns something in it, or if the applier owns the container itself because an
- * update created it. An abandoned item of a list goes even if others own some of its fields. So does an
- * entry of a map, unless they applied them: in stored managedFields, an applier may lack the entry itself.
+ * update created it. An abandoned item of a list is removed even if others own some of its fields. A map
+ * entry is removed too, unless another manager applied one of its fields: stored managedFields may list those
+ * fields without the entry itself.
  */
 export function removePaths(
   typeName: string,
@@ -99,7 +100,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
   for (let length = steps.length; length > 0; length -= 1) {
     const step = steps[length - 1];
     if (step === undefined) return;
-    // To list the members again after each removal would take quadratic time.
+    // The size is cached, because counting the members after each removal would take quadratic time.
     const left = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
     sizes.set(step.inside, left);
     step.remove();

@@ -129,7 +129,7 @@ function mergeList(
   const inLive = positionsIn(live, mergeKey);
   const inPatch = positionsIn(plain, mergeKey);
   const result = [...live];
-  /** The places at which the patch's first items of new keys were added. */
+  /** For each new merge key, the position at which the patch's first item with that key was added. */
   const added = new Map<number, number>();
   for (const item of plain) {
     const [liveAt, patchAt] = [inLive(item), inPatch(item)];

@@ -6,7 +6,7 @@ import { isObject, type JsonObject } from '../json/json.js';
  */
 export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) => void>> = {
   'apps.v1.DaemonSetUpdateStrategy': rolling,
-  /** A strategy that names its type gets no `rollingUpdate`. */
+  /** `rollingUpdate` is defaulted only if the strategy's type is unset. */
   'apps.v1.StatefulSetSpec': ({ updateStrategy }) => {
     if (isObject(updateStrategy) && updateStrategy.type === undefined) updateStrategy.rollingUpdate ??= {};
   },

@@ -21,7 +21,7 @@ export function shortType(name: string): string {
   const known = shortTypes.get(name);
   if (known !== undefined) return known;
   const short = name.split('.').slice(-3).join('.');
-  // Types of custom resources come and go.
+  // Only built-in types are cached. Custom resource types can be deleted, and their entries would leak.
   if (name.startsWith('io.k8s.')) shortTypes.set(name, short);
   return short;
 }

@@ -1,2 +1,2 @@
-/** Counts the changes of a DaemonSet's template. The apiserver writes it, and pods get it as a label. */
+/** The generation of a DaemonSet's template. The apiserver sets it, and pods get it as a label. */
 export const templateGenerationAnnotation = 'deprecated.daemonset.template.generation';

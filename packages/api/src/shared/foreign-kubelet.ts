@@ -1,6 +1,6 @@
 import type { Node } from '../generated/types.js';
 
-/** Whether another kubelet than kubelab's has reported the node's status. It has no wire port. */
+/** Whether the node's status comes from a kubelet that is not kubelab's. Such a kubelet has no wire port. */
 export function hasForeignKubelet({ status }: Node): boolean {
   const version = status?.nodeInfo?.kubeletVersion ?? '';
   return version !== '' && !version.includes('kubelab');

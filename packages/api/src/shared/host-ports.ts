@@ -26,7 +26,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
   return found ?? none;
 }
 
-/** Whether a node cannot have both. A node has each combination of port, protocol and address once. */
+/** Whether a wanted port is already taken, with the same protocol and an overlapping address. */
 export function hostPortsConflict(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
   return taken.length > 0 && wanted.some((port) => taken.some((other) => isSame(port, other)));
 }

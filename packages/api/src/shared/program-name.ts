@@ -6,7 +6,7 @@ const names: ReadonlyMap<string, string> = new Map([
   ['node', 'kubelet'],
 ]);
 
-/** Kubernetes' name for a kind of component. It begins the User-Agent, and so names the field manager. */
+/** Kubernetes' name for a component. It is the User-Agent's prefix, and thus the default field manager. */
 export function programName(component: string): string {
   return names.get(component) ?? component;
 }

@@ -42,7 +42,7 @@ function countName(kind: KindInfo): string {
 const countedByPlural = new Set(['configmaps', 'secrets', 'replicationcontrollers', 'resourcequotas']);
 const storageClassSuffix = '.storageclass.storage.k8s.io/';
 const deviceClassSuffix = '.deviceclass.resource.k8s.io/devices';
-/** A request for all devices counts as the most that a claim can have. */
+/** A request for all devices is charged as the maximum number of devices per claim. */
 const claimDevicesMax = 32;
 
 const isResourceClaim = (kind: KindInfo) => qualifiedResource(kind) === 'resourceclaims.resource.k8s.io';
@@ -90,7 +90,7 @@ export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resou
   }
 }
 
-/** Of a request's alternatives, the largest of each class counts. */
+/** If a request has alternatives, each device class is charged with its largest alternative. */
 function deviceUsage({ spec }: ResourceClaim): Resources {
   const usages = (spec?.devices?.requests ?? []).map(({ exactly, firstAvailable = [] }) =>
     (exactly ? [exactly] : firstAvailable)
@@ -106,7 +106,7 @@ function deviceUsage({ spec }: ResourceClaim): Resources {
   return usages.reduce(addResources, {});
 }
 
-/** A pod that has finished, or is stuck in its deletion, uses only its count as an object. */
+/** A pod that has finished or is stuck terminating is charged only to the object count quota. */
 function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
   if (

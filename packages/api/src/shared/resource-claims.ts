@@ -1,6 +1,6 @@
 import type { Pod, PodResourceClaim, ResourceResourceClaim as ResourceClaim } from '../generated/types.js';
 
-/** The scheduler adds it to the claims that it allocates. A controller removes it with the allocation. */
+/** The scheduler adds this finalizer when it allocates a claim. A controller removes it on deallocation. */
 export const allocatedClaimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 /**

@@ -9,7 +9,10 @@ import type { Format } from './formats.js';
 type Present<T, K extends keyof T> = NonNullable<T[K]>;
 type Item<T> = T extends readonly (infer I)[] ? I : never;
 
-/** Errors repeat values, so those of a long list could take quadratic space. Further ones are omitted. */
+/**
+ * Limit on the total length of errors; further errors are omitted. Errors quote values, so the errors of a
+ * long list could otherwise take quadratic space.
+ */
 const errorCharactersMax = 4_000_000;
 const reportedCharacters = new WeakMap<FieldError[], number>();
 const none: readonly never[] = [];
@@ -127,7 +130,7 @@ export class Cursor<T> {
     return other;
   }
 
-  /** The same value with another path: a whole one, or that of `base` with a suffix. */
+  /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
   reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
     const other = this.holding(this.value);
     other.#alias = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
@@ -198,7 +201,7 @@ export class Cursor<T> {
     return values;
   }
 
-  /** Reports a value that is in `seen`, and adds it. */
+  /** Reports a duplicate if the key is already in `seen`. Adds the key to `seen`. */
   unique(seen: Set<unknown>, key: unknown = this.value ?? ''): boolean {
     if (!repeats(seen, key)) return true;
     this.duplicate();
@@ -237,7 +240,7 @@ export class Cursor<T> {
   }
 }
 
-/** Whether `seen` has the key. Afterwards it has. */
+/** Adds the key to `seen`, and returns whether it was already there. */
 export function repeats<K>(seen: Set<K>, key: K): boolean {
   return seen.size === seen.add(key).size;
 }

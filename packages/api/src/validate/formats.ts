@@ -1,4 +1,4 @@
-/** Returns the reasons for which a text does not have a form, in Kubernetes' words. */
+/** Checks the format of a string. Returns Kubernetes' error messages, or none if the string is valid. */
 export type Format = (text: string) => string[];
 
 const labelForm = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
@@ -143,7 +143,10 @@ export function inAnyCase(format: Format): Format {
   return (text) => format(text.toLowerCase());
 }
 
-/** The form of a prefix to which random characters are added. Like Kubernetes, it masks two characters. */
+/**
+ * The format of a generateName prefix, which may end with a dash. Like Kubernetes, this replaces the dash and
+ * the character before it with `a` before checking.
+ */
 export function asPrefix(format: Format): Format {
   return (text) => format(text.replace(/.-$/s, 'a'));
 }

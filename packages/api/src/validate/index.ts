@@ -10,8 +10,8 @@ import { validatorOf } from './validators.js';
  * Validates a defaulted and normalized object, and returns no errors if it is valid. `old` is the object
  * that an update replaces.
  *
- * An update may keep the faults of `old`, which an earlier release has accepted. Otherwise nobody could
- * change such an object, or remove its finalizers.
+ * An update is not rejected for errors that `old` already had, which an earlier kubelab release may have
+ * accepted. Otherwise nobody could change such an object, or remove its finalizers.
  */
 export function validate(
   kind: KindInfo,

@@ -51,7 +51,7 @@ import {
   statefulSetValidator,
 } from './workloads/sets.js';
 
-/** The rules of the built-in kinds, by their names. Only Event is the name of two kinds. */
+/** The validators of the built-in kinds, by kind name. Only Event exists in two groups. */
 const validators: Readonly<Record<string, Validator<KubeObject>>> = {
   APIService: apiServiceValidator,
   CertificateSigningRequest: certificateValidator,

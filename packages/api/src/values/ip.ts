@@ -5,7 +5,7 @@ export interface IpAddress {
   readonly bits: bigint;
 }
 
-/** A range such as `10.96.0.0/16`. `address` may have bits behind the prefix. */
+/** A range such as `10.96.0.0/16`. `address` may have host bits set. */
 export interface Cidr {
   readonly address: IpAddress;
   readonly prefix: number;
@@ -77,7 +77,7 @@ export function parseCidr(text: string): Cidr | undefined {
   return { address, prefix: Number(prefix) };
 }
 
-/** The first address of the range: the one whose bits behind the prefix are all 0. */
+/** The network address of the range: all host bits are 0. */
 export function networkOf({ address: { version, bits }, prefix }: Cidr): IpAddress {
   const free = BigInt(widths[version] - prefix);
   return { version, bits: (bits >> free) << free };

@@ -26,7 +26,7 @@ const decimal: Readonly<Record<string, number>> = {
 };
 const binary = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
-/** The same few quantities occur in most pods. */
+/** Cache of parsed quantities. Most pods use the same few values. */
 const known = new Map<string, Quantity>();
 const knownMax = 1_000;
 

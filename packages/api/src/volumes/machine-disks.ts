@@ -15,7 +15,7 @@
 export const diskDriver = 'disk.csi.kubelab.dev';
 export const diskGuardPrefix = 'guard-';
 
-/** Whether a disk or a node with this id can have a folder. */
+/** Whether the id of a disk or node is valid as a folder name. */
 export function isDiskName(id: string): boolean {
   return /^[A-Za-z0-9][\w.-]{0,252}$/.test(id);
 }

@@ -23,14 +23,14 @@ export interface ClaimChain {
   readonly name: string;
   readonly claim: PersistentVolumeClaim | undefined;
   readonly volume: PersistentVolume | undefined;
-  /** Those of this volume, on any node. */
+  /** The attachments of this volume, on any node. */
   readonly attachments: readonly VolumeAttachment[];
 }
 
 export function chainsOf(
   pod: Pod,
   known: {
-    /** Those of the pod's namespace. */
+    /** The claims in the pod's namespace. */
     readonly claims: readonly PersistentVolumeClaim[];
     readonly volumes: readonly PersistentVolume[];
     readonly attachments: readonly VolumeAttachment[];

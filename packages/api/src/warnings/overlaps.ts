@@ -1,6 +1,6 @@
 import type { Volume, VolumeProjection } from '../generated/types.js';
 
-/** Each file is compared with all earlier ones, so only this many of a volume are. */
+/** At most this many files of a volume are checked, because the check takes quadratic time. */
 const filesMax = 200;
 
 interface VolumeFile {

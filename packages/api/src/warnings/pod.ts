@@ -95,7 +95,7 @@ function* profileWarnings(
     annotations.given(appArmorPrefix + name),
   ];
   if (seccomp && !securityContext?.seccompProfile) yield `${seccomp.path}: ${seccompText}`;
-  // The field of a new pod is copied from its annotation, so it counts only in a template.
+  // The apiserver copies a new pod's annotation to this field, so the field is checked only in templates.
   const profile =
     (pod.path === '' ? undefined : securityContext?.appArmorProfile) ??
     pod.fields.spec?.securityContext?.appArmorProfile;

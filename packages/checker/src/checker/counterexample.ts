@@ -75,8 +75,8 @@ function shrink<State, Operation>(
 }
 
 /**
- * Returns the history without the operations in `gone` and without all operations that
- * observed them, directly or indirectly.
+ * Returns the history without the operations in `gone`, and without all operations that observed them,
+ * directly or indirectly.
  */
 function without<State, Operation>(
   model: Model<State, Operation>,

@@ -12,9 +12,9 @@ import type { HistoryEntry, Model } from './model.js';
  * Three rules keep the search nearly linear on real histories without changing the verdict:
  * - An operation with a known answer that fits now and changes nothing is placed now: any order that places
  *   it later can also place it here.
- * - An operation of unknown fate that would change nothing now is not placed now: it
- *   may as well never have happened.
- * - An operation of unknown fate that nobody observed is left out from the beginning.
+ * - An operation of unknown outcome that would change nothing now is not placed now: it may as well never
+ *   have happened.
+ * - An operation of unknown outcome that nobody observed is left out from the beginning.
  */
 export type Verdict = 'linearizable' | 'violation' | 'undecided';
 
@@ -97,7 +97,7 @@ export interface Order<State, Operation> {
   readonly placed: readonly { readonly entry: HistoryEntry<Operation>; readonly state: State }[];
   /** The operation that returned at `failsAtMs` and has no place in that order. */
   readonly stuck: HistoryEntry<Operation> | undefined;
-  /** No order explains all answers that were given up to this time. Any earlier time has one. */
+  /** The earliest time at which no order explains all the answers given so far. */
   readonly failsAtMs: number;
 }
 
@@ -125,12 +125,12 @@ interface Frame<State> {
 class Search<State, Operation> {
   readonly #model: Model<State, Operation>;
   readonly #configurationsMax: number;
-  /** Answered operations in order of their calls, then those of unknown fate. */
+  /** Answered operations in order of their calls, then those of unknown outcome. */
   readonly #entries: readonly HistoryEntry<Operation>[];
   readonly #answered: number;
   /**
    * The linked list. Node 0 is its head, node 1 + i the call of entry i, and node 1 + n + i its return. The
-   * returns of entries of unknown fate are not linked. -1 marks the end.
+   * returns of entries of unknown outcome are not linked. -1 marks the end.
    */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
@@ -311,8 +311,8 @@ class Search<State, Operation> {
   }
 
   /**
-   * A short, exact key of the set of placed entries. Only the part between #lowest and #highest and
-   * the entries of unknown fate vary.
+   * A short, exact key of the set of placed entries. Only the part between #lowest and #highest and the
+   * entries of unknown outcome vary.
    */
   #doneKey(): string {
     let key = this.#lowest.toString(36);

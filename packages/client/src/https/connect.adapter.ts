@@ -17,7 +17,7 @@ export interface KubeconfigConnection {
   readonly caPem: string | undefined;
 }
 
-/** Returns the way to the apiserver of a kubeconfig, without connecting. Rejects with UserFileError. */
+/** Creates a transport to a kubeconfig's apiserver, without connecting yet. Rejects with UserFileError. */
 export async function connectKubeconfig(
   { world, log }: { readonly world: World; readonly log: Logger },
   { path, userAgent }: { readonly path: string; readonly userAgent: string },
@@ -74,7 +74,10 @@ function checked(text: string): string {
   return token;
 }
 
-/** Reads a token now. The result reads it again when it is old, and keeps the last one if that fails. */
+/**
+ * Reads a token file and returns a getter. The getter rereads the file when the token is stale, and keeps the
+ * previous token if that fails.
+ */
 async function followToken({ disk, clock }: World, path: string, warn: (problem: string) => void) {
   const read = async () => checked(await readPemFile(disk, path));
   let token = await read();

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import type { ApiRequest, ApiTransport } from '../transport.js';
 
 export interface HttpsServer {
-  /** `https://HOST:PORT`, perhaps with a path that precedes all others. */
+  /** `https://HOST:PORT`, with an optional path prefix. */
   readonly url: string;
   readonly tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
   readonly userAgent: string;
@@ -21,7 +21,7 @@ const handshakeTimeoutMs = 10_000;
 /** As in client-go. A watch whose server has vanished ends when these probes fail. */
 const keepAliveMs = 30_000;
 
-/** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and repeats nothing. */
+/** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and never retries. */
 export function httpsTransport(server: HttpsServer): ApiTransport {
   const broken = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
   return {

@@ -10,23 +10,23 @@ const lineLengthMax = 8_192;
 /** The time for the last output of a program that has ended. Its children may keep the pipes open. */
 const drainMs = 200;
 /**
- * The supervisor signals the whole process group, and Kubernetes' programs take a second SIGTERM as the
- * order to exit without releasing their Lease. So a program gets this long before it is signalled here.
+ * Wait this long before signalling the program. The supervisor may already have signalled the whole process
+ * group, and a second SIGTERM makes Kubernetes' programs exit without releasing their Lease.
  */
 const ownEndMs = 500;
 const stopGraceMs = 3_000;
 
 /**
- * A shell that ends the program ($1) when the host ($2) has ended, even by SIGKILL: its input closes then. A
- * line there says that the program has ended already. The program's children are in the host's process
- * group, which exists under that number only if the host leads it.
+ * A shell script that kills the program ($1) when its stdin closes, which happens when the host ($2) exits,
+ * even by SIGKILL. A line on stdin means that the program has already exited. The script also kills the
+ * program's children through process group $2, which exists only if the host is the group leader.
  */
 const watchdog = 'read _ || kill -s KILL "$1"; read _; kill -s KILL -- "-$2"';
 
 export interface Child {
   /** 0 if it could not be started. */
   readonly pid: number;
-  /** Resolves after its last output, with words such as `ended with exit code 1`. */
+  /** Resolves after the program's last output, with a text such as `ended with exit code 1`. */
   readonly ended: Promise<string>;
   /** Its resident memory; 0 if the system does not report it. */
   memoryBytes(): number;
@@ -46,7 +46,7 @@ export interface ChildOptions {
 /** This process's Node.js runs these files, so they need not be executable. */
 export const isNodeScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
-/** Starts a program in this process group, so that the signals for a component reach both. */
+/** Starts a program in this process group, so that the signals for a component also reach the program. */
 export async function startChild({ path, args, directory, env, output }: ChildOptions): Promise<Child> {
   const [command, first] = isNodeScript(path) ? [process.execPath, [path]] : [path, []];
   const child = spawn(command, [...first, ...args], {
@@ -56,7 +56,7 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   });
   const { pid } = child;
   if (pid === undefined) return notStarted((await once(child, 'error'))[0]);
-  // In a session of its own, it also works while the component is paused.
+  // The watchdog has its own session, so it keeps running while the component is paused.
   const guard = spawn('/bin/sh', ['-c', watchdog, 'watchdog', String(pid), String(process.pid)], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,

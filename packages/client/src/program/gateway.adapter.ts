@@ -7,10 +7,10 @@ import type { Logger } from '@kubelab/telemetry';
 import { refuseUpgrade, requestUrl, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
 import type { ApiRequest, ApiTransport } from '../transport.js';
 
-/** More than the apiserver accepts, so that its refusal is the usual one. */
+/** Above the apiserver's limit, so that an oversized body gets the apiserver's usual error. */
 const bodyBytesMax = 4 * 2 ** 20;
 const connectionsMax = 2_000;
-/** Longer than Go keeps an idle connection (90 s), so that no request meets one that is closing. */
+/** Longer than Go keeps an idle connection (90 s), so that no request races with the server closing it. */
 const idleMs = 120_000;
 /** The apiserver's own limit. */
 const deadlineMs = 60_000;

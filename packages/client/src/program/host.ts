@@ -11,7 +11,7 @@ import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
 const settleMs = 1_000;
 /** A program of the user that makes no request counts as ready after this time. */
 const quietMs = 5_000;
-/** The lines of output that explain an end, and the length of each. */
+/** The number of output lines kept to explain the program's exit, and the maximum length of each. */
 const lastLinesMax = 8;
 const lastLineLengthMax = 220;
 /** The time in which a signal to the process group reaches this process too. */
@@ -52,7 +52,9 @@ export interface HostedProgram {
 
 export const kubeconfigOf = ({ directory }: ProgramConfig): string => `${directory}/kubeconfig`;
 
-/** Kubernetes' programs have the names of their Leases. `kube-scheduler-1.34` counts, too. */
+/**
+ * Recognizes Kubernetes' own programs: they are named like their Leases. `kube-scheduler-1.34` matches too.
+ */
 export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boolean =>
   basename(path).startsWith(lease);
 
@@ -63,7 +65,7 @@ export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'ku
   const own = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
   if (!isKubernetesProgram(program, lease)) return own;
   const given = new Set(own.map((argument) => argument.split('=')[0]));
-  // By default they listen on all addresses, with a port that only one of them can have.
+  // By default Kubernetes' programs listen on a fixed port of all addresses, so instances would collide.
   const flags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
   const missing = Object.entries(flags).filter(([flag]) => !given.has(`--${flag}`));
   return [...missing.map(([flag, value]) => `--${flag}=${value}`), ...own];
@@ -84,7 +86,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   await world.disk.writeFileAtomic(kubeconfigOf(program), kubeconfig, { mode: 0o600 });
   const lastLines: string[] = [];
   const output = (line: string) => {
-    // The frames of a stack would push out the message of the error.
+    // Skips stack frames, which would push the error message out of the buffer.
     if (!/^\s+at /.test(line)) lastLines.push(printable(line.slice(0, lastLineLengthMax)));
     if (lastLines.length > lastLinesMax) lastLines.shift();
     log[levelOf(line)]({ program: name }, line);
@@ -156,8 +158,9 @@ function observed(inner: ApiTransport, lease: ObservedLease, traces: InferredTra
 }
 
 /**
- * Drops protobuf from a choice of formats, so that Leases, events and messages can be read on their way. Only
- * protobuf has the data of ControllerRevisions in Go's spelling, which kube-controller-manager needs.
+ * Drops protobuf from the Accept header, so that the host can read Leases, events and messages in transit.
+ * ControllerRevisions are exempt: kube-controller-manager needs their data exactly as Go encodes it, which
+ * only protobuf preserves.
  */
 function preferJson({ path, headers = {} }: ApiRequest): NonNullable<ApiRequest['headers']> {
   if (path.startsWith('/apis/apps/') && path.includes('/controllerrevisions')) return headers;
@@ -174,7 +177,7 @@ function levelOf(line: string): 'info' | 'warn' | 'error' {
   return level === 'W' ? 'warn' : 'error';
 }
 
-/** It is JSON, so that a script needs no parser of YAML. */
+/** Writes the kubeconfig as JSON, so that a script can read it without a YAML parser. */
 function kubeconfigText({ server, caPem, token }: Readonly<Record<'server' | 'caPem' | 'token', string>>) {
   const name = 'kubelab';
   const cluster = { server, 'certificate-authority-data': Buffer.from(caPem).toString('base64') };

@@ -6,7 +6,7 @@ import type { ApiRequest } from '../transport.js';
 
 /** The oldest change is dropped beyond this number. */
 const changesMax = 2_048;
-/** A later write is not taken for a reaction to the change. */
+/** A write counts as a reaction to a change only within this time. */
 const reactionMs = 10_000;
 const uids = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 /** Captures the namespace, the resource and the name. */
@@ -16,15 +16,15 @@ const decoder = new TextDecoder();
 interface Change {
   readonly span: Span;
   readonly atMs: number;
-  /** The program has written the object's status, so the next event is taken for the echo of that. */
+  /** The program has written the object's status, so the next event is assumed to come from that write. */
   awaitsEcho?: boolean;
 }
 
 /**
- * Continues traces through a program that knows nothing of them. A write is taken for the reaction to the
- * latest change of an object that it names: by its path, or by a uid in its body. So a Binding follows its
- * pod, and a new ReplicaSet its owner. Uids are plain text in protobuf, too. The change of an object also
- * counts for its owners, whose status follows it.
+ * Continues traces through a program that does not propagate them. A write is assumed to react to the latest
+ * change of an object that it names: by its path, or by a uid in its body. So a Binding follows its pod, and
+ * a new ReplicaSet its owner. Uids are plain text in protobuf, too. The change of an object also counts for
+ * its owners, whose status follows it.
  */
 export class InferredTraces {
   readonly #tracer: Tracer;
@@ -42,7 +42,7 @@ export class InferredTraces {
   /** Notes a chunk of the watch at `path`, with whole lines of JSON, as the program receives it. */
   received(path: string, bytes: Uint8Array, trace: Traceparent | undefined): void {
     const resource = apiPath.exec(path)?.[2];
-    // Each renewal would continue the trace of the one before, without an end.
+    // Leases are skipped: each renewal would continue the previous renewal's trace forever.
     if (!isSampled(trace) || resource === 'leases') return;
     for (const line of decoder.decode(bytes).split('\n')) {
       const event: unknown = line.startsWith('{"type":') ? JSON.parse(line) : undefined;

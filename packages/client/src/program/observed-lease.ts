@@ -6,7 +6,7 @@ import { recordLeaseLost, recordTakeover } from '../lease-steps.js';
 import type { ApiRequest, ApiResponse, ApiTransport } from '../transport.js';
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
-/** The program waits for the annotations, and must not miss its deadline for that. */
+/** Timeout for annotating the Lease. The program waits meanwhile, and must not miss its renew deadline. */
 const annotateMs = 2_000;
 
 export interface ObservedLeaseOptions {
@@ -39,7 +39,7 @@ export class ObservedLease {
     this.#options = options;
   }
 
-  /** `serving`: the program has not asked for the Lease, so it works beside its holder. */
+  /** `serving`: the program has not asked for the Lease, so it runs without leader election. */
   get role(): 'active' | 'standby' | 'serving' {
     if (this.#term !== undefined) return 'active';
     return this.#takesPart ? 'standby' : 'serving';
@@ -100,9 +100,10 @@ export class ObservedLease {
   }
 
   /**
-   * Adds this instance's address, so that kubelab's standbys take over as soon as it has ended. That is safe,
-   * because the program reaches the API only through it. Returns the new Lease, which the program must get:
-   * its next renewal names that resourceVersion. After a failure the next renewal tries again.
+   * Adds this instance's address, so that kubelab's standbys take over as soon as this process exits. That is
+   * safe, because the program reaches the API only through this process. Returns the new Lease, which the
+   * program must get: its next renewal names that resourceVersion. After a failure the next renewal tries
+   * again.
    */
   async #annotate({ metadata }: Lease, identity: string): Promise<Uint8Array | undefined> {
     const { transport, telemetry, lease, name, address } = this.#options;

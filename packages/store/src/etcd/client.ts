@@ -76,7 +76,7 @@ class EtcdStore implements Store {
     this.#world = world;
     this.#endpoints = new Endpoints(world, {
       ...options,
-      // The member's watches would notice only later, by keep-alive.
+      // Moves the watches of a hung member now. Keep-alives would detect the hang only later.
       hung: (endpoint) => {
         for (const [watch, at] of [...this.#watches]) if (at === endpoint) watch.leave();
       },

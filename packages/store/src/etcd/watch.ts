@@ -46,7 +46,7 @@ export class EtcdWatch implements StoreWatch {
   /** Number of those events that the current stream still has to repeat. */
   #skip = 0;
   #stream: Stream | undefined;
-  /** The server has created the watch. Progress requests from before that are sent then. */
+  /** The server has created the watch. Progress requests are held back until then. */
   #created = false;
   #progressWanted = false;
   #closed = false;
@@ -138,14 +138,15 @@ export class EtcdWatch implements StoreWatch {
     this.#skip = Math.max(0, this.#skip - response.events.length);
     progress.delivered(events);
     this.#advance(response, events.length);
-    // etcd's header has the store's revision. A watch that is behind has only come as far as its events.
+    // The header from etcd has the store's current revision. A lagging watch has only reached the revision of
+    // its last event.
     const update = { header: { ...headerOf(response), revision: this.#nextRevision - 1 }, events };
     return response.fragment ? { ...update, fragment: true } : update;
   }
 
   /**
    * Handles a progress response. It holds for this watch if it names the watch, or if the server answers in
-   * turn with its events. Otherwise ProgressCheck must confirm it.
+   * order with its events. Otherwise ProgressCheck must confirm it.
    */
   async #progress(
     response: Message<typeof m.watchResponse>,

@@ -53,9 +53,9 @@ export const apiserver = describe({
   }),
   process: {
     semiSpaceMiB: 4,
-    // V8's compiler needs much memory for a short time. In the arena of the main thread, it would leave gaps.
+    // More arenas keep the large, short-lived allocations of V8's compiler from fragmenting the main arena.
     allocator: { MALLOC_ARENA_MAX: '8' },
-    // Webhooks.
+    // The apiserver calls webhooks.
     callsOutside: true,
   },
   container: { address: 30 },

@@ -6,7 +6,7 @@ export const cloudControllerManager = describe({
   about:
     'Does what a cloud would do: it gives load balancers their addresses, serves Ingresses, and attaches disks.',
   main: 'services/cloud-controller-manager/dist/src/main.js',
-  // In containers it runs on a node's machine, and Ingresses must survive the loss of that.
+  // In containers an instance shares a node's machine, so Ingresses need a standby in case that node fails.
   count: (shape) => (shape.containers === true && shape.nodes > 1 ? 2 : 1),
   elected: true,
   calls: ['apiserver'],
@@ -28,8 +28,8 @@ export const cloudControllerManager = describe({
     };
   },
   process: { semiSpaceMiB: 1 },
-  // There it reaches pods and load balancers.
-  // It clones and deletes disks, whose files belong to any user.
+  // It shares a node's network to reach pods and load balancers. It needs the capabilities to clone and
+  // delete disks, whose files may belong to any user.
   container: { address: 'machine', capabilities: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'] },
   page: { zone: 'controllers', task: 'serves Ingresses', colour: 'magenta' },
 });

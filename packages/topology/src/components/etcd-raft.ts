@@ -26,7 +26,8 @@ export const etcdRaft = describe({
   process: {
     semiSpaceMiB: 4,
     // glibc puts large blocks into the free top of its heap if they fit, whatever the threshold. The store
-    // keeps them for long, so its heap would grow with each. A smaller top costs a few per cent of its time.
+    // holds such blocks for a long time, so the heap would keep growing. Less padding avoids that, and costs
+    // a few per cent of CPU time.
     allocator: { MALLOC_TOP_PAD_: '16384' },
   },
   container: { address: 20, keepsData: true },

@@ -12,7 +12,7 @@ export const hollowKubelet = describe({
   flags: (site) => ({
     apiserver: addressList(site.peers('apiserver')),
     nodes: site.settings.hollowNodes,
-    // Beside nodes that run pods, hollow nodes only get the pods that tolerate this taint.
+    // If the cluster also has real nodes, hollow nodes are tainted, so pods must opt in to them.
     taint: site.shape.nodes > 0 ? true : undefined,
   }),
   container: { address: 90 },

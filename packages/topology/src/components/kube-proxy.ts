@@ -19,8 +19,8 @@ export const kubeProxy = describe({
     'proxy-mode': settings.proxyMode,
     'load-balancer-ip': peers('load-balancer')[0]?.containerIp,
   }),
-  // A smaller semi-space is full before connections end. Their objects are then copied, which costs a quarter
-  // more processor time.
+  // A smaller semi-space fills up while connections are still open. The collector then has to copy their
+  // objects, which costs 25% more CPU time.
   process: { semiSpaceMiB: 4 },
   container: { address: 'machine', capabilities: ['NET_ADMIN', 'NET_BIND_SERVICE'] },
   page: { zone: 'machine', task: 'routes Services', colour: 'blue' },

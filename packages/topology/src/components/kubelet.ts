@@ -54,7 +54,7 @@ export const kubelet = describe({
   }),
   // The usage of pods, as each kubelet measures it.
   metrics: { 'kubelet-resource': '/metrics/resource', 'kubelet-cadvisor': '/metrics/cadvisor' },
-  // It calls registries.
+  // The kubelet calls image registries.
   process: { semiSpaceMiB: 2, callsOutside: true },
   container: {
     address: 'machine',

@@ -5,7 +5,7 @@ import { type Call, framed, GrpcError, grpcCode, headBytes, messageBytesMax } fr
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
-/** The limit of Node.js. */
+/** The longest timer delay that Node.js supports. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** Calls gRPC methods with one request and one response over a Unix socket or plain TCP. */
@@ -14,7 +14,7 @@ export class GrpcChannel {
   readonly #answerBytesMax: number;
   #session: ClientHttp2Session | undefined;
 
-  /** A text as `target` is the path of a Unix socket. */
+  /** A string `target` is the path of a Unix socket. */
   constructor(target: string | Address, answerBytesMax = messageBytesMax) {
     this.#target = target;
     this.#answerBytesMax = answerBytesMax;
@@ -122,7 +122,7 @@ export function timeoutText(ms: number): string {
   return whole <= max ? `${whole}m` : `${Math.min(max, Math.ceil(whole / 1000))}S`;
 }
 
-/** gRPC encodes its messages like URLs. */
+/** gRPC percent-encodes its status messages. */
 function decodeMessage(text: string): string {
   try {
     return decodeURIComponent(text);

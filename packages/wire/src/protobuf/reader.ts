@@ -28,7 +28,7 @@ export class ProtobufReader extends ByteReader {
     return new ProtobufError(message);
   }
 
-  /** Takes the largest exact number instead: as a limit or revision, it means the same. */
+  /** Clamps to the largest safe integer, which has the same effect as a limit or a revision. */
   protected override tooLarge(value: number): number {
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER;
   }

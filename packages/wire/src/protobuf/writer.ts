@@ -64,7 +64,7 @@ export class ProtobufWriter {
     this.varint(field * 8 + wireType);
   }
 
-  /** Writes the length and tag of a length-delimited field whose value are the last `size` bytes. */
+  /** Writes the length and tag of a length-delimited field whose value is the last `size` bytes. */
   prefix(field: number, size: number): void {
     this.varint(size);
     this.tag(field, wireTypes.lengthDelimited);

@@ -51,7 +51,7 @@ export class SpdyClient {
     }
   }
 
-  /** Calls must not overlap, because the headers of all streams are one compressed text. */
+  /** Calls must not overlap, because the headers of all streams share one compression context. */
   async open(headers: Headers): Promise<ClientStream> {
     if (this.#closed) throw new SpdyError('the connection has ended');
     const id = this.#nextId;

@@ -105,7 +105,7 @@ async function writeFileAtomic(path: string, data: Uint8Array | string, mode: nu
   await syncDirectory(dirname(path));
 }
 
-/** Ignores EPERM from chmod: another user owns the folder and lets this process write there. */
+/** Ignores EPERM from chmod, which occurs if the folder is writable but belongs to another user. */
 function unlessOthers(error: unknown): void {
   if (codeOf(error) !== 'EPERM') throw error;
 }

@@ -18,8 +18,8 @@ import { surviveAcceptErrors } from './socket.adapter.js';
  */
 const form = /^lock\.(\d+)$/;
 /**
- * How long to wait for the holder's name. The kernel accepts connections for a stopped (SIGSTOP)
- * holder, which then says nothing.
+ * How long to wait for the holder's name. The kernel accepts connections for a stopped (SIGSTOP) holder,
+ * which then never answers.
  */
 const answerMs = 300;
 const answerCharactersMax = 500;
@@ -151,8 +151,9 @@ function ask(path: string): Promise<string | undefined> {
 }
 
 /**
- * Replaces the socket by an empty plain file, which keeps the number and can be copied like any other file.
- * If the folder was deleted and created again, the path may be another holder's socket, which stays.
+ * Replaces the socket by an empty plain file, which preserves the lock's sequence number and can be copied
+ * like any other file. If the folder was deleted and created again, the path may be another holder's socket,
+ * which stays.
  */
 async function release(server: Server, path: string, inode: number): Promise<void> {
   const plain = `${path}-free`;

@@ -62,7 +62,7 @@ function secureContextOf(tls: TlsMaterial): SecureContext {
 /** A server that was verified. */
 interface Server {
   readonly identity: Identity;
-  /** When the first of both sides' certificates expires. */
+  /** The earlier of the expiry times of the client's and the server's certificate. */
   readonly expiresAtMs: number;
 }
 
@@ -81,7 +81,7 @@ function sessionsOf(tls: TlsMaterial): Map<string, Server & { readonly session: 
   return known;
 }
 
-/** Asks for the certificate only once: later, a client's socket has none (seen with Node.js 20). */
+/** Reads the server's certificate only once, because a second read returns nothing (seen with Node.js 20). */
 function serverOf(socket: TLSSocket, { certPem }: TlsMaterial): Server {
   const certificate = socket.getPeerX509Certificate();
   const ends = [certificate, new X509Certificate(certPem)].map((cert) => Date.parse(cert?.validTo ?? ''));
@@ -116,7 +116,7 @@ const codes: Readonly<Record<string, NetworkErrorCode>> = {
   EADDRNOTAVAIL: 'addressNotAvailable',
 };
 
-/** The text for which people search: that of the programs of Kubernetes, which are written in Go. */
+/** The wording of Go's TLS library, so that users can search for the same error as in Kubernetes. */
 const expiredText = 'tls: failed to verify certificate: x509: certificate has expired or is not yet valid';
 
 function networkError(error: unknown, doing: string): NetworkError {
@@ -288,8 +288,8 @@ function isTls(socket: Socket): socket is TLSSocket {
 }
 
 /**
- * TCP comes first and alone: an attempt that is refused then costs a fraction of one for which TLS and HTTP
- * were prepared. Components dial each other again and again while a cluster starts.
+ * Opens the TCP connection before setting up TLS and HTTP, which makes a refused attempt much cheaper.
+ * Components redial each other many times while a cluster starts.
  */
 async function connect(options: ConnectOptions): Promise<Connection> {
   return upgrade(options, await openSocket(options));
@@ -348,7 +348,8 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
         secure.on('session', (offered: Buffer) => {
           session = offered;
         });
-        // Node.js sets the request's timeout only on sockets that it opens itself. ws ends it.
+        // Node.js sets the request's timeout only on sockets that it opens itself. ws clears it once
+        // connected.
         return secure.setTimeout(options.timeoutMs);
       },
       perMessageDeflate: false,

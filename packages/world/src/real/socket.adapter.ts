@@ -1,8 +1,8 @@
 import type { Server, Socket } from 'node:net';
 
 /**
- * Resets a connection. While the end of a direction is being sent, the system refuses that, and Node.js would
- * leave the socket open for ever. Then everything has been written, so it is closed as usual.
+ * Resets a connection. The system refuses a reset while a shutdown is in progress, and Node.js would then
+ * leak the socket. In that case all data has been written, so the socket is closed normally.
  */
 export function resetSocket(socket: Socket | undefined): void {
   const isEnding = socket?.writableEnded === true && !socket.writableFinished && socket.writableLength === 0;
@@ -11,7 +11,7 @@ export function resetSocket(socket: Socket | undefined): void {
 }
 
 /**
- * Keeps a listening server when it cannot accept a connection, for example because the process has too many
+ * Keeps a server running when it cannot accept a connection, for example because the process has too many
  * open files (EMFILE). Node.js reports that as an error of the server, which would end the process.
  */
 export function surviveAcceptErrors(server: Pick<Server, 'on'>): void {

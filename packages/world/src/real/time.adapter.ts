@@ -37,7 +37,7 @@ function startInterval(callback: () => void, periodMs: number): Timer {
   let handle: NodeJS.Timeout;
   const wait = () => {
     const nowMs = performance.now();
-    // The first time may come up to half a tick early or late.
+    // The first call may be up to half a tick early or late.
     const atMs = Math.round((nowMs + periodMs) / sharedTickMs) * sharedTickMs;
     handle = setTimeout(() => {
       wait();

@@ -3,8 +3,7 @@ import type { Kernel } from './kernel.js';
 
 const sectorBytes = 512;
 /**
- * Smaller files do not rot. Only with enough data behind it is a flipped bit
- * distinguishable from a torn last write.
+ * Bit rot skips smaller files: a flipped bit differs from a torn last write only if enough data follows it.
  */
 const rotBytesMin = 2_048;
 
@@ -289,8 +288,8 @@ function overlay(content: Uint8Array, position: number, data: Uint8Array): Uint8
 }
 
 /**
- * Enlarges the array. Memory behind the end of a file belongs to that file and was
- * never written, so it holds zeros.
+ * Enlarges the array. Memory past the end of a file belongs to that file and was never written, so it holds
+ * zeros.
  */
 function grown(content: Uint8Array, size: number): Uint8Array {
   const { buffer, byteOffset, byteLength } = content;

@@ -90,7 +90,7 @@ export class SimulatedNetwork {
     this.#faults.clear();
   }
 
-  /** Ends a host without closing its connections; the other ends notice later. */
+  /** Crashes a host without closing its connections; the other ends notice later. */
   crash(host: string): void {
     for (const [key, listener] of [...this.#listeners])
       if (listener.host === host) this.#listeners.delete(key);

@@ -56,7 +56,7 @@ class GroupCheck extends Step {
 
 type Resource = Omit<ResourceAttributes, 'verb'>;
 
-/** The variable `authorizer.requestResource` is one for the resource of the request. */
+/** An authorization check of a resource. `authorizer.requestResource` checks the request's resource. */
 export class ResourceCheck extends Step {
   override readonly typeName = 'kubernetes.authorization.ResourceCheck';
   readonly by: AuthorizerValue;
@@ -102,7 +102,7 @@ function withFields(check: ResourceCheck, text: string): ResourceCheck {
 }
 
 const prefix = 'kubernetes.authorization';
-/** Kubernetes allows two checks in an expression. */
+/** At this cost, an expression can afford two authorization checks, as in Kubernetes. */
 const checkCost = constantCost(350_000);
 
 export const authorizerLibrary: Library = [

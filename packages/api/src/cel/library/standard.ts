@@ -158,7 +158,7 @@ const texts: Library = [
 ];
 
 function fromDouble(value: number): bigint {
-  // 2^63 is not an int, but the nearest double of the largest int.
+  // The upper bound is exclusive: the largest int rounds to the double 2^63, which overflows an int.
   if (!(value > -(2 ** 63) && value < 2 ** 63)) throw new EvaluationError('integer overflow');
   return BigInt(Math.trunc(value));
 }

@@ -13,7 +13,7 @@ function limited(text: string): string {
   return text;
 }
 
-/** Characters are code points. Most texts have one unit for each, so they need no array. */
+/** CEL counts code points. A string without surrogate pairs can be indexed directly, without an array. */
 const isSimple = (text: string) => !/[\ud800-\udfff]/.test(text);
 const lettersOf = (text: string): ArrayLike<string> & Iterable<string> => (isSimple(text) ? text : [...text]);
 
@@ -78,10 +78,7 @@ function split(text: string, separator: string, limit = -1n): string[] {
 /** Go's white space. */
 const space = /[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/;
 
-/**
- * A pattern for spaces at the end would read a long run of them in the middle
- * again from each of its characters.
- */
+/** Uses loops, because a regex for trailing spaces takes quadratic time on a long run of inner spaces. */
 function trim(text: string): string {
   let [from, to] = [0, text.length];
   while (from < to && space.test(text.charAt(from))) from += 1;

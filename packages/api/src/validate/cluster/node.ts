@@ -32,7 +32,7 @@ export const nodeValidator: Validator<Node> = {
   },
 };
 
-/** Earlier releases stored `podCIDR` alone. */
+/** Earlier kubelab releases stored `podCIDR` without `podCIDRs`. */
 function podRanges({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
   return podCIDR === '' || podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR];
 }

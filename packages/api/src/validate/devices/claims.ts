@@ -155,7 +155,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
     new Set(status.fields.allocation?.devices?.results?.map(idOf)),
     new Set<string>(),
   ];
-  // Kubernetes' type for the ID prints none of its parts.
+  // Kubernetes' error prints each part of the device ID as an empty struct.
   const shown = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
   for (const device of status.each('devices')) {
     checkDeviceName(device);

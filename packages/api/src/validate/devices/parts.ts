@@ -30,7 +30,7 @@ export function checkList<T>(
   if (key !== undefined) for (const item of items) key(item).unique(seen);
 }
 
-/** The apiserver compiles the expressions of objects that are otherwise valid. */
+/** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
 export function checkDeviceSelector(selector: Cursor<DeviceSelector>): void {
   selector.need('cel')?.at('expression').maxBytes(rawBytesMax);
 }

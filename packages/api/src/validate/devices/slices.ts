@@ -84,7 +84,7 @@ function checkDevice(device: Cursor<Device>): void {
     checkAttributeName(name.reportedAt(capacities, `[${shortened(name.text)}]`));
 }
 
-/** A key in a path has at most the length of a valid one. */
+/** Truncates a key for an error's field path to the maximum length of a valid key. */
 function shortened(key: string): string {
   return key.length <= 96 ? key : `${key.slice(0, 47)}...${key.slice(-46)}`;
 }

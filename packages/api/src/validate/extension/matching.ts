@@ -46,7 +46,7 @@ export function checkMatchResources(match: Cursor<MatchResources>): void {
   [...match.each('resourceRules'), ...match.each('excludeResourceRules')].forEach(checkRule);
 }
 
-/** The apiserver compiles the expressions of objects that are otherwise valid. */
+/** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
 export function needExpression(expression: Cursor<string>, detail = ''): void {
   if (expression.text.trim() === '') expression.required(detail);
 }

@@ -23,7 +23,7 @@ export const ingressClassKey = 'kubernetes.io/ingress.class';
 
 const hostPattern: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
 
-/** Paths that are compared by element have no empty or relative elements. */
+/** Exact and Prefix paths must not contain empty or relative segments. */
 const cleanPath: Format = (path) => [
   ...['//', '/./', '/../', '%2f', '%2F']
     .filter((part) => path.includes(part))

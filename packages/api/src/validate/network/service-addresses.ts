@@ -60,8 +60,8 @@ export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean 
 }
 
 /**
- * The first address and the first family stay for the life of a Service. The second ones can be added, and
- * they are released by the policy SingleStack.
+ * The first address and the first family of a Service are immutable. A second address and family can be
+ * added, and are released by setting the policy to SingleStack.
  */
 export function checkFamilyChanges(spec: Cursor<ServiceSpec>, before: ServiceSpec): void {
   if (spec.fields.type === 'ExternalName' || before.type === 'ExternalName') return;

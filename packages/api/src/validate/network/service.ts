@@ -75,7 +75,7 @@ function checkType(spec: Cursor<ServiceSpec>): void {
     if (addresses.length > 0) spec.at('clusterIPs').forbidden(text);
     spec.given('ipFamilies')?.forbidden(text);
     spec.given('ipFamilyPolicy')?.forbidden(text);
-    // A name may end with a dot, which marks it as complete.
+    // A trailing dot is allowed: it marks a fully qualified name.
     spec
       .holding({ externalName: externalName.replace(/\.$/, '') })
       .need('externalName')

@@ -55,7 +55,7 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
   }
   if (deepEqual(frozen, old.value)) return;
   const difference = goDifference(old.shown, spec.holding(frozen).shown);
-  // Fields that only an earlier release has stored make no difference.
+  // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
   if (difference !== '')
     spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
 }
@@ -67,7 +67,10 @@ function checkKeptTolerations(tolerations: Cursor<Toleration[]>, old: readonly T
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
 }
 
-/** A node must match one term, and all of its requirements. So only requirements may be added. */
+/**
+ * A node must match all requirements of any one term. Adding a requirement narrows the choice of nodes and is
+ * allowed; adding a term would widen it.
+ */
 function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
   const selector = spec.at('nodeSelector');
   if (

@@ -22,7 +22,7 @@ interface Surroundings {
   readonly claims: ReadonlySet<string>;
 }
 
-/** Each error about an unknown claim lists those of the pod. */
+/** The error for an unknown claim lists at most this many of the pod's claims. */
 const listedClaimsMax = 32;
 /** Fields that ephemeral containers cannot have (KEP-277). */
 const notEphemeral = [
@@ -136,7 +136,7 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, ofPod: Readonly
       claim.required();
       continue;
     }
-    // A claim is used as a whole, or by its requests.
+    // A container may refer to a whole claim or to individual requests of it, but not to both.
     const isNamedAgain = repeats(names, name);
     if (uses.has(name) || (isNamedAgain && request === undefined)) claim.duplicate(name);
     else {

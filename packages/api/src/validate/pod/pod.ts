@@ -50,7 +50,7 @@ export const podValidator: Validator<Pod> = {
   },
 };
 
-/** Templates are checked less strictly than pods. */
+/** Checks the spec of an actual pod, which has stricter rules than a pod template. */
 function checkOwnSpec(pod: Cursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);

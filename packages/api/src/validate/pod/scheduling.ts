@@ -39,7 +39,10 @@ function checkPodTerm(term: Cursor<PodAffinityTerm>): void {
   term.at('topologyKey').format(qualifiedName);
 }
 
-/** The selector of a pod already has one requirement for each key, so only a second one is an error. */
+/**
+ * The apiserver has already added one selector requirement for each of a pod's matchLabelKeys. So a key is an
+ * error only if the selector has it twice.
+ */
 function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys } = term.fields;
   for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)

@@ -16,7 +16,7 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
   status.given('nominatedNodeName')?.format(dnsSubdomain);
   status.given('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   const qos = status.at('qosClass');
-  // An earlier release may have stored another class than kubelets work out.
+  // An earlier kubelab release may have stored a QoS class that differs from the one kubelets compute.
   if (qos.value !== old.status?.qosClass && qos.value !== qosClass({ containers: [], ...old.spec }))
     qos.invalid('field is immutable');
   checkRestarts(status, old);
@@ -32,7 +32,7 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
     }
 }
 
-/** A regular container that has ended stays so, unless its policy or a failed probe restarts it. */
+/** A terminated container must stay terminated, unless its restart policy or a failed probe restarts it. */
 function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
   const ended = old.status?.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
   if (ended.length === 0) return;

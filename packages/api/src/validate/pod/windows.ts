@@ -70,7 +70,7 @@ const linuxFields = [
   'runAsGroup',
 ] as const;
 
-/** A pod that names its operating system has no fields of the other one. */
+/** A Linux pod must not set Windows-only fields, and vice versa. */
 export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
   const [os, context] = [spec.at('os'), spec.at('securityContext')];
   const contexts = containers.map((container) => container.at('securityContext'));

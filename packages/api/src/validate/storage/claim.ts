@@ -71,7 +71,7 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   spec.given('volumeMode')?.oneOf();
   spec.given('dataSource')?.check(checkDataSource);
   spec.given('dataSourceRef')?.check(checkDataSource);
-  // Kubernetes prints a path as the value, which has no fields.
+  // Kubernetes passes a field path as the invalid value here, and it prints as an empty struct.
   if (dataSource && dataSourceRef?.namespace)
     spec.invalid('may not be specified when dataSourceRef.namespace is specified', {});
   else if (dataSource && dataSourceRef && !deepEqual(dataSource, { ...dataSourceRef, namespace: undefined }))
@@ -89,7 +89,7 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
   if (namespace) source.at('namespace').format(dnsLabel);
 }
 
-/** A claim may get its volume, and a class if it had none. A bound claim may grow. */
+/** An update may set a claim's volume and class if they were unset, and may enlarge a bound claim. */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
   const [now, before] = [deepClone(spec.fields), { ...old.spec }];

@@ -117,7 +117,7 @@ export const sharedSources = {
 
 const iscsiName = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
 
-/** `prefixText` is the message for a name of an unknown sort. */
+/** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
 export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {
   const format: Format = (name) => {
     if (iscsiName.test(name)) return [];
@@ -130,7 +130,7 @@ export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string
   source.given('initiatorName')?.reportedAt(source, '.initiatorname').format(format);
 }
 
-/** The names of the volume and the portal become the name of an interface. */
+/** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */
 export function checkInitiator(
   source: ISCSIVolumeSource | undefined,
   field: Cursor<string>,

@@ -135,7 +135,7 @@ function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
 
 function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
   const now = deepClone(spec.fields);
-  // A volume from before the expansion of volumes may get this secret.
+  // This secret may be added later, for volumes that were created before volume expansion existed.
   if (old.csi?.controllerExpandSecretRef === undefined) delete now.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
     goStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
@@ -156,7 +156,10 @@ function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentV
     spec.at('volumeAttributesClassName').forbidden('update from non-nil value to nil is forbidden');
 }
 
-/** Returns `old` with those keys of `now` that replace deprecated ones. An empty key has its own error. */
+/**
+ * Returns `old` with each deprecated label key replaced by its stable key, where `now` makes that change. An
+ * empty key is reported separately.
+ */
 function withStableLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
   const requirementsOf = (affinity?: VolumeNodeAffinity) =>
     affinity?.required?.nodeSelectorTerms.flatMap(({ matchExpressions = [] }) => matchExpressions) ?? [];

@@ -19,7 +19,7 @@ const indexedParallelismMax = 100_000;
 /** The status lists the failed indexes, so Jobs with more completions have further limits (KEP-3850). */
 const manyCompletions = 100_000;
 const manyFailuresMax = 10_000;
-/** The names of its Jobs have 11 more characters for the time, and at most 63 in total. */
+/** A Job's name has at most 63 characters, and a CronJob appends 11 to its own name for the time. */
 const cronJobNameMax = 52;
 
 export const jobValidator: Validator<Job> = {
@@ -30,7 +30,7 @@ export const jobValidator: Validator<Job> = {
     if (manualSelector !== true && selector !== undefined)
       checkGeneratedSelector(spec, job.at('metadata').fields, old);
     checkJobSpec(spec);
-    // Otherwise the apiserver generates the selector.
+    // Without a manual or existing selector there is nothing to check: the apiserver generates one.
     if (manualSelector || selector || old?.spec?.selector) {
       spec.need('selector');
       if (checkSelector(spec.at('selector'))) checkSelected(selector, spec.at('template'));

@@ -45,7 +45,7 @@ export function checkNotEmpty(selector: Cursor<LabelSelector>, kind: string): vo
 
 type Counts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { replicas?: number };
 
-/** Each of `parts` counts some of the replicas. */
+/** The counts named in `parts`, such as readyReplicas, must not exceed `replicas`. */
 export function checkReplicaCounts<T extends Counts>(
   status: Cursor<T>,
   parts: readonly (keyof T & string)[],

@@ -15,11 +15,11 @@ export interface StateMachine {
    */
   apply(index: number, data: Uint8Array): unknown;
   /**
-   * A configuration entry takes effect, and changes the voters and learners. `context` comes from
-   * changeMembership() and holds the state machine's data about members, such as names and addresses; it
-   * is empty for the entry that leaves a joint configuration. The index counts as applied, as with
-   * apply(). A new cluster starts with such a call at index 1, the same on each of its first members, with
-   * the context given to startRaftNode().
+   * Applies a configuration entry, which changes the voters and learners. `context` comes from
+   * changeMembership() and holds the state machine's data about members, such as names and addresses; it is
+   * empty for the entry that leaves a joint configuration. The index counts as applied, as with apply(). A
+   * new cluster starts with such a call at index 1, the same on each of its first members, with the context
+   * given to startRaftNode().
    */
   applyConfiguration(index: number, configuration: Configuration, context: Uint8Array): unknown;
   /** Called once after each batch of applied entries. Watchers should be notified here. */
@@ -47,8 +47,8 @@ export interface StateMachine {
 }
 
 /**
- * The members that vote, and those that only learn. `votersOutgoing` is non-empty only during a joint
- * configuration (paper, section 6), when each decision needs a majority of both sets. Ids are sorted.
+ * The voters and the learners. `votersOutgoing` is non-empty only during a joint configuration (paper,
+ * section 6), when each decision needs a majority of both sets. Ids are sorted.
  */
 export interface Configuration {
   readonly voters: readonly MemberId[];

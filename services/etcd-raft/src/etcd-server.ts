@@ -100,8 +100,8 @@ export interface EtcdServer {
 }
 
 /**
- * Whether this member knows a leader. Some clients rather ask another member than stay with one that is cut
- * off and receives nothing new (etcd: WithRequireLeader).
+ * Whether this member knows a leader. Some clients prefer to leave a member that is cut off and receives
+ * nothing new (etcd: WithRequireLeader).
  */
 export interface KnownLeader {
   readonly known: boolean;

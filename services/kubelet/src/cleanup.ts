@@ -18,7 +18,7 @@ const killedPollMs = 5;
 const killedWaitMs = 5_000;
 
 /**
- * Ends every container that a kubelet recorded below its data directory. For use after the kubelet has
+ * Kills every container that a kubelet recorded below its data directory. For use after the kubelet has
  * stopped for good. Resolves when the processes are gone, with a message if some may be left. Idempotent.
  */
 export async function stopAllPods(
@@ -42,14 +42,17 @@ export async function stopAllPods(
   await allGone(world, killed);
   for (const uid of await namesIn(world, pods)) await removeMemoryVolumes(world, uid);
   await releaseGuards(world, options.dataDirectory);
-  // Somebody may delete the data directory next, but not the volumes that drivers have mounted in it.
+  // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))
     await unmountBelow(world, csiPaths(options.dataDirectory).own);
   await endLogWriter(world, options.dataDirectory);
   return left;
 }
 
-/** Kills the containers of one pod, whatever its kubelet does. Returns whether they are gone. Idempotent. */
+/**
+ * Kills the containers of one pod, whether or not its kubelet runs. Returns whether they are gone.
+ * Idempotent.
+ */
 export async function killPod(
   world: World,
   { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
@@ -77,7 +80,9 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
   return killed;
 }
 
-/** Runs before any container is ended, because a kubelet that still runs may notice the end first. */
+/**
+ * Call it before the containers are killed. A running kubelet could otherwise see an exit without the mark.
+ */
 async function markInterrupted(world: World, pods: string): Promise<void> {
   const { disk } = world;
   for (const uid of await namesIn(world, pods)) {

@@ -5,6 +5,6 @@ if (dataDirectory === undefined) {
   process.stderr.write('usage: log-writer-main.js DATA_DIRECTORY\n');
   process.exit(2);
 }
-// These signals are meant for the processes of a terminal, not for the pods, which continue to write logs.
+// Ignore the signals of a terminal. Pods survive them, and their logs must still be written.
 for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => undefined);
 new LogWriter(dataDirectory).start(() => process.exit(0));

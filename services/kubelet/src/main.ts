@@ -33,7 +33,7 @@ function readOciRuntime(text: string) {
   return name;
 }
 
-/** The first of two addresses and ranges are those of IPv4. */
+/** With two addresses or ranges, the first is IPv4. */
 function addressesOf(
   [nodeIp = '', nodeIpv6]: readonly string[],
   [podCidr = '', ipv6Cidr]: readonly string[],

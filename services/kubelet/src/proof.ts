@@ -41,9 +41,9 @@ export interface NodeAbilities {
 }
 
 /**
- * Starts a container as a kubelet does, runs a command in it, and ends it. Rejects with RuntimeError if a
- * step fails. The caller runs in a network and pid namespace of its own, whose end removes the node's
- * interfaces and processes, and removes the node's control group.
+ * Starts a container as a kubelet does, runs a command in it, and stops it. Rejects with RuntimeError if a
+ * step fails. The caller must run in its own network and pid namespace, so that the node's interfaces and
+ * processes disappear when it exits. It must also remove the node's control group.
  */
 export async function proveContainers(world: World, options: ProofOptions): Promise<NodeAbilities> {
   const { runtime, conditions, handlers } = await openRuntime({

@@ -96,7 +96,7 @@ export interface KubeletConfig extends ComponentConfig {
   readonly imageStore?: string | undefined;
   /** Undefined: nothing is fetched from registries. */
   readonly registries?: RegistrySettings | undefined;
-  /** The control group (below its mount point) for those of pods. Default: that of the machine. */
+  /** The parent of the pods' control groups, relative to the cgroup mount point. Default: the root. */
   readonly cgroupRoot?: string | undefined;
   readonly imageGc?: ImageGcThresholds;
   readonly containerRestartBackoffMs: number;
@@ -107,7 +107,7 @@ export interface KubeletConfig extends ComponentConfig {
   readonly shutdown?: ShutdownPeriods;
   /** Undefined: pods resolve names like this machine. */
   readonly clusterDns?: (ClusterDns & Pick<DnsServers, 'endpoints'>) | undefined;
-  /** The resolv.conf that pods' own ones are based on. Default: /etc/resolv.conf. */
+  /** The base for the pods' resolv.conf files. Default: /etc/resolv.conf. */
   readonly resolvConf?: string;
 }
 
@@ -253,7 +253,10 @@ function routesOf(
   ];
 }
 
-/** Logs go with their containers if no history-0 reads the journal, as in `startCluster()`. */
+/**
+ * Keeps and serves containers' logs for history-0. Without it, as in `startCluster()`, logs are deleted with
+ * their containers.
+ */
 function logsForHistory(
   world: World,
   { telemetry, nodeName, dataDirectory }: KubeletConfig,
@@ -267,7 +270,7 @@ function logsForHistory(
   return { runtime: catalogue.runtime, services, close: () => catalogue.close() };
 }
 
-/** Only a node that runs images of a shared store manages it for operators. */
+/** Returns the service behind `kubelab image`, if the node uses a shared image store. */
 function imageServices(world: World, config: KubeletConfig, { architecture }: Machine): WireService[] {
   const { runtime, imageStore, registries } = config;
   if (runtime !== 'namespace' || imageStore === undefined || registries === undefined) return [];

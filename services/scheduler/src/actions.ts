@@ -21,7 +21,7 @@ import type { PodInfo } from './framework/pod-info.js';
 import { claimKind, resourceClaimKind, volumeKind } from './informers.js';
 import { selectedNodeAnnotation } from './plugins/volume-claims.js';
 
-/** Pods that share a claim write to it at the same time. */
+/** Limit of retries after conflicts. Pods that share a claim update it concurrently. */
 const conflictsMax = 5;
 
 /** Carries out the plugins' actions through an apiserver. */

@@ -81,7 +81,7 @@ async function firstBinder(
   return failure('Bind', 'no bind plugin took the pod');
 }
 
-/** Adds its origin to the message of an error. */
+/** Adds the phase to the message of an error. */
 function inPhase(phase: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'

@@ -135,7 +135,7 @@ class PodEvents {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
       now.add(info);
     }
-    // A more important pod has taken its place, so it looks for another.
+    // The pod lost its nominated node to a pod of higher priority, so it needs a new attempt.
     if (before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName) now.activate(key);
   }
 }

@@ -10,7 +10,7 @@ const waitingMax = 10_000;
 const repeatableMax = 10_000;
 /** A series ends after this long without a repetition. */
 const finishMs = 360_000;
-/** A series that goes on is written this often, so that its Event does not expire. */
+/** An ongoing series is written this often, so that its Event does not expire. */
 const refreshMs = 1_800_000;
 /** A name has at most 253 characters, of which the time takes 17. */
 const prefixLengthMax = 236;
@@ -41,7 +41,7 @@ interface WriterParts {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
-  /** The name of this scheduler, where kube-scheduler has that of its host. */
+  /** The name of this scheduler. kube-scheduler uses its host name here. */
   readonly instance: string;
 }
 

@@ -37,7 +37,7 @@ export async function startProgram(
 }
 
 /**
- * With a file of configuration, kube-scheduler ignores --kubeconfig. So it gets a copy of the user's file, or
+ * With a configuration file, kube-scheduler ignores --kubeconfig. So it gets a copy of the user's file, or
  * else of the cluster's, that names the kubeconfig.
  */
 export async function configured(
@@ -65,7 +65,10 @@ export async function configured(
   return { ...program, args: [...args, `--config=${copy}`] };
 }
 
-/** The program records no decisions. For a pod that has a node, `kubelab why` then finds who bound it. */
+/**
+ * The program records no decisions. For a pod that has a node, `kubelab why` reports only which client bound
+ * it.
+ */
 function whyService(client: Client, { path }: ProgramConfig, isActive: () => boolean): WireService {
   const refuse = (): never => {
     if (!isActive()) throw new WireError('failedPrecondition', 'this scheduler does not lead');

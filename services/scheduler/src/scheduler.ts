@@ -134,7 +134,7 @@ export class Scheduler {
     this.#events.stop();
   }
 
-  /** Returns the decisions about a pod, latest first. Those of other schedulers are with history-0. */
+  /** Returns the decisions about a pod, latest first. history-0 stores those of other schedulers. */
   decisions(pod: string): DecisionRecord[] {
     const remembered = this.#log.of(pod);
     if (remembered.length > 0) return remembered;
@@ -167,7 +167,8 @@ export class Scheduler {
               profile: { ...profile, percentageOfNodesToScore: 100 },
               snapshot: this.#snapshot,
               nominations: this.#nominator,
-              // A question must not use up random numbers: a simulated run would take another course.
+              // A dry run must not consume random numbers, because that would change the course of a
+              // simulation.
               random: { int: () => 0 },
               start: { index: 0 },
               dryRun: true,

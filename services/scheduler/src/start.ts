@@ -39,7 +39,8 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     client,
     name: leaseName,
     identity: name,
-    // In another cluster, the address of a holder may be that of another machine's loopback.
+    // In a foreign cluster, do not watch the Lease holder's process: its loopback address may be on another
+    // machine.
     watchable: kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined,
     lead: (signal) => scheduler.lead(signal),
   });

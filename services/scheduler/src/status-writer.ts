@@ -22,7 +22,7 @@ export interface PodMark {
 export class StatusWriter {
   readonly #parts: { readonly world: World; readonly log: Logger; readonly client: Client };
   readonly #waiting = new Map<string, { readonly pod: Pod; readonly mark: PodMark }>();
-  /** The latest write of each pod that has one under way. */
+  /** The latest write in flight for each pod. */
   readonly #running = new Map<string, Promise<void>>();
   #writing = 0;
 

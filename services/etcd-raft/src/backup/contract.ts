@@ -45,7 +45,7 @@ export const backupMethods = {
 /** The role of a member that was started after fence(). */
 export const fencedRole = 'restoring';
 
-/** The member cannot run with what its data directory holds. The message names the remedy. */
+/** The member cannot run with the content of its data directory. The message names the remedy. */
 export class UnusableDataError extends Error {
   override readonly name = 'UnusableDataError';
 }

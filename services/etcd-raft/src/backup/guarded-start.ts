@@ -13,17 +13,20 @@ import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { serveWithoutStore } from './stand-by.js';
 
-/** After this time, a member that waits for others says so. Without `remoteRestore` it also gives up. */
+/**
+ * After this time, a member that waits for others logs that it is waiting. Without `remoteRestore` it also
+ * gives up.
+ */
 const patienceMs = 20_000;
 const joinRetryMs = 500;
 
 export interface GuardedConfig extends EtcdRaftConfig {
   /**
-   * A member without data only founds a store after all others have answered. Otherwise it asks them once,
-   * as etcd does, and two emptied members found an empty store while the third is down.
+   * If true, a member without data bootstraps a store only after all others have answered. If false, it asks
+   * them once, as etcd does. Two wiped members can then bootstrap an empty store while the third is down.
    */
   readonly waitForMembers?: boolean;
-  /** Serves the steps of a restore. A member with unusable data then stays reachable instead of ending. */
+  /** Serves the steps of a restore. A member with unusable data then stays reachable instead of exiting. */
   readonly remoteRestore?: boolean;
 }
 
@@ -110,7 +113,7 @@ async function requireUnknown(
 ): Promise<void> {
   const { name, tls } = config;
   const { id, clusterId } = record ?? newCluster(config);
-  // Another id means that the store was restored, or has other members than the flags name.
+  // A different cluster id means that the store was restored, or has other members than the flags name.
   const knowsMember = (answer: Founding) =>
     answer !== null && (answer.clusterId === clusterId ? answer.started.includes(id) : record === undefined);
   const silent = new Set(othersOf(config).map(([other]) => other));
@@ -138,7 +141,10 @@ async function requireUnknown(
   if (waits && silent.size > 0) throw new Error(waiting());
 }
 
-/** Waits until the store lists this member. Without a quorum nobody answers, and a restore must reach it. */
+/**
+ * Waits until the store lists this member. Without a quorum nobody answers, but the member must stay up so
+ * that a restore can reach it.
+ */
 async function untilAdded(context: WireContext, config: GuardedConfig): Promise<void> {
   const { name, initialCluster, tls } = config;
   const own = initialCluster[name];

@@ -4,11 +4,11 @@ import { checkingHash } from '../bolt/with-hash.js';
 import { restoreSnapshot } from '../server/bootstrap/saved-snapshot.js';
 import type { NewStore, RestorableMember } from './contract.js';
 
-/** Has the id of the attempt that fenced the member. */
+/** This file contains the id of the attempt that fenced the member. */
 const fenceName = 'restoring';
 const stagedName = (id: string) => `staged-${id}.db`;
 const isStaged = (name: string) => name.startsWith('staged-');
-/** The record comes first, so that no crash leaves an identity without its log. */
+/** member.json is deleted first, so that no crash leaves an identity without its log. */
 const dataNames = ['member.json', 'wal', 'snapshots', 'state'];
 
 export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>

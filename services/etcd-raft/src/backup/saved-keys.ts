@@ -32,7 +32,7 @@ export class SavedKeys {
     };
     try {
       const { state } = await loadState(file, options);
-      // They belong to the old members, and a new one raises its own if the cause remains.
+      // Clear the old members' alarms. A new member raises its own if the cause remains.
       state.alarms.deactivate(noMember, 'none');
       return new SavedKeys(world, state);
     } catch (error) {

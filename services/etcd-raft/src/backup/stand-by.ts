@@ -19,7 +19,10 @@ const storeMethods = [
   'moveLeader',
 ].map((name) => `store.${name}`);
 
-/** Serves the port of a member that takes no part in the store. Clients of the store turn to another one. */
+/**
+ * Serves the port of a member that takes no part in the store. Clients of the store fail over to another
+ * member.
+ */
 export function serveWithoutStore(
   context: WireContext,
   { name, listen, tls, debug }: ComponentConfig,

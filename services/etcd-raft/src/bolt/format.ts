@@ -26,7 +26,7 @@ const magic = 0xed0c_daed;
 const formatVersion = 2;
 const checksumAt = 56;
 
-/** The file is damaged or no bbolt database, or the data does not fit into this format. */
+/** The file is damaged or is not a bbolt database, or the data does not fit into this format. */
 export class BoltError extends Error {
   override readonly name = 'BoltError';
 }

@@ -32,8 +32,8 @@ export interface LoadOptions {
   readonly timers: Pick<Timers, 'setImmediate'>;
   readonly nowMs: () => number;
   /**
-   * Returns a later revision for that of the snapshot. The store continues there, and counts everything
-   * before it as compacted.
+   * Maps the snapshot's revision to a later one. The store continues there, and counts everything before it
+   * as compacted.
    */
   readonly bump?: ((revision: number) => number) | undefined;
 }

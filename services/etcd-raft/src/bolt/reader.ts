@@ -14,7 +14,7 @@ import {
   readUint64,
 } from './format.js';
 
-/** No valid tree of 4 KiB pages is deeper; the pages must refer to each other in a circle. */
+/** No valid tree of 4 KiB pages is deeper. A greater depth means that the pages form a cycle. */
 const depthMax = 40;
 const pageBytesMin = 512;
 const pageBytesMax = 64 * 1024;

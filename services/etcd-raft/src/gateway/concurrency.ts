@@ -71,7 +71,7 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
       try {
         return await whileLeading(server, leader, { type: 'deleteRange', key }, caller);
       } catch (error) {
-        // The caller does not lead, which is what it wanted.
+        // The caller is already not the leader, so resigning succeeds.
         if (!(error instanceof NotLeading)) throw error;
         return { header: error.header };
       }

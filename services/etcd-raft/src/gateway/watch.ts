@@ -195,7 +195,7 @@ export class WatchSession {
   }
 }
 
-/** Clients watch everything with an empty key, which means from the first key on. */
+/** Translates the empty key, with which clients watch everything, to a range from the first key on. */
 function etcdRange({ watchId: _id, ...request }: CreateRequest): Omit<CreateRequest, 'watchId'> {
   if (request.key.byteLength === 0) return { ...request, key: new Uint8Array(1) };
   return checkRange(request);

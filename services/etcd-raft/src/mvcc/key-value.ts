@@ -45,7 +45,7 @@ export function keyValueBytes(version: Version): number {
   return key + numbers + value + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
 }
 
-/** `body` begins with the key, then the value. Returns the position behind the message. */
+/** `body` begins with the key, then the value. Returns the position after the message. */
 export function writeKeyValue(target: Buffer, start: number, version: Version, body: Uint8Array): number {
   const { createRevision, main, valueLength, lease } = version;
   const keyLength = version.name.length;
@@ -61,7 +61,7 @@ export function writeKeyValue(target: Buffer, start: number, version: Version, b
   return writeBigVarint(target, at + 1, unsigned(lease));
 }
 
-/** Bytes that a length and as many bytes take. */
+/** The encoded size of a length prefix plus `length` bytes. */
 export function fieldBytes(length: number): number {
   return varintBytes(length) + length;
 }

@@ -33,8 +33,8 @@ export interface SnapshotParts {
 
 export interface SnapshotOptions {
   /**
-   * The reader is done with each chunk when it takes the next, so they may share memory. New memory for
-   * each chunk costs page faults, and makes V8 collect its whole heap.
+   * Set if the reader is done with each chunk before it takes the next, so that chunks can share memory. New
+   * memory for each chunk costs page faults, and makes V8 collect its whole heap.
    */
   readonly reusesMemory?: boolean;
 }

@@ -46,7 +46,7 @@ export interface Target {
 
 const noLease: LeaseId = 0n;
 const noBytes = new Uint8Array(0);
-/** Limit of a version's head. A valid traceparent has 55 characters. */
+/** The length must fit into one byte of a version's head. A valid traceparent has 55 characters. */
 const traceLengthMax = 255;
 
 /** A transaction in progress. Its changes have the main revision `before` + 1 and consecutive subs. */

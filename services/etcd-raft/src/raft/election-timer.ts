@@ -54,8 +54,8 @@ export class ElectionTimer {
   }
 
   /**
-   * The election starts because the leader was silent. If several members start together, they retry sooner
-   * than they would give up a leader.
+   * Called when an election starts because the leader was silent. If several members start together, they
+   * retry in less than an election timeout.
    */
   leaderSilent(): void {
     if (this.#isLeaderless || !this.#mayHurry) return;
@@ -69,8 +69,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Lets voters that know of their leader's end start elections one after the other; the voter at
-   * `place` 0 starts at the next tick.
+   * Staggers the elections of voters that know that their leader has exited; the voter at `place` 0 starts at
+   * the next tick.
    */
   standInTurn(place: number): void {
     this.#timeout = this.elapsed + 1 + place * ticksApart;

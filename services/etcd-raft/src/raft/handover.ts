@@ -2,8 +2,8 @@ import type { RaftLog } from './log.js';
 import type { HardState, Ready } from './types.js';
 
 /**
- * Keeps track of what a member's owner has received to write to disk and to apply, and determines what the
- * next Ready contains.
+ * Tracks which entries the caller has been given to persist and to apply, and determines what the next Ready
+ * contains.
  */
 export class Handover {
   readonly #log: RaftLog;
@@ -14,9 +14,9 @@ export class Handover {
   #toApply: number;
   #restoring = false;
   /**
-   * A configuration was applied, but the disk does not yet say that it is committed. After a restart this
-   * member would use the previous configuration, and might wait for members that are gone for good. So
-   * the commit index must be written.
+   * A configuration was applied, but the commit index on disk does not cover it yet. After a restart this
+   * member would use the previous configuration, and might wait for members that are gone for good. So the
+   * commit index must be written.
    */
   #commitMatters = false;
 

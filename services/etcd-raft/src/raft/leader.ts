@@ -360,7 +360,7 @@ export class Leader {
     progress.round = Math.max(progress.round, message.round);
     progress.heartbeatAnswered();
     // All entries were sent, but not all were acknowledged: the last message may be lost. An empty
-    // AppendEntries finds out, since the follower rejects it if entries before it are missing.
+    // AppendEntries detects that, since the follower rejects it if entries before it are missing.
     const allSent = progress.state === 'replicate' && progress.next > log.lastIndex;
     if (allSent && progress.match < log.lastIndex) this.#sendAppend(message.from, progress);
     else if (progress.match < log.lastIndex || progress.state === 'probe')

@@ -64,7 +64,7 @@ export class RaftLog {
     return this.#entries.at(-1)?.term ?? this.#snapshot.term;
   }
 
-  /** The term of an entry; undefined if the log does not contain it, or no longer. */
+  /** The term of an entry; undefined if the log does not contain it, for example after compaction. */
   termAt(index: number): number | undefined {
     if (index === this.#snapshot.index) return this.#snapshot.term;
     return this.#entries[index - this.firstIndex]?.term;

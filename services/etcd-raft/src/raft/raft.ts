@@ -371,8 +371,8 @@ export class Raft {
         break;
       case 'commit':
         this.#followLeader(message.from);
-        // The leader knows that these entries were on this member's disk. A disk that lost
-        // some starts with a shorter log.
+        // The leader knows that these entries were on this member's disk. If the disk has lost some, the log
+        // is shorter, hence the minimum.
         this.#commitTo(Math.min(message.commit, this.log.lastIndex));
         break;
       case 'appendReply':

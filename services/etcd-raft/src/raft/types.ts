@@ -25,7 +25,9 @@ export interface Entry {
 export interface HardState {
   readonly term: number;
   readonly votedFor: MemberId | undefined;
-  /** The paper does not require it, but a restarted member need not wait to learn it. */
+  /**
+   * The paper does not persist it, but it saves a restarted member from waiting for a leader's commit index.
+   */
   readonly commit: number;
 }
 

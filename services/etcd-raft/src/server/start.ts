@@ -58,8 +58,8 @@ export interface EtcdRaftConfig
    */
   readonly initialClusterState?: 'new' | 'existing' | undefined;
   /**
-   * `false`: a leader whose process has ended is only missed after the election timeout, as in the paper and
-   * in etcd. Default `true`.
+   * `false`: a leader's exit is noticed only after the election timeout, as in the paper and in etcd. Default
+   * `true`.
    */
   readonly electOnDisconnect?: boolean | undefined;
   /** Address for etcd's gRPC API over mutual TLS; absent: it is not served. */
@@ -183,7 +183,8 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
     return leader === undefined || leader === record.id ? undefined : peers.nameOf(leader);
   };
   const cluster = async () => {
-    // A new member asks right after it was added, and a member that is behind might not know it yet.
+    // A new member asks right after it was added, and a member that is behind might not have applied that
+    // change yet.
     await node.readIndex();
     return { clusterId: record.clusterId, members: state.members.list };
   };

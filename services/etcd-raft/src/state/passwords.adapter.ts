@@ -16,8 +16,8 @@ const waitingMax = 100;
 export interface PasswordHasher {
   hash(password: string, salt: Uint8Array): Promise<string>;
   /**
-   * If `hash` is no hash ('' for a missing password or user), it takes the same time and returns false.
-   * Rejects if `signal` aborted before its turn.
+   * If `hash` is not a valid hash ('' for a missing password or user), it takes the same time and returns
+   * false. Rejects if `signal` aborted before its turn.
    */
   matches(password: string, hash: string, signal?: AbortSignal): Promise<boolean>;
 }

@@ -17,7 +17,8 @@ const headerBytes = 24;
 const segmentBytesMax = 16 * 2 ** 20;
 /**
  * Zeros that are written after a frame whenever the file has to grow; the next frames overwrite them. If a
- * file grows, fdatasync must commit the file system's journal, and waits for everything else in it.
+ * file grows, fdatasync must commit the file system's journal, and waits for all other writes in that
+ * journal.
  */
 const zerosAhead = new Uint8Array(60 * 1024);
 const nameForm = /^[0-9a-f]{16}\.wal$/;

@@ -2,7 +2,7 @@
  * The data of claims, for backups (docs/backup.md). A volume is named by its place in the archive:
  * `volumes/NAME` for the local provisioner's, `disks/ID` for a disk of the cloud provider.
  *
- * Data travels as the entries of a tar archive, without the blocks that end one. The first entry is the
+ * Data travels as the entries of a tar archive, without the end-of-archive blocks. The first entry is the
  * volume's folder, and each folder is followed by all that it contains.
  */
 export interface VolumeFolders {
@@ -25,7 +25,7 @@ export interface VolumeFolders {
 export const volumeMethods = {
   /** A stream of payloads from the kubelet. */
   read: 'volumes.read',
-  /** A stream of payloads from the caller. The kubelet answers their end with { notOwned }. */
+  /** A stream of payloads from the caller. After the last one, the kubelet replies with { notOwned }. */
   stage: 'volumes.stage',
   unstage: 'volumes.unstage',
   install: 'volumes.install',

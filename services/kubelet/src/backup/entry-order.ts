@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 import { shown, type TarEntry, TarError } from '@kubelab/registry';
 
 /**
- * Checks that the entries of one volume stay inside of it. Each must lie directly in a folder that the
- * archive has opened before and not left since. So no entry is reached through a symbolic link.
+ * Checks that the entries of one volume stay inside of it. The parent of each entry must be a folder of the
+ * archive whose entries are still being read. So no entry is reached through a symbolic link.
  */
 export class EntryOrder {
   readonly #volume: string;

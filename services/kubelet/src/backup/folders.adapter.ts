@@ -15,7 +15,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} names no volume`);
     const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
     if (root === undefined) throw new Error(`this node has no folder for ${dirname(volume)}`);
-    // Side by side, so that a rename stays in one folder of one file system.
+    // The folders are siblings, so that a rename never crosses file systems.
     const named = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
     return { root, folder: named(''), staged: named('.staged-'), replaced: named('.replaced-') };
   };
@@ -47,7 +47,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   };
 }
 
-/** Only root can empty a read-only folder. */
+/** Also removes read-only folders, which a user other than root must first make writable. */
 async function removeFolder(path: string): Promise<void> {
   try {
     await rm(path, { recursive: true, force: true });

@@ -4,7 +4,7 @@ import { shown } from '@kubelab/registry';
 import { type Header, padding, tarHeader } from './tar-header.js';
 
 const pieceBytes = 256 * 1024;
-/** Further files with several names are stored once for each name. */
+/** Limit of tracked files with hard links. Further ones are stored once for each of their names. */
 const linkedFilesMax = 100_000;
 /** Leaves room for the volume's folder in the 4,096 bytes that a path can have when it is restored. */
 const pathBytesMax = 3_072;
@@ -19,7 +19,7 @@ export function packFolder(folder: string, name: string): AsyncGenerator<Buffer>
   return pack(Buffer.from(folder), name, new Map());
 }
 
-/** `linked` has the first name of each file that has several. */
+/** `linked` maps each file with several hard links to the first path under which it was packed. */
 async function* pack(source: Buffer, path: string, linked: Map<string, string>): AsyncGenerator<Buffer> {
   const unlessChanged = (error: unknown) => {
     if (!changedCodes.includes(codeOf(error)))
@@ -42,7 +42,8 @@ async function* pack(source: Buffer, path: string, linked: Map<string, string>):
     if (stats.isFile()) yield* packFile(handle, { path, stats, linked });
     if (!stats.isDirectory()) return;
     yield tarHeader({ ...headerOf(path, stats), type: 'directory' });
-    // Through the open folder, so that a pod which swaps it for a link cannot lead this out of the volume.
+    // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
+    // volume.
     const inside = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
     for await (const { name } of (await opendir(inside, { encoding: 'latin1' }).catch(unlessChanged)) ?? [])
       yield* pack(Buffer.concat([inside, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, linked);
@@ -60,7 +61,7 @@ async function* packFile(
   handle: FileHandle,
   { path, stats, linked }: { path: string; stats: Stats; linked: Map<string, string> },
 ): AsyncGenerator<Buffer> {
-  // With the time of birth, because a deleted file's inode is used again.
+  // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
   const target = linked.get(inode);
   if (target !== undefined) {

@@ -62,7 +62,7 @@ function writeNumber(block: Buffer, [start, length]: readonly [number, number], 
 
 export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
 
-/** Reads them from a TarEntry's `header`, whose last block follows the extension headers. */
+/** Reads the attributes from a TarEntry's `header`, whose last block follows the extension headers. */
 export function attributesOf(header: Buffer): Attributes {
   const block = header.subarray(-blockBytes);
   const read = ([start, length]: readonly [number, number]) =>

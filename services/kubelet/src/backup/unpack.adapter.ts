@@ -15,7 +15,7 @@ import { EntryOrder } from './entry-order.js';
 import { codeOf } from './pack.adapter.js';
 import { attributesOf } from './tar-header.js';
 
-/** This user may not give files away, or the user namespace lacks the id. */
+/** Errors of chown: this user may not change owners, or the id is not mapped in the user namespace. */
 const ownerCodes = ['EPERM', 'EINVAL'];
 
 /**
@@ -123,7 +123,7 @@ class Unpacker {
   async #setAttributes(entry: TarEntry): Promise<void> {
     const path = this.#pathOf(entry.path);
     const { mode, uid, gid, mtimeSeconds } = attributesOf(entry.header);
-    // A file that keeps this process's user must not run as that user.
+    // If chown fails, drop setuid and setgid. The file would otherwise run as the kubelet's user.
     let allowed = 0o7777;
     await lchown(path, uid, gid).catch((error: unknown) => {
       if (!ownerCodes.includes(codeOf(error))) throw error;

@@ -18,7 +18,7 @@ async function guardOf(target: string): Promise<{ readonly uid: string; readonly
   return { uid, pipe: `${dirname(device)}/${diskGuardPrefix}${uid}-${volume}` };
 }
 
-/** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it runs. */
+/** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it is already running. */
 export async function ensureGuard(world: World, dataDirectory: string, target: string): Promise<void> {
   const guard = await guardOf(target);
   if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
@@ -41,7 +41,7 @@ export async function ensureGuard(world: World, dataDirectory: string, target: s
   });
 }
 
-/** Ends the guard of a pod that has ended. Idempotent. */
+/** Stops the guard of a pod that has ended. Idempotent. */
 export async function releaseGuard({ clock, timers }: World, target: string): Promise<void> {
   const guard = await guardOf(target);
   if (guard === undefined) return;
@@ -51,7 +51,7 @@ export async function releaseGuard({ clock, timers }: World, target: string): Pr
   await rm(guard.pipe, { force: true });
 }
 
-/** The same for all pods of a node. */
+/** Calls releaseGuard() for all pods of a node. */
 export async function releaseGuards(world: World, dataDirectory: string): Promise<void> {
   const { pods } = csiPaths(dataDirectory);
   const namesIn = async (folder: string) => (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];

@@ -34,13 +34,13 @@ export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: Di
           throw new GrpcError(grpcCode.failedPrecondition, `disk ${volumeId} is not attached to ${nodeName}`);
       };
       await assertAttached();
-      // The link is another one after the cluster's data directory was moved.
+      // An existing link has the wrong target if the cluster's data directory was moved.
       if ((await readlink(targetPath).catch(ignoring('ENOENT'))) !== device) {
         await rm(targetPath, { force: true });
         await symlink(device, targetPath);
       }
       await ensureGuard(world, dataDirectory, targetPath);
-      // The controller may have looked for guards before this one started.
+      // Check again: the controller may have found no guard and detached the disk before this guard started.
       await assertAttached();
       return {};
     },

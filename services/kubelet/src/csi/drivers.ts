@@ -4,7 +4,7 @@ import type { NodeClient } from '@kubelab/wire/csi';
 import { GrpcError } from '@kubelab/wire/grpc';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 
-/** Kubernetes' limits for calls of the registration, and for all others. */
+/** Kubernetes' timeouts for registration calls, and for all other calls. */
 const registrationTimeoutMs = 10_000;
 const callTimeoutMs = 120_000;
 
@@ -48,7 +48,7 @@ export class Drivers {
     this.#options = options;
   }
 
-  /** Of two plugins with one name, as during an update, the later one counts. */
+  /** If two plugins have the same name, as during an update, the newer one wins. */
   list(): Driver[] {
     return latestOf([...this.#bySocket.values()].map(({ driver }) => driver));
   }
@@ -57,7 +57,10 @@ export class Drivers {
     return this.list().find((driver) => driver.name === name);
   }
 
-  /** Follows the sockets. Returns false if one could not be registered. One call at a time. */
+  /**
+   * Updates the drivers from the current sockets. Returns false if a plugin could not be registered. Calls
+   * must not overlap.
+   */
   async scan(): Promise<boolean> {
     const sockets = await this.#options.sockets.list();
     for (const [path, { identity, driver }] of this.#bySocket) {
@@ -138,7 +141,7 @@ function latestOf(drivers: readonly Driver[]): Driver[] {
   return [...new Map(drivers.map((driver) => [driver.name, driver])).values()];
 }
 
-/** Throws errors that are bugs. */
+/** Returns the message of an expected error, and rethrows all others. */
 function reasonOf(error: unknown): string {
   for (const kind of [GrpcError, ProtobufError, ApiError, RegistrationError])
     if (error instanceof kind) return error.message;

@@ -4,11 +4,11 @@ import type { CsiRequest, CsiVolumes } from '../pod/volumes/csi-contract.js';
 import type { CsiOptions, OpenVolumes } from './open.js';
 import { csiPaths } from './paths.js';
 
-/** For systems on which a folder cannot be watched. */
+/** The polling interval, for systems on which a folder cannot be watched. */
 const lookEveryMs = 5_000;
 
 /**
- * Watches `plugins_registry`, and loads the code for CSI when the node first has a plugin or such a volume.
+ * Watches `plugins_registry`, and loads the code for CSI when the node first has a plugin or a CSI volume.
  */
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;

@@ -6,8 +6,8 @@ import { type Driver, RegistrationError } from './drivers.js';
 const nodeIdsAnnotation = 'csi.volume.kubernetes.io/nodeid';
 
 /**
- * Writes the drivers to the Node (ids and topology labels) and to its CSINode. Labels stay when a driver
- * goes.
+ * Writes the drivers to the Node (ids and topology labels) and to its CSINode. Labels stay when a driver is
+ * removed.
  */
 export async function publishDrivers(
   client: Client,
@@ -65,7 +65,7 @@ export async function publishDrivers(
   }
 }
 
-/** Writes `volumesInUse`, and returns the version of the Node that has them. */
+/** Writes `volumesInUse`, and returns the resourceVersion of the updated Node. */
 export function reportInUse(client: Client, name: string, volumes: readonly string[]): Promise<Node> {
   const status = { volumesInUse: volumes.length === 0 ? null : volumes };
   return client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', { status });

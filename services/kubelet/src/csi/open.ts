@@ -38,7 +38,7 @@ export async function openVolumes(options: CsiOptions): Promise<OpenVolumes> {
     await server;
     return true;
   };
-  // A kubelet that was killed has left it.
+  // Remove the socket that a killed kubelet may have left behind.
   await world.disk.remove(socket);
   const volumes = new VolumeManager({ ...options, sockets: pluginSockets(registry), startDriver });
   await volumes.start();

@@ -12,7 +12,7 @@ export function csiPaths(dataDirectory: string) {
   return {
     own,
     registry: `${dataDirectory}/plugins_registry`,
-    /** Has `UID/VOLUME/mount`, and `vol_data.json` beside that. */
+    /** Contains `UID/VOLUME/mount` and `UID/VOLUME/vol_data.json`. */
     pods: `${own}/pods`,
     staging: ({ driver, volumeHandle }: CsiVolumeId) =>
       `${own}/${driver}/${sha256(volumeHandle)}/globalmount`,

@@ -67,7 +67,7 @@ export class MountRecords {
   }
 }
 
-/** Removes a mount point with the folder around it. Rejects if it has files, which belong to the volume. */
+/** Removes a mount point and its parent folder. Rejects if it has files, which belong to the volume. */
 export async function removeUnmounted({ disk }: World, path: string): Promise<void> {
   if ((await disk.exists(path)) && (await disk.list(path)).length > 0)
     throw new Error(`the driver has left files in ${path}, so the volume may still be mounted`);

@@ -11,7 +11,7 @@ import { sha256 } from './paths.js';
 
 const prefix = 'csi.storage.k8s.io';
 
-/** The parts that a persistent volume and one in the pod itself have in common. */
+/** The parts that a persistent volume and an inline volume have in common. */
 export interface CsiSource extends CsiVolumeId {
   /** Its name in Events. */
   readonly title: string;

@@ -1,5 +1,6 @@
 /**
- * Runs the operations of each key one after the other. Its callers are the pods' workers, which bounds it.
+ * Runs the operations of each key one after the other. Only pod workers call it, so their number bounds the
+ * queues.
  */
 export class Turns {
   readonly #last = new Map<string, Promise<unknown>>();

@@ -40,13 +40,13 @@ export interface VolumeManagerOptions {
   readonly nodeName: string;
   readonly dataDirectory: string;
   readonly sockets: PluginSockets;
-  /** Starts the driver if it is built in. Returns whether it is. */
+  /** Starts the driver if it is built in. Returns false for other drivers. */
   readonly startDriver: (name: string) => Promise<boolean>;
-  /** Has the pod with this key reconciled. */
+  /** Queues the pod with this key for reconciliation. */
   readonly wake: (podKey: string) => void;
 }
 
-/** One volume of a pod on its way to the driver. */
+/** A volume of a pod that is being mounted. */
 interface Mounting {
   readonly request: CsiRequest;
   readonly source: CsiSource;
@@ -58,7 +58,7 @@ interface Mounting {
 /**
  * Stages and publishes volumes with the node's drivers, and reports them as in use. It reports a volume
  * before it mounts it, and mounts it only if that same version of the Node lists it as attached. So the
- * attach/detach controller cannot take a volume that is being mounted.
+ * attach/detach controller cannot detach a volume that is being mounted.
  */
 export class VolumeManager implements CsiVolumes {
   readonly #options: VolumeManagerOptions;
@@ -106,7 +106,7 @@ export class VolumeManager implements CsiVolumes {
     const reconcile = async (key: string) =>
       key === 'use' ? void (await this.#report()) : this.#keepDrivers();
     void runWorkers(this.#queue, reconcile, { workers: 2, log, name: 'volume-manager' });
-    // Their pods may be gone.
+    // Reconcile the pods of all recorded mounts. They may have been deleted while the kubelet was down.
     for (const { podKey } of this.#records.list()) wake(podKey);
   }
 
@@ -195,8 +195,8 @@ export class VolumeManager implements CsiVolumes {
       });
     await this.#publish(mounting, publishContext);
     const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
-    // Programs such as postgres restrict their files again, so the group is only applied before the first
-    // use.
+    // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
+    // afterwards.
     if (gid !== undefined && needsGroup(request, driver, settings) && !(await request.isInUse?.(target)))
       await applyGroup(target, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
     this.#published.set(target, publishContext);
@@ -274,7 +274,7 @@ export class VolumeManager implements CsiVolumes {
   async #driver(name: string): Promise<Driver> {
     if (this.#drivers.find(name) === undefined) {
       const isBuiltIn = await this.#options.startDriver(name);
-      // Otherwise it only waits for a scan that is in progress, as after a restart.
+      // For an external driver, this only waits for a running scan, such as the first one after a restart.
       await this.#turns.take('drivers', async () => isBuiltIn && this.#drivers.scan());
     }
     const driver = this.#drivers.find(name);
@@ -308,7 +308,7 @@ function assertMode({ driver, mode }: CsiSource, settings: CSIDriverSpec | undef
   );
 }
 
-/** Turns the refusal of a step into a ConfigError with the text of Kubernetes' Event. */
+/** Turns the failure of a step into a ConfigError with the text of Kubernetes' Event. */
 async function explained<T>(step: string, volume: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -109,7 +109,7 @@ export class HollowNodes {
   #call(run: () => Promise<void>): void {
     if (this.#stopped) return;
     if (this.#calls >= callsMax) {
-      // At most three wait per node: its lease, its status, and a reaction to a change.
+      // At most three calls wait per node: its lease, its status, and a reaction to a change.
       this.#waiting.push(run);
       return;
     }

@@ -4,7 +4,9 @@ import type { Logger } from '@kubelab/telemetry';
 import { UserFileError, type World } from '@kubelab/world';
 import { type ParsedRule, parsePodRules } from './pod-rules.js';
 
-/** Each key of this ConfigMap holds a list of pod rules. The lists are joined in the order of their keys. */
+/**
+ * Each key of this ConfigMap contains a list of pod rules. The lists are joined in the order of their keys.
+ */
 export const podRulesConfigMap = { namespace: 'kube-system', name: 'pod-rules' } as const;
 
 export interface RuleSourceOptions {
@@ -15,7 +17,7 @@ export interface RuleSourceOptions {
   readonly onInvalidRules: (configMap: ConfigMap, message: string) => void;
 }
 
-/** Follows the ConfigMap with the pod rules. */
+/** Watches the ConfigMap with the pod rules. */
 export class RuleSource {
   readonly informer: Informer<ConfigMap>;
   readonly #options: RuleSourceOptions;

@@ -33,7 +33,7 @@ interface Unfinished {
 
 /**
  * Joins the entries of a log to lines. Texts are Latin-1 strings, in which each character is one byte, so
- * output that is no UTF-8 stays as it is.
+ * output that is not UTF-8 stays as it is.
  *
  * The entries of the two streams alternate freely, so there may be no place at which both are between two
  * lines. A position therefore has a place for each stream: its first entry that has not been passed on.
@@ -74,8 +74,9 @@ export class LineJoiner {
   }
 
   /**
-   * Reads the complete entries of `data`, which begins at `place`. Text that is no entry, as a full disk may
-   * leave it, counts as a line of standard output at `nowMs`. `isCut`: so does the rest of `data`.
+   * Reads the complete entries of `data`, which begins at `place`. Malformed text, which a full disk can
+   * leave, counts as a line of standard output at `nowMs`. With `isCut`, an incomplete entry at the end of
+   * `data` is read too.
    */
   read(data: Uint8Array, nowMs: number, isCut = false): void {
     const bytes = isCut ? data.length : data.lastIndexOf(newline) + 1;
@@ -115,7 +116,7 @@ export class LineJoiner {
     return missed;
   }
 
-  /** Returns the lines that have been finished after the last call. */
+  /** Returns the lines that have been finished since the last call. */
   take(): Lines | undefined {
     if (this.#output === '') return undefined;
     const lines = { payload: Buffer.from(this.#output, 'latin1'), fromMs: this.#fromMs, toMs: this.#toMs };

@@ -32,7 +32,10 @@ export async function readRemovedParts({ disk }: Disk, logPath: string): Promise
   return decodeRemovedParts(new TextDecoder().decode(data));
 }
 
-/** Deletes the oldest file of a log after counting its lines. The log writer has a synchronous twin. */
+/**
+ * Deletes the oldest file of a log after counting its lines. The log writer has a synchronous version of this
+ * function.
+ */
 export async function removePart(world: Disk, logPath: string, part: number): Promise<void> {
   const { disk } = world;
   const path = `${logPath}/${part}`;
@@ -53,7 +56,7 @@ export async function removePart(world: Disk, logPath: string, part: number): Pr
     }
     await disk.writeFileAtomic(removedPartsPath(logPath), encodeRemovedParts({ part: part + 1, lines }));
   } finally {
-    // Also on a full disk.
+    // Delete the file even if the disk is too full to write the count.
     await disk.remove(path);
   }
 }

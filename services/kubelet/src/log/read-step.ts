@@ -27,7 +27,8 @@ export async function readStep(
     if (removed.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removed.part, removed.lines) };
     return { isAtEnd: next === undefined, dropped: next === undefined ? 0 : joiner.skipTo(next, undefined) };
   }
-  // A runtime may still append to a file after it has created the next one, until it writes to that.
+  // A runtime may append to a file after the next file was created. It has switched once the next file has
+  // data.
   const isComplete =
     next !== undefined &&
     (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${next}`))) !== 0);

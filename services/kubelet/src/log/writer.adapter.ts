@@ -84,7 +84,7 @@ function removePart(folder: string, part: number): void {
     writeFileSync(`${record}.tmp`, encodeRemovedParts({ part: part + 1, lines }), { mode: 0o600 });
     renameSync(`${record}.tmp`, record);
   } finally {
-    // Also on a full disk.
+    // Delete the file even if the disk is too full to write the count.
     closeSync(fd);
     rmSync(path, { force: true });
   }
@@ -119,7 +119,7 @@ export class LogWriter {
   start(ended: () => void): void {
     const control = `${this.#dataDirectory}/logs/control`;
     // Search before opening `control`, so that shims that wait for a writer can end, and again afterwards for
-    // shims that announced themselves to nobody.
+    // shims that wrote to `control` while no writer was reading it.
     this.#look();
     // Opened for reading and writing, the pipe does not reach its end when a shim closes it.
     const fd = openSync(control, O_RDWR | O_NONBLOCK);

@@ -37,7 +37,7 @@ export interface HeartbeatOptions {
   readonly kubeletPort: number;
   readonly machine: Machine;
   readonly capacity: Readonly<Record<string, string>>;
-  /** Its labels and taints only count when the Node is created. */
+  /** The labels and taints are applied only when the Node is created. */
   readonly traits?: NodeTraits | undefined;
   /** The node reports pressure when a resource falls below its threshold. */
   readonly thresholds: readonly Threshold[];

@@ -3,7 +3,9 @@ import type { Timer, World } from '@kubelab/world';
 import { readDiskSize } from '../machine/machine.adapter.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 
-/** Percentages of the disk in use: from `high` on, unused images are removed until it is below `low`. */
+/**
+ * Percentages of the disk in use: from `high` on, unused images are removed until the usage is below `low`.
+ */
 export interface ImageGcThresholds {
   readonly highPercent: number;
   readonly lowPercent: number;

@@ -3,7 +3,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { isEvictable } from './eviction.js';
 
-/** The interval of Kubernetes. */
+/** The same interval as in Kubernetes. */
 const lookEveryMs = 10_000;
 
 /** The bytes that a pod uses on the node's disk. */
@@ -11,7 +11,7 @@ export interface LocalUse {
   readonly volumes: ReadonlyMap<string, number>;
   /** Logs and other files in the container's folder. */
   readonly containers: ReadonlyMap<string, number>;
-  /** The use of all files of the pod. */
+  /** The size of all files of the pod. */
   readonly total: number;
 }
 

@@ -12,8 +12,8 @@ export interface MasqueradeKeeperOptions {
 }
 
 /**
- * Writes the rule with which pods reach other networks again when somebody has removed it, as `nft flush
- * ruleset` and the restart of a firewall do.
+ * Restores the masquerade rule, through which pods reach other networks, when it has been removed. `nft flush
+ * ruleset` and firewall restarts remove it.
  */
 export class MasqueradeKeeper {
   readonly #options: MasqueradeKeeperOptions;

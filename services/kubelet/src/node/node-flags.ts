@@ -17,7 +17,7 @@ export const nodeFlags = {
   },
 } as const;
 
-/** The differences between a node and its machine. */
+/** The settings by which a node overrides or adds to the properties of its machine. */
 export interface NodeTraits {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly NodeTaint[];

@@ -28,7 +28,8 @@ interface Route {
 /**
  * Keeps a route to each node's podCIDR via that node, so that pods of other nodes can be reached (like
  * host-gw of a CNI plugin). If `ip` fails, the work queue retries with increasing delays. The kernel drops
- * the routes of an interface that is removed, as by `docker network disconnect`, so they are checked.
+ * the routes of an interface that is removed, as by `docker network disconnect`, so the routes are checked
+ * periodically.
  */
 export class NodeRoutes {
   readonly #options: NodeRoutesOptions;
@@ -104,7 +105,7 @@ export class NodeRoutes {
   }
 }
 
-/** Parses /proc/net/route, in which 10.244.2.0 is `0002F40A` on the processors that nodes run on. */
+/** Parses /proc/net/route, in which 10.244.2.0 is `0002F40A` on little-endian processors. */
 function routesIn(table: string): Route[] {
   const bytesOf = (hex = '') => [...Buffer.from(hex, 'hex')].reverse();
   return table.split('\n').map((line) => {

@@ -28,10 +28,10 @@ const isCritical = ({ spec }: Pod) => (spec?.priority ?? 0) >= criticalPriority;
 const isOver = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /**
- * Graceful node shutdown (KEP-2000): the node first reports that it is not ready, then ends its
- * pods, critical ones last. A pod has its own grace period, but at most that of its group. If a
- * group ends early, the next one does not get the remaining time. Pods that still run after their
- * group's period are left alone.
+ * Graceful node shutdown (KEP-2000): the node first reports that it is not ready, then terminates its pods,
+ * critical ones last. A pod has its own grace period, but at most that of its group. If a group ends early,
+ * the next one does not get the remaining time. Pods that still run after their group's period are left
+ * alone.
  */
 export class NodeShutdown {
   readonly #parts: NodeShutdownParts;

@@ -148,7 +148,7 @@ export class PodManager {
     return this.#memory.get(uid)?.containers.get(container)?.waiting?.reason;
   }
 
-  /** Handles the end of activeDeadlineSeconds: all containers end, and the pod fails. */
+  /** Handles the expiry of activeDeadlineSeconds: stops all containers and fails the pod. */
   async #expire(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<undefined> {
     const message = 'Pod was active on the node longer than the specified deadline';
     if (memory.failed === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
@@ -156,14 +156,17 @@ export class PodManager {
     return this.#fail(pod, memory, sandbox, graceMsOf(pod));
   }
 
-  /** Ends the pod at once and for good, because the node is short of a resource (node-pressure eviction). */
+  /**
+   * Kills the pod at once and marks it as failed, because the node is short of a resource (node-pressure
+   * eviction).
+   */
   evict(pod: Pod, message: string): void {
     this.#giveUp(pod, { reason: 'Evicted', message, graceMs: 0 });
   }
 
   /**
-   * Ends the pod for good because the node shuts down (KEP-2000). The pod gets the shorter of
-   * `graceMs` and its own grace period.
+   * Terminates the pod and marks it as failed, because the node shuts down (KEP-2000). The pod gets the
+   * shorter of `graceMs` and its own grace period.
    */
   shutDown(pod: Pod, graceMs: number): void {
     this.#giveUp(pod, { reason: 'Terminated', message: shutdownMessages.terminated, graceMs });
@@ -199,7 +202,7 @@ export class PodManager {
 
   async #takeDown(sandbox: PodSandbox): Promise<void> {
     const { world, runtime } = this.#options;
-    // The sandbox goes last: if the kubelet is killed in between, the next one finds the mounts by it.
+    // Remove the sandbox last. If the kubelet is killed in between, the next one needs it to find the mounts.
     if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
       await this.#starts.run(() => runtime.StopPodSandbox(sandbox.id));
       await removeMemoryVolumes(world, sandbox.uid);
@@ -287,7 +290,7 @@ export class PodManager {
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
     const known = memory.mounted;
     const isCurrent = known?.inputs === inputs && world.clock.monotonicMs() < known.dueMs;
-    // A pod that was ended because its disk was detached must not start again without it.
+    // A pod that was killed because its disk was detached must not start again without the disk.
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return known;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);

@@ -19,12 +19,12 @@ export interface PodMemory extends PodTrace {
   writtenVersion?: string | undefined;
   /** The condition Ready in that write. */
   wroteReady?: boolean;
-  /** The step that started a container last, until the pod is ready. */
+  /** The incident step of the latest container start. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
   ending?: boolean;
   /**
-   * Set if the node ended the pod: activeDeadlineSeconds is over, the pod was evicted, or the node shuts
-   * down. `graceMs` is the longest grace period that the node allows.
+   * Set if the node terminated the pod: activeDeadlineSeconds has expired, the pod was evicted, or the node
+   * shuts down. `graceMs` is the longest grace period that the node allows.
    */
   failed?: { readonly reason: string; readonly message: string; readonly graceMs?: number };
   /** Decided once, before the sandbox is created. */

@@ -44,7 +44,7 @@ export function planPod(
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeral = plan(ephemeralContainers);
   const isComplete = containers.every((container) => hasEnded(pod, container, runsOf(container)[0]));
-  // A new sandbox runs all init containers again, unless no other container starts in it.
+  // A new sandbox runs all init containers again, unless no regular container will start in it.
   const isOver = isComplete || pod.spec?.restartPolicy === 'Never';
   const current = isOver ? views : withoutEarlierSandboxes(views, sandboxAttempt);
   const next = unfinishedInitContainer(pod, current);
@@ -57,7 +57,7 @@ export function planPod(
         : plan([next]);
     return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...own];
   }
-  // A completed pod ends its sidecars before it reports its completion.
+  // A completed pod stops its sidecars before it reports its completion.
   if (isComplete) return [...ephemeral, ...plan(containers), { do: 'complete' }];
   return [...ephemeral, ...plan([...initContainers.filter(isSidecar), ...containers])];
 }
@@ -78,7 +78,7 @@ function planContainer(pod: Pod, container: Container, runs: readonly ContainerS
   const removals = removalsOf(container, runs);
   if (run === undefined) return [{ do: 'start', container, attempt: 0 }];
   if (run.state === 'CONTAINER_RUNNING') return [...removals, { do: 'check', container, run }];
-  // A kubelet that ended between the two steps created the container without starting it.
+  // The previous kubelet created the container, but exited before it could start it.
   if (run.state === 'CONTAINER_CREATED')
     return [...removals, { do: 'start', container, attempt: run.attempt }];
   if (hasEnded(pod, container, run)) return [...removals, { do: 'finish', container, run }];

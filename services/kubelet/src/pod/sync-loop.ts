@@ -59,8 +59,8 @@ export interface PodSyncLoopOptions extends Pick<PodManagerOptions, 'probeClient
 }
 
 /**
- * Gives pods to the manager when they change in the API, when their containers
- * change, and when a delay is over.
+ * Passes pods to the manager when they change in the API, when their containers change, and when a delay
+ * expires.
  */
 export class PodSyncLoop {
   readonly manager: PodManager;
@@ -124,7 +124,7 @@ export class PodSyncLoop {
     return this.#static.runtimeUid(uid);
   }
 
-  /** Has the pod `namespace/name` reconciled. */
+  /** Queues the pod `namespace/name` for reconciliation. */
   wake(key: string): void {
     this.#queue.add(key);
   }

@@ -2,7 +2,7 @@ import type { Container, Probe } from '@kubelab/api';
 
 export type ProbeKind = 'startup' | 'liveness' | 'readiness';
 
-/** A running container, as probes and hooks reach it. */
+/** The data that probes and hooks need to reach a running container. */
 export interface HookTarget {
   readonly container: Container;
   readonly containerId: string;

@@ -12,7 +12,7 @@ import { probeOnce } from './probe-once.js';
 /** The shortest delay until the next check while a probe is running. */
 const lookMinMs = 10;
 const knockMinMs = 10;
-/** Small steps: on average, a server that begins to listen is found after a tenth more time. */
+/** The retry delay grows slowly, so that it adds only about a tenth to a server's startup time. */
 const knockGrowth = 1.2;
 
 interface ProbeState {
@@ -32,14 +32,14 @@ export interface ProberParts {
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
   readonly unhealthy: (message: string) => void;
-  /** Starts a span for an attempt that may change the verdict. The span ends if it does. */
+  /** Starts a span for an attempt that may change the verdict. The span ends only if the verdict changes. */
   readonly span?: () => Span | undefined;
   /** Called when a verdict has changed, so that the pod is reconciled. */
   readonly changed: (trace?: Traceparent) => void;
 }
 
 /**
- * The result of evaluating a container's probes: either one has failed and the container must end, or
+ * The result of evaluating a container's probes: either one has failed and the container must be killed, or
  * the delay until the next check.
  */
 export type ProbeOutcome =

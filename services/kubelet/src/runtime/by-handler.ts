@@ -14,7 +14,7 @@ import {
 import type { ContainerStats, PodSandboxStats, StatsRequest } from './cri-stats.js';
 import type { Image } from './process/images.js';
 
-/** A runtime of this machine with the checks that the kubelet calls every second. */
+/** A local runtime, with the checks that the kubelet calls every second. */
 export type LocalRuntime = ContainerRuntime & {
   /** Only for runtimes without a kernel that enforces memory limits. */
   readonly endOverMemoryLimit?: () => Promise<void>;
@@ -58,7 +58,7 @@ export class RuntimeByHandler implements LocalRuntime {
     throw new RuntimeError(`rpc error: code = Unknown desc = ${why}`);
   }
 
-  /** The default runtime answers for unknown sandboxes. */
+  /** Falls back to the default runtime for unknown sandboxes. */
   #owner(podSandboxId: string): LocalRuntime {
     return this.#owners.get(podSandboxId) ?? this.#handler();
   }

@@ -1,7 +1,7 @@
 import type { ChildProcess } from '@kubelab/world';
 
 /**
- * Reports when a container ends whose shim this kubelet started. The kernel signals these exits, so no
+ * Reports the exits of containers whose shim this kubelet started. The kernel signals these exits, so no
  * polling is needed. Containers of an earlier kubelet are not covered.
  */
 export class ContainerEvents {

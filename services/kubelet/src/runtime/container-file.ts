@@ -22,9 +22,9 @@ export interface ContainerFile {
   readonly endMessage?: string;
   /** The container ended because its node did: by `kubelab down`, or because the machine went down. */
   readonly interrupted?: boolean;
-  /** The container was ended because it exceeded its memory limit. */
+  /** The container was killed because it exceeded its memory limit. */
   readonly oomKilled?: boolean;
-  /** The image that the name stood for at the start, if it has a digest. */
+  /** The digest reference that the image name resolved to at the start, if there is one. */
   readonly imageRef?: string | undefined;
 }
 
@@ -64,7 +64,7 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
   };
 }
 
-/** The value of containerd. */
+/** The same exit code as in containerd. */
 export const startErrorExitCode = 128;
 
 function endReason({ exitCode, oomKilled, startError }: ContainerFile): string {

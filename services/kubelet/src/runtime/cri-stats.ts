@@ -5,7 +5,7 @@ import type { InterfaceUse } from '../machine/interfaces.adapter.js';
 export interface StatsRequest {
   /** Absent: all running containers. */
   readonly ids?: readonly string[];
-  /** Details take more time, so they are only measured for those who read them. */
+  /** Details take more time, so they are only measured on request. */
   readonly withDetails?: boolean;
 }
 

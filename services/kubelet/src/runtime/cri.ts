@@ -9,7 +9,7 @@ import type { Image } from './process/images.js';
 export interface ContainerRuntime {
   /** Returns the existing sandbox if there is one with this uid, so it is idempotent. */
   RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox>;
-  /** Ends all processes in the sandbox. Idempotent. */
+  /** Kills all processes in the sandbox. Idempotent. */
   StopPodSandbox(podSandboxId: string): Promise<void>;
   /** Releases the sandbox's address and removes its files. Idempotent. */
   RemovePodSandbox(podSandboxId: string): Promise<void>;
@@ -61,8 +61,8 @@ export interface ContainerRuntime {
    */
   PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string, podUid?: string): Promise<Image>;
   /**
-   * Returns how far a download is; undefined once it is complete. Not in CRI;
-   * absent in runtimes that do not know.
+   * Returns the progress of a download; undefined once it is complete. Not in CRI; absent in runtimes that do
+   * not know.
    */
   PullProgress?(
     image: string,
@@ -269,7 +269,7 @@ export interface CommandStreams {
   write(data: Uint8Array): Promise<void>;
   endInput(): void;
   resize(size: TerminalSize): Promise<void>;
-  /** Ends a command that Exec started, or detaches from a container. Idempotent. */
+  /** Kills a command that Exec started, or detaches from a container. Idempotent. */
   close(): void;
 }
 

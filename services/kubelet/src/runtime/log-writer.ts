@@ -85,7 +85,7 @@ export async function isLogWriterAlive(world: World, dataDirectory: string): Pro
   return writer !== undefined && world.processes.isAlive(writer);
 }
 
-/** Ends the log writer after the node's pods have ended for good. Idempotent. */
+/** Stops the log writer after the node's pods have ended for good. Idempotent. */
 export async function endLogWriter(world: World, dataDirectory: string): Promise<void> {
   const writer = await readRecord<ProcessReference>(world, recordOf(dataDirectory));
   if (writer === undefined) return;

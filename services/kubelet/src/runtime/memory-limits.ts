@@ -7,12 +7,12 @@ import { membersOf } from './process/stats.js';
 interface Access {
   /** Returns the pids from which a container's processes descend. */
   readonly leaders: (id: string, file: ContainerFile) => Promise<readonly number[]>;
-  /** Ends all processes of a container. */
+  /** Kills all processes of a container. */
   readonly kill: (id: string, file: ContainerFile) => Promise<void>;
 }
 
 /**
- * Ends the containers whose processes together have more private memory than the container's limit, as the
+ * Kills the containers whose processes together have more private memory than the container's limit, as the
  * kernel's OOM killer does with `memory.oom.group`. For machines without control groups.
  */
 export async function endOverMemoryLimit<Sandbox extends PodSandbox>(

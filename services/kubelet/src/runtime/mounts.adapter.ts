@@ -26,8 +26,8 @@ export async function runMountTool(
 }
 
 /**
- * Removes a folder with mounts, but not the files behind these, which may belong to volumes. Rejects with
- * RuntimeError if a mount remains. Idempotent.
+ * Unmounts everything below a folder and removes the folder, so that no files of volumes are deleted. Rejects
+ * with RuntimeError if a mount remains. Idempotent.
  */
 export async function removeWithMounts(world: World, directory: string): Promise<void> {
   await unmountBelow(world, directory);
@@ -45,7 +45,7 @@ export async function unmountBelow(world: World, directory: string): Promise<voi
     try {
       await runMountTool(world, 'umount', ['-l', last]);
     } catch (error) {
-      // `down` and a kubelet that is just ending may both unmount it.
+      // `kubelab down` and an exiting kubelet may unmount the same path concurrently.
       if ((await mountPoints()).includes(last)) throw error;
     }
   }

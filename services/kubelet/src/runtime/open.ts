@@ -46,7 +46,7 @@ export interface RuntimeOptions {
   readonly registries?: RegistrySettings | undefined;
   /** The name of the node, if the others that use its image store do not see its data directory. */
   readonly separateNode?: string | undefined;
-  /** The control group (below its mount point) for those of pods. Default: that of the machine. */
+  /** The parent of the pods' control groups, relative to the cgroup mount point. Default: the root. */
   readonly cgroupRoot?: string | undefined;
   /** For runtime `namespace`: the program that runs containers. Default: the best that is installed. */
   readonly ociRuntime?: OciRuntimeName | undefined;
@@ -135,7 +135,7 @@ const handlerOf = (name: string, features: NodeRuntimeHandler['features'] = {}):
   features: { recursiveReadOnlyMounts: false, userNamespaces: false, ...features },
 });
 
-/** They need mount_setattr(2) of Linux 5.12. */
+/** Recursive read-only mounts need mount_setattr(2) of Linux 5.12. */
 function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
   const [major = 0, minor = 0] = kernelVersion.split('.').map((part) => Number.parseInt(part, 10));
   return major > 5 || (major === 5 && minor >= 12);

@@ -10,8 +10,8 @@ const ofSystemd = '/run/systemd/resolve/resolv.conf';
 const ownAddress = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
 
 /**
- * Reads the resolv.conf that pods of this machine can use. A pod with a network of
- * its own has another 127.0.0.53.
+ * Reads the resolv.conf that pods of this machine can use. A pod with a network of its own cannot reach the
+ * host's 127.0.0.53.
  */
 export async function readResolvConf(world: World, path: string): Promise<string> {
   const text = (await readText(world, path)) ?? '';

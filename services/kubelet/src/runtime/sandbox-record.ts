@@ -14,7 +14,7 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   world: World,
   directory: string,
 ): Promise<Sandbox | undefined> {
-  // If there are both, version 0.4.0 ran the pod in the meantime, perhaps with another address.
+  // If both files exist, version 0.4.0 ran the pod in the meantime, perhaps with another address.
   const found =
     (await readRecord<Sandbox>(world, `${directory}/${usual}`)) ??
     (await readRecord<Sandbox>(world, `${directory}/${ownUsers}`));

@@ -17,7 +17,7 @@ export interface CadvisorContainer extends ContainerDetails {
   readonly diskBytes: number | undefined;
 }
 
-/** The network of a pod, or with empty texts that of the node. */
+/** The network of a pod, or of the node if the names are empty. */
 export interface CadvisorNetwork {
   readonly id: string;
   readonly namespace: string;

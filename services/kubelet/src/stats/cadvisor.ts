@@ -29,7 +29,7 @@ export class Cadvisor {
     this.#podNetworks = podNetworks(parts);
   }
 
-  /** Readers that come at the same time share a measurement. */
+  /** Concurrent requests share one measurement. */
   page(): Promise<string> {
     this.#measuring ??= this.#measure().finally(() => {
       this.#measuring = undefined;
@@ -42,7 +42,7 @@ export class Cadvisor {
     this.#hardware ??= await readHardware(dataDirectory);
     const pods = new Map((await runtime.ListPodSandbox()).map((sandbox) => [sandbox.id, sandbox]));
     const running = (await runtime.ListContainers()).filter(({ state }) => state === 'CONTAINER_RUNNING');
-    // The slow part comes first, because Prometheus takes the counters to be of the time of its request.
+    // Do the slow part first, so that the counters are fresh when Prometheus receives them.
     await this.#measureFolders(running);
     const statuses = new Map(running.map((status) => [status.id, status]));
     const stats = await runtime.ListContainerStats({ withDetails: true });

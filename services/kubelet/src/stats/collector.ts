@@ -21,7 +21,7 @@ export interface StatsParts {
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
   readonly machine: Pick<Machine, 'cpus' | 'memoryBytes'>;
-  /** Then the kubelet itself uses nothing, and no other program takes the machine's memory. */
+  /** On a simulated machine, only pods use CPU and memory. */
   readonly isSimulated?: boolean;
   readonly nodeName: string;
   readonly dataDirectory: string;
@@ -42,7 +42,7 @@ export class StatsCollector {
     this.#startedAtMs = parts.world.clock.nowMs();
   }
 
-  /** `nowMs` is the true time, and `measured` gets each periodic measurement. */
+  /** `nowMs` is the time without clock faults, and `measured` gets each periodic measurement. */
   start(nowMs: () => number, measured: (timeMs: number, snapshot: StatsSnapshot) => Promise<void>): void {
     const { world, log } = this.#parts;
     this.#timer = atSampleTimes({ nowMs, timers: world.timers }, (timeMs) => {
@@ -118,8 +118,8 @@ export class StatsCollector {
     const before = this.#looks.get(id);
     const tookMs = nowMs - (before?.atMs ?? nowMs);
     if (before !== undefined && tookMs < windowMinMs) return before.cpuNanoCores;
-    // The CPU time of a process that nobody waited for is no longer counted after its end, so
-    // the difference may be negative.
+    // The difference may be negative: the CPU time of an exited process is lost unless its parent waited for
+    // it.
     const cpuNanoCores =
       before === undefined
         ? undefined

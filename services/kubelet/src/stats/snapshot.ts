@@ -35,7 +35,7 @@ export interface ContainerUse extends Use {
 export interface Use {
   /** CPU time since the process started. */
   readonly cpuNanoSeconds: number;
-  /** The CPU rate between the latest two measurements. Undefined after the first. */
+  /** The CPU rate between the latest two measurements. Undefined until there are two. */
   readonly cpuNanoCores: number | undefined;
   readonly memoryBytes: number;
 }

@@ -33,7 +33,7 @@ export interface RatesInput {
   /** Undefined for the first sample of a kubelet, which therefore has no rates. */
   readonly before: Counters | undefined;
   readonly now: Counters;
-  /** Of the containers that have started since `before`. */
+  /** The first measurements of the containers that have started since `before`. */
   readonly firstLooks: readonly FirstLook[];
   /** The pods with a sandbox. */
   readonly names: readonly PodNames[];
@@ -84,7 +84,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
     const known = before?.networks === undefined ? undefined : (interfacesOf(before) ?? []);
     const values = {
-      // The time of a process that nobody waited for is no longer counted after its end.
+      // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: cores(
         sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (earlier.get(id) ?? 0)))),
       ),

@@ -6,7 +6,7 @@ import { type NetworkParts, podNetworks } from './networks.js';
 import type { StatsSnapshot } from './snapshot.js';
 import { type Counters, type FirstLook, type PodNames, ratesOf, workloadOf } from './usage-rates.js';
 
-/** Further containers that start between two samples get no look of their own. */
+/** Limit of containers that are measured at their start, per sampling interval. */
 const firstLooksMax = 500;
 
 export interface SamplerParts extends NetworkParts {
@@ -30,7 +30,7 @@ export class UsageSampler {
     this.#podNetworks = podNetworks(parts);
   }
 
-  /** Measures containers that have just started, so that they have a point even if they end soon. */
+  /** Measures containers that have just started, so that they have a data point even if they end soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#parts;
     if (!journal.isKept || this.#firstLooks.length >= firstLooksMax) return;

@@ -22,8 +22,8 @@ export interface LogCatalogueOptions {
 /** The logs that a node has for history-0. Nothing here waits for history-0. */
 export class LogCatalogue {
   /**
-   * The runtime for the pods' manager. The catalogue learns of containers when that lists them, and moves
-   * their logs away before it removes them.
+   * The wrapped runtime that the pod manager must use. It lets the catalogue see listed containers, and save
+   * a log before its container is removed.
    */
   readonly runtime: ContainerRuntime;
   readonly #options: LogCatalogueOptions;
@@ -31,7 +31,7 @@ export class LogCatalogue {
   readonly #present = new Map<string, ContainerLog>();
   readonly #removed: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
-  /** Changes of the catalogue happen one after the other, and so do those that apply its limits. */
+  /** `#turn` serializes changes of the catalogue, and `#trimming` the enforcement of its limits. */
   #turn: Promise<void> = Promise.resolve();
   #trimming: Promise<void> = Promise.resolve();
 
@@ -178,7 +178,7 @@ export class LogCatalogue {
     return this.#turn;
   }
 
-  /** A full disk must not prevent the removal of pods. */
+  /** Logs errors instead of throwing, because a full disk must not prevent the removal of pods. */
   async #guarded(work: () => Promise<void>): Promise<void> {
     try {
       await work();

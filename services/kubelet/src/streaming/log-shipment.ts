@@ -30,7 +30,7 @@ export interface ShipmentParts {
 
 interface Tail {
   readonly log: ContainerLog;
-  /** Undefined until history-0 has said where to resume, and after the end. */
+  /** Undefined until history-0 has reported where to resume, and after the end. */
   joiner?: LineJoiner | undefined;
   /** The number of the last message. */
   number: number;
@@ -134,7 +134,7 @@ class Shipment {
     }
   }
 
-  /** Sends the next piece of a log. Returns true if that was all for the moment. */
+  /** Sends the next piece of a log. Returns true if there is no more to send for the moment. */
   async #step(tail: Tail, joiner: LineJoiner): Promise<boolean> {
     const { world, catalogue, watchOnce } = this.#parts;
     const { id, path, state } = tail.log;

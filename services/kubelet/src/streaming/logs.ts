@@ -121,7 +121,7 @@ export function containerLogs(parts: LogParts): StreamHandler {
           continue;
         }
         if (!options.follow || over) return;
-        // Ask for the state before the last read, so that it includes everything written before the end.
+        // Read the state first, so that the last read of the log includes everything written before the exit.
         over = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
         if (!over) await world.timers.sleep(followPollMs);
       }

@@ -26,7 +26,7 @@ export class RemovedLogs {
   readonly #world: World;
   readonly #log: Logger;
   readonly #directory: string;
-  /** With their sizes, in the order of their removal. */
+  /** The logs with their sizes, in the order in which their containers were removed. */
   readonly #logs = new Map<ContainerLog, number>();
 
   constructor(world: World, log: Logger, directory: string) {
@@ -70,7 +70,7 @@ export class RemovedLogs {
     if (this.#logs.delete(log)) await this.#world.disk.remove(`${this.#directory}/${log.id}`);
   }
 
-  /** Applies the limits. Not to be called again before it has resolved. */
+  /** Applies the limits. Calls must not overlap. */
   async trim(): Promise<void> {
     for (const log of this.list().slice(0, -logsMax)) {
       const { namespace, pod, container } = log.origin;
@@ -83,7 +83,7 @@ export class RemovedLogs {
     while ([...this.#logs.values()].reduce((sum, bytes) => sum + bytes, 0) > bytesMax) {
       const [largest] = [...this.#logs].reduce((most, entry) => (entry[1] > most[1] ? entry : most));
       const [oldest] = await partsOf(this.#world, largest.path);
-      // History-0 may take the log meanwhile.
+      // history-0 may have stored and released the log meanwhile.
       if (oldest !== undefined) await unlessAbsent(removePart(this.#world, largest.path, oldest));
       const bytes = await this.#bytesOf(largest.path);
       if (this.#logs.has(largest)) this.#logs.set(largest, bytes);

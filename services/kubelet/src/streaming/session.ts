@@ -75,7 +75,7 @@ async function closeWhenQuiet(world: World, pumps: readonly Pump[], session: Com
   }
 }
 
-/** Throws all errors but those of the runtime again. */
+/** Sends a RuntimeError to the client, and rethrows all other errors. */
 function sendFailure(stream: WireStream, error: unknown): void {
   if (!(error instanceof RuntimeError)) throw error;
   const why = `error executing command in container: ${error.message}`;

@@ -2,7 +2,7 @@ import type { Node } from '@kubelab/api';
 import { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 
-/** If a bound pod does not appear in the watch within this time, its node counts as free again. */
+/** If a bound pod does not appear in the watch within this time, its resources on the node are released. */
 const assumedMs = 30_000;
 
 interface CachedPod {

@@ -13,7 +13,7 @@ export class ConfigError extends UserFileError {
 export class Reader {
   readonly value: unknown;
   readonly path: string;
-  /** The value's place in the file. For an absent value, that of the nearest one around it. */
+  /** The value's place in the file. For an absent value, the place of its nearest parent. */
   readonly #node: YamlNode | undefined;
 
   constructor(value: unknown, path: string, node?: YamlNode) {

@@ -9,7 +9,10 @@ interface Assumed {
   version: number;
 }
 
-/** Allocations from their choice until the informer has them. No other pod gets their devices meanwhile. */
+/**
+ * Allocations that were chosen but have not reached the informer yet. No other pod gets their devices
+ * meanwhile.
+ */
 export class AssumedAllocations {
   readonly #claims: Listers['resourceClaims'];
   readonly #byUid = new Map<string | undefined, Assumed>();

@@ -28,7 +28,7 @@ export interface Alternative {
   readonly name: string;
   readonly deviceClass: DeviceClass;
   readonly count: number | 'all';
-  /** Such a request may have devices that are in use, and leaves them free. */
+  /** With admin access, a request may get devices that are in use, and does not occupy them. */
   readonly adminAccess: boolean;
   readonly selectors: readonly DeviceSelector[];
 }

@@ -7,7 +7,7 @@ import { AllocationError, type Alternative, accepts, concerns, type Request } fr
 const claimDevicesMax = 32;
 /** The search is exponential, and blocks the scheduler. It gives up on a node after this many steps. */
 const stepsMax = 20_000;
-/** It also gives up beyond this many devices for one pod, because each takes a part of the stack. */
+/** The search also gives up beyond this many devices for one pod, because it recurses for each device. */
 const podDevicesMax = 512;
 
 export interface Choice {
@@ -136,7 +136,7 @@ export class DeviceSearch {
   }
 }
 
-/** A device may leave out the domain of its own driver. */
+/** An attribute's name may omit the domain if that is the device's driver. */
 function attributeOf({ device: { attributes }, slice }: OfferedDevice, name: string) {
   const [domain, short = ''] = name.split('/');
   return getField(attributes, name) ?? (domain === slice.driver ? getField(attributes, short) : undefined);

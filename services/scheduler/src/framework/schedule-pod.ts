@@ -40,7 +40,7 @@ export interface CycleContext {
    * last node that this one checked.
    */
   readonly start: { index: number };
-  /** Only answers a question, without preemption. */
+  /** Only computes the decision, without preemption. */
   readonly dryRun?: boolean;
 }
 

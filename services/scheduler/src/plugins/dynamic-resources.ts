@@ -138,7 +138,7 @@ function reaches(node: Node, { status }: ResourceClaim): boolean {
   return selector === undefined || compileNodeTerms(selector.nodeSelectorTerms ?? [])(node);
 }
 
-/** Takes the devices from a claim that no other pod uses, so that it can get those of another node. */
+/** Deallocates a claim that no other pod uses, so that the claim can get devices on another node. */
 function removeObstacle(
   { pod, refused }: FailedCycle,
   attempt: Attempt | undefined,

@@ -48,8 +48,8 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
             other !== undefined && terms.some((term) => termMatches(term, other, labelsOf));
           const old = before === undefined ? undefined : createPodInfo(before);
           const now = after === undefined ? undefined : createPodInfo(after);
-          // One of three things happened: a pod came or went that the new pod wants to be near, a pod went
-          // that it avoids, or a pod went that avoided it.
+          // The event helps if a pod that matches the waiting pod's affinity was added or removed, or if a
+          // pod was removed that conflicted with it by either side's anti-affinity.
           if (is(required, now) !== is(required, old)) return true;
           if (is(requiredAnti, old) && !is(requiredAnti, now)) return true;
           return old !== undefined && now === undefined && is(old.affinities.requiredAnti, info);

@@ -7,7 +7,7 @@ export const decisionAnnotation = 'scheduler.kubelab.dev/decision';
 /** Limit of stored nodes, and of names per reason. */
 const nodesKept = 5;
 const reasonsKept = 10;
-/** About the memory of a kept decision. */
+/** The approximate size of a kept decision in memory. */
 const keptBytes = 2_000;
 /** The latest time that a Date can represent. */
 const timeMsMax = 8.64e15;
@@ -30,7 +30,7 @@ export function keepDecision(journal: Journal, uid: string, record: DecisionReco
   defer(journal, { uid, decision });
 }
 
-/** It is a function of its own, so that its closure does not retain the complete record. */
+/** A separate function, so that its closure does not retain the complete record. */
 function defer(journal: Journal, line: object): void {
   journal.defer('decisions', () => JSON.stringify(line), keptBytes);
 }

@@ -7,8 +7,8 @@ import type { InitialMember } from './data-directory.js';
 /** Time limit for each member that is asked. */
 const askDeadlineMs = 1_000;
 /**
- * Shortest interval between questions. A removed member that still sends messages is unknown too,
- * and must not cause more of them.
+ * Shortest interval between lookups. A removed member that still sends messages is unknown too, and must not
+ * cause more of them.
  */
 const askEveryMs = 1_000;
 

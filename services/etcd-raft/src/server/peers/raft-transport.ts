@@ -16,7 +16,7 @@ import type { SnapshotOffer } from '../../wal/snapshot-file.js';
 
 /** Group (certificate O) of the members. Only they may send Raft messages. */
 export const membersGroup = 'kubelab:etcd-members';
-/** Limit for one attempt; the next one continues where it stopped. */
+/** Timeout of one snapshot transfer; the next one continues where it stopped. */
 const snapshotDeadlineMs = 120_000;
 const messageMethod = 'raft.message';
 const snapshotMethod = 'raft.snapshot';

@@ -7,8 +7,8 @@ export interface DiskAccessParts {
   readonly raft: Pick<Raft, 'diskStalled'>;
   readonly log: Logger;
   /**
-   * Time without a response after which another member should lead. Shorter delays are
-   * normal if members share a disk.
+   * Time without a response from the disk after which another member should lead. Shorter delays are normal
+   * if members share a disk.
    */
   readonly stalledAfterMs: () => number;
 }

@@ -4,7 +4,10 @@ import { membersOf } from '../../raft/configuration.js';
 import type { Raft } from '../../raft/raft.js';
 import type { RaftMessage, Ready, Role } from '../../raft/types.js';
 
-/** A member that learns of a leader later than this was away, and the election is not the reason. */
+/**
+ * If a member learns of a leader later than this, it was offline, and the election is not recorded as the
+ * cause.
+ */
 const newsMs = 5_000;
 const startMs = 60_000;
 
@@ -22,7 +25,7 @@ export class ElectionSteps {
   #role: Role;
   #term: number;
   #leader: MemberId | undefined;
-  /** The step with which this member was left without a leader. */
+  /** The step that recorded this member's loss of its leader. */
   #trouble: StepCause | undefined;
   /** The grants that have arrived in the current round of pre-votes or votes. */
   #grants: StepCause[] = [];
@@ -30,7 +33,7 @@ export class ElectionSteps {
   #lastPreVote = '';
   /** The index of the entry with which this member began to lead, until that is committed. */
   #firstIndex: number | undefined;
-  /** Whether it has known a leader since it started. */
+  /** Whether this member has known a leader since it started. */
   #hasFollowed = false;
 
   constructor(parts: ElectionStepsParts) {

@@ -144,7 +144,10 @@ export class RaftClock {
     return this.#raft.role === 'follower' && this.#raft.leader !== undefined;
   }
 
-  /** Passes on at most `ticksMax` of the elapsed ticks. Of the rest only one is kept. */
+  /**
+   * Passes on at most `ticksMax` of the elapsed ticks. At most one more stays pending; the others are
+   * dropped.
+   */
   #tell(ticksMax: number): void {
     const nowMs = this.#nowMs();
     const ticks = Math.min(ticksMax, this.#passedTicks(nowMs));

@@ -47,7 +47,7 @@ export interface RaftNodeOptions extends CompactionOptions {
   readonly telemetry: Telemetry;
   /** For the stories of incidents. Default: the id. */
   readonly nameOf?: ((member: MemberId) => string) | undefined;
-  /** A follower waits for a leader between once and twice this long. */
+  /** A follower waits for a leader between one and two times this long. */
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   /**

@@ -7,9 +7,9 @@ import { sampledTraceOf } from '../../state/entry-trace.js';
 const followedMax = 1_024;
 
 /**
- * Records what this member does for a sampled write: append with fsync, the wait for the quorum, and
- * apply. The parent of each span is the apiserver's context, which is stored in the entry, so that no
- * trace is torn when a member dies.
+ * Records what this member does for a sampled write: append with fsync, the wait for the quorum, and apply.
+ * The parent of each span is the apiserver's context, which is stored in the entry, so that no trace is
+ * broken when a member dies.
  */
 export class RaftSpans {
   readonly #tracer: Tracer;

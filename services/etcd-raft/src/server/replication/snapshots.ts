@@ -30,7 +30,7 @@ interface Parts {
   readonly options: CompactionOptions;
   /** Runs `work` while the log writes nothing else to disk. */
   readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Must be called before the core hears from a leader. */
+  /** Advances the core's clock. Must be called before the core handles a leader's message. */
   readonly timePasses: () => void;
   /** Called when the core has something to do. */
   readonly changed: () => void;

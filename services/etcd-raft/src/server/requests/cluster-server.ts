@@ -73,7 +73,8 @@ export function createClusterServer(parts: ServerParts): ClusterCalls {
       await authorize(caller);
       const { isLearner, name } = memberOf(parts, id);
       if (!isLearner) throw storeError('notLearner');
-      // A learner that never started would only add a vote that is missing, even if it lacks few entries.
+      // Promoting a learner that never started would add a voter that cannot vote, however few entries it
+      // lacks.
       if (name === '') throw storeError('learnerNotReady');
       return change([{ type: 'promote', id }]);
     },

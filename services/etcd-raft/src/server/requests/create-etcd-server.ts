@@ -247,8 +247,8 @@ function createLeases(
     },
     leaseKeepAlive: async (id, caller) => {
       originOf(parts, caller);
-      // The lease may end right after its renewal. Clients must not see a success
-      // with the revision of that end.
+      // Take the header first. The lease may be revoked right after its renewal, and a success must not carry
+      // the revocation's revision.
       const before = header();
       const { ttl } = id <= 0n ? { ttl: -1 } : await forwarder.leaseKeepAlive(id);
       return { header: before, id, ttl: Math.max(0, ttl) };

@@ -6,8 +6,8 @@ import type { Applied, LeaseTime, PeerCalls, PeerLinks } from '../peers/peers.js
 import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
- * Limit of requests that wait for a leader, and of those that wait for their effect on this member; further
- * ones are refused or do not wait.
+ * Limit of requests that wait for a leader, and of those that wait for their effect on this member. Beyond it
+ * the former are refused, and the latter return at once.
  */
 const waitingMax = 20_000;
 /** Delay before a retry if the leader refused although it still leads. */
@@ -27,9 +27,9 @@ export interface ForwarderOptions {
 }
 
 /**
- * Passes entries to the leader, which may be this member. A proposal that was certainly not
- * appended is retried until a leader accepts it or `leaderWaitMs` is over; one that may have been appended is
- * not. When a proposal resolves, its effect is visible on this member too.
+ * Passes entries to the leader, which may be this member. A proposal that was certainly not appended is
+ * retried until a leader accepts it or `leaderWaitMs` has passed; one that may have been appended is not.
+ * When a proposal resolves, its effect is visible on this member too.
  */
 export class Forwarder {
   readonly #options: ForwarderOptions;

@@ -16,7 +16,7 @@ import { storeErrorOf } from './raft-errors.js';
 
 /**
  * Version of etcd's API that this member implements. From 3.5.13 on, a kube-apiserver uses progress requests,
- * which older versions answer before all events were sent.
+ * which older versions answer too early, before all events are sent.
  */
 export const protocolVersion = '3.5.13';
 export const quotaBytesDefault = 2 * 1024 ** 3;

@@ -13,7 +13,7 @@ const groupsThatMayUse = ['kubelab:apiservers', 'kubelab:operators'];
 /** Operators with read access only. The dashboard reads the history of objects. */
 const readers = ['dashboard-0'];
 
-/** An operator that must work without the store, and must never learn the values of Secrets. */
+/** history-0 is an operator that must work without the store, and must never learn the values of Secrets. */
 const outsider = 'kubelab:history';
 
 /** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */

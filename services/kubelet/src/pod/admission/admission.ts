@@ -72,7 +72,7 @@ export class Admission {
       const known = this.#active(`${namespace}/${name}`, uid);
       if (known !== undefined) allocations.adopt(known);
     }
-    // No other pod can be admitted between the check and the allocation, because neither waits.
+    // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const problem =
       (isCritical(pod) ? undefined : this.#shortage(pod)) ??
       (matches ? undefined : predicateFailed('NodeAffinity')) ??

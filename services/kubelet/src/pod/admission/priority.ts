@@ -2,7 +2,8 @@ import type { Pod } from '@kubelab/api';
 import { isFromFile } from '../spec.js';
 
 /**
- * The priority of system-cluster-critical. Pods from this priority on are never evicted, nor are static pods.
+ * The priority of system-cluster-critical. Pods with at least this priority are never evicted, nor are static
+ * pods.
  */
 export const criticalPriority = 2_000_000_000;
 

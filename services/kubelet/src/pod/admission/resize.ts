@@ -134,7 +134,7 @@ export function resizeProblem(
       capacity: bound('memory'),
     },
   ];
-  // If both are too large, Kubernetes names memory here, but cpu below.
+  // If both cpu and memory are too large, Kubernetes names memory here, but cpu below.
   const never = rows.filter(({ requested, capacity }) => requested > capacity).at(-1);
   if (never !== undefined) {
     const { name, requested, capacity } = never;

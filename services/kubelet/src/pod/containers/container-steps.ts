@@ -5,7 +5,7 @@ import type { Clock } from '@kubelab/world';
 import type { ContainerStatus } from '../../runtime/cri.js';
 import type { ContainerMemory, PodMemory } from '../memory.js';
 
-/** After this long without a crash the back-off starts anew, and so does the story. */
+/** After this long without a crash, the back-off is reset and the next crash begins a new incident. */
 const loopMs = 600_000;
 
 const reasons: Readonly<Record<string, string>> = {
@@ -65,7 +65,7 @@ export class ContainerSteps {
     memory.trace = trace;
     memory.traceUntilMs = this.#clock.monotonicMs() + loopMs;
     const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
-    // The kubelet's clock may have a fault, and that of the tracer has none.
+    // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
     const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
     tracer.step({
       kind: 'container.crashed',
@@ -79,7 +79,7 @@ export class ContainerSteps {
     });
   }
 
-  /** `after` is the run that had ended before. */
+  /** `after` is the container's previous run. */
   started(target: Target, after: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
     const { pod, container, own, memory } = target;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
@@ -137,7 +137,7 @@ function causesOfEnd({ pod, own }: Target, run: ContainerStatus, isFinal: boolea
   const subject = podSubject(pod);
   if (own.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
   if (own.hasCrashLoop === true) return [{ kind: 'container.restarted', subject, withinMs: loopMs }];
-  // The pods of a Job that fails again and again form one chain.
+  // Link the failed pods of one Job into one chain of causes.
   return isFinal ? [{ kind: 'pod.started', subject, withinMs: loopMs }] : [];
 }
 

@@ -37,9 +37,9 @@ export interface ImagePullerParts {
 }
 
 /**
- * Ensures that the image is present, following imagePullPolicy. Returns undefined if it is.
- * Otherwise stores the reason in `own` and returns the time until the next attempt. Reasons and
- * messages are those of Kubernetes' kubelet.
+ * Ensures that the image is present, following imagePullPolicy. Returns undefined on success. Otherwise
+ * stores the reason in `own` and returns the time until the next attempt. Reasons and messages are those of
+ * Kubernetes' kubelet.
  */
 export async function ensureImage(
   parts: ImagePullerParts,
@@ -87,7 +87,7 @@ export async function ensureImage(
   return finish(parts, own.pull, own, backoffKey);
 }
 
-/** Returns undefined if the text is no image name. */
+/** Returns undefined if the text is not a valid image name. */
 function checkName(
   { event }: ImagePullerParts,
   image: string,
@@ -200,7 +200,7 @@ async function pullWithAny(
   throw new RuntimeError(`[${messages.join(', ')}]`);
 }
 
-/** Waits for a pull, but not for long. */
+/** Waits for a pull for at most `pullWaitMs`. */
 async function finish(
   parts: ImagePullerParts,
   pull: RunningPull,

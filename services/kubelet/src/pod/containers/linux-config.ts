@@ -100,7 +100,7 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
   };
 }
 
-/** The annotation is older than the fields, and many manifests still have it. */
+/** Also reads the AppArmor annotation, which predates the fields and is still common in manifests. */
 function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Container) {
   const annotated = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
   const { type, localhostProfile = '' } =

@@ -46,7 +46,10 @@ export function withPodLimits({ spec }: Pod, container: Container): Container {
   return { ...container, resources: { ...resources, limits: { ...limits, ...resources?.limits } } };
 }
 
-/** Runtimes limit each container alone, which must be enough to keep the pod within its limit. */
+/**
+ * Whether the containers' own limits do not keep the pod within its limit. Runtimes only limit single
+ * containers.
+ */
 function needsCommonLimit(pod: Pod, resource: string): boolean {
   const limit = pod.spec?.resources?.limits?.[resource];
   if (limit === undefined) return false;

@@ -50,7 +50,7 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, host: strin
   return { ...withinLimits(wanted), domain: cluster.domain };
 }
 
-/** The last line counts for searches and options, as for resolvers. */
+/** As in resolvers, the last `search` line and the last `options` line win. */
 function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/));
   const valuesOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);

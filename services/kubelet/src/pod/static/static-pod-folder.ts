@@ -33,7 +33,7 @@ interface PodFile {
   readonly problem?: string;
 }
 
-/** Reads a folder of static pods again and again. A wrong file is logged once and affects no other. */
+/** Reads a folder of static pods repeatedly. An invalid file is logged once and affects no other. */
 export class StaticPodFolder {
   readonly #options: FolderOptions;
   #files = new Map<string, PodFile>();

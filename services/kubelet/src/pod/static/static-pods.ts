@@ -27,7 +27,7 @@ export class StaticPods {
   readonly #options: StaticPodsOptions;
   readonly #pods = new Map<string, Pod>();
   readonly #folder: StaticPodFolder;
-  /** Pods whose mirror the API has refused, so that each is logged once. */
+  /** Pods whose mirror the API has refused, so that each refusal is logged once. */
   readonly #refused = new WeakSet<Pod>();
   #checking = false;
   #timer: Timer | undefined;

@@ -12,7 +12,10 @@ import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
 import { isCurrent } from './written-status.js';
 
-/** A pod is not restarted while its status is being written, and the API may be down until it is. */
+/**
+ * The timeout for a static pod's status write. The write blocks restarts of the pod, and the API itself may
+ * be down until the pod restarts.
+ */
 const staticPodReportMsMax = 3_000;
 
 export interface StatusReporterParts {

@@ -33,11 +33,11 @@ export interface PodView {
   readonly containers: ReadonlyMap<string, ContainerView>;
   readonly podIp: string | undefined;
   readonly hostIp: string;
-  /** Those of the other IP family. Default: none. */
+  /** The addresses of the other IP family. Default: none. */
   readonly additionalPodIps?: readonly string[];
   readonly additionalHostIps?: readonly string[];
   readonly nowMs: number;
-  /** Set if the node ended the pod. */
+  /** Set if the node terminated the pod. */
   readonly failed?: { readonly reason: string; readonly message: string };
   /** Why the amounts in the spec were not allocated. */
   readonly resizePending?: { readonly reason: string; readonly message: string } | undefined;
@@ -235,7 +235,7 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
 
 /**
  * Returns the first init container that has to start or end before the others may start. Initialization is
- * over for good once a regular container has run, even if a sidecar ends later.
+ * final once a regular container has run, even if a sidecar ends later.
  */
 export function unfinishedInitContainer(
   pod: Pod,

@@ -34,7 +34,7 @@ export async function writePayload(
   await makeFolder(directory);
   const data = join(directory, '..data');
   const target = await readlink(data).catch(absent);
-  // This writer did not create any other link, so its target must not be deleted below.
+  // Accept only a target that this writer could have created, because it is deleted below.
   const before = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
   if (before !== undefined && (await isSame(join(directory, before), files, gid))) return;
   const folderMode = gid === undefined ? 0o755 : 0o2755;

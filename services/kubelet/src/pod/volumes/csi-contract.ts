@@ -2,8 +2,8 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '@kube
 import { ConfigError, type EnvSources } from '../sources/env.js';
 
 /**
- * The volumes of CSI drivers, as the pod manager needs them (`csi/` implements it). Both operations are
- * idempotent, also across restarts of the kubelet. Pods are named by their key, `namespace/name`.
+ * The pod manager's interface to CSI volumes (`csi/` implements it). Both operations are idempotent, also
+ * across restarts of the kubelet. Pods are named by their key, `namespace/name`.
  */
 export interface CsiVolumes {
   /**
@@ -18,8 +18,8 @@ export interface CsiVolumes {
    */
   tearDown(key: string, keptUid?: string): Promise<void>;
   /**
-   * Returns undefined for a pod without such volumes, and false if a folder has gone, as with a detached
-   * disk.
+   * Returns undefined for a pod without such volumes, and false if a folder has disappeared, as with a
+   * detached disk.
    */
   areIntact(uid: string): Promise<boolean | undefined>;
 }
@@ -27,7 +27,7 @@ export interface CsiVolumes {
 export interface CsiRequest {
   readonly pod: Pod;
   readonly volume: Volume;
-  /** Undefined for a volume that is described in the pod itself. */
+  /** Undefined for an inline volume. */
   readonly bound?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
   readonly token: EnvSources['serviceAccountToken'];
   /** Whether containers may already use this folder. */

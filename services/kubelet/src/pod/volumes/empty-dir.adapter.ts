@@ -51,7 +51,7 @@ export async function mountMemoryVolume(world: World, directory: string, bytes: 
     await runMountTool(world, 'mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory]);
     return true;
   } catch (error) {
-    // Root in a container without the capability SYS_ADMIN.
+    // Even root may not mount in a container without the capability SYS_ADMIN.
     if (error instanceof RuntimeError && /permission denied|superuser/i.test(error.message)) return false;
     throw error;
   }

@@ -48,7 +48,8 @@ async function closeParent(parent: string): Promise<boolean> {
   const names = (await readdir(parent)).filter((name) => name !== 'disks');
   if (!names.every((name) => name.startsWith('pvc-'))) return false;
   await chmod(parent, 0o700);
-  // Older kubelets made the parent and the volumes with the same mode. Volumes that a pod changed stay.
+  // Older kubelets made the parent and the volumes with the same mode. Volumes whose mode a pod has changed
+  // are left alone.
   for (const name of names) {
     const volume = await lstat(join(parent, name)).catch(absent);
     if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);

@@ -64,7 +64,7 @@ export class NodeLogs {
   #linked: Map<string, string> | undefined;
   #root: string | undefined;
 
-  /** Not to be called again before it has resolved. */
+  /** Calls must not overlap. */
   async update(
     pods: readonly Pod[],
     sandboxes: readonly PodSandbox[],
@@ -100,7 +100,7 @@ function linksOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt 
   ];
 }
 
-/** Collectors take the new inode for a rotation. Returns false if the log has just been removed. */
+/** Collectors treat the new inode as a log rotation. Returns false if the log has just been removed. */
 async function replaceLink(file: string, path: string): Promise<boolean> {
   const temporary = `${dirname(path)}/.new`;
   await makeFolder(dirname(path));

@@ -39,7 +39,8 @@ export async function makeSubPaths(
       await makeFolders(volume, path).catch((error) => {
         throw fail(error instanceof Error ? error.message : String(error));
       });
-    // The link to a disk ends when the disk is detached, so it is resolved again when the container starts.
+    // A disk's link breaks when the disk is detached, so the path is resolved again when the container
+    // starts.
     made.push({ ...mount, subPath: { volume: directory, path } });
   }
   return made;
@@ -56,9 +57,9 @@ async function resolveLinks(path: string): Promise<{ readonly path: string; read
 }
 
 /**
- * Creates the folders of `path` in the volume, with the volume's mode. Each one is opened without following
- * links and holds the next, so a container that replaces a folder by a link at the same time cannot lead this
- * out of the volume.
+ * Creates the folders of `path` in the volume, with the volume's mode. Each folder is opened relative to its
+ * parent and without following links. So a container cannot escape from the volume by replacing a folder with
+ * a link meanwhile.
  */
 async function makeFolders(volume: string, path: string): Promise<void> {
   if (process.platform !== 'linux') {

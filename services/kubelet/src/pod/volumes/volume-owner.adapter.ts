@@ -5,12 +5,15 @@ import type { Pod } from '@kubelab/api';
 import { hasSingleId } from '../../machine/user-ids.adapter.js';
 
 /**
- * Without this right, pods run as the kubelet's user, or as users of their own that are the kubelet's
- * outside. Then all files of a volume belong to the container's user.
+ * Whether the kubelet may chown files. If not, every container runs as the kubelet's user or as a user mapped
+ * to it, and so already owns the files of its volumes.
  */
 const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.() === 0 && !hasSingleId();
 
-/** O_PATH of open(2), which Node.js does not name: the file is only referred to, also a pipe or a device. */
+/**
+ * O_PATH of open(2), for which Node.js has no constant. It refers to a file without opening it, which is safe
+ * for pipes and devices.
+ */
 const pathOnly = 0o10000000;
 
 /** Kubernetes' fsUser and fsGroup. */
@@ -56,7 +59,7 @@ export async function makeFolder(path: string, mode = 0o755, hasParent = false):
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
     if (codeOf(error) !== 'ENOENT') throw error;
-    // Below /proc, mkdir answers ENOENT although the parent exists.
+    // Below /proc, mkdir fails with ENOENT although the parent exists.
     if (hasParent) throw error;
     await makeFolder(dirname(path));
     return makeFolder(path, mode, true);

@@ -4,7 +4,8 @@ import type { ServiceAccountTokens } from '../sources/service-account-tokens.js'
 
 /**
  * Requests the ConfigMaps, Secrets and tokens of a new pod's volumes, all at once and while its sandbox is
- * created. The volumes then find the responses. They repeat requests that failed, and report the errors.
+ * created. Volume setup then finds the responses in the cache. It also repeats failed requests and reports
+ * their errors.
  */
 export function requestVolumeSources(
   pod: Pod,

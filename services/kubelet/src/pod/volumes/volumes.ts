@@ -206,7 +206,8 @@ async function claimed(ofPod: Volume, context: VolumeContext): Promise<string> {
   }
   if (local === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
   const path = await onHost(local.path, 'Directory', fail);
-  // Programs such as postgres restrict their files again, so the group is only applied before the first use.
+  // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
+  // afterwards.
   if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))
     await applyGroup(path, owner.gid, pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
   return path;

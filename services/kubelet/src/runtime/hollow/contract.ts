@@ -1,7 +1,10 @@
 import type { LogStream } from '../../log/entry.js';
 import type { ContainerRuntime } from '../cri.js';
 
-/** A runtime without processes. It keeps logs in memory, and states the usage instead of measuring it. */
+/**
+ * A runtime without processes. It keeps logs in memory, and reports a configured usage instead of measuring
+ * it.
+ */
 export interface SimulatedRuntime extends ContainerRuntime {
   /** The log of an unknown container is empty. */
   logOf(containerId: string): SimulatedLog;
@@ -18,7 +21,7 @@ export interface SimulatedLog {
 export interface SimulatedLogLine {
   readonly timeMs: number;
   readonly stream: LogStream;
-  /** Without the end of the line. */
+  /** Without the newline. */
   readonly text: string;
 }
 

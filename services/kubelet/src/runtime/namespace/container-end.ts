@@ -18,7 +18,7 @@ import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;
 const logLinesMax = 20;
-/** The kernel's answers to a change of user or owner where there is a single id. */
+/** The errors of setuid and chown in a user namespace with a single id. */
 const idRefusal = /invalid argument|operation not permitted/i;
 
 export interface EndParts {
@@ -57,7 +57,7 @@ export async function stopContainer(
 
 /**
  * Checks whether a started container has ended: by the exit file that the shim writes or, if the shim was
- * killed, by its absence. If so, ends what is left of the container and records the end.
+ * killed, by its absence. If so, kills the container's remaining processes and records the exit.
  */
 export async function observeEnd(
   { world, known, cgroups }: EndParts,
@@ -71,7 +71,8 @@ export async function observeEnd(
   if (text === undefined && alive) return file;
   // The container's first process still runs if only its monitor was killed.
   await endRecorded(world, directory, text === undefined ? undefined : [monitorFiles.record]);
-  // All processes of a pid namespace end with its first one. If the container shares one, some may remain.
+  // All processes of a pid namespace end with its first one. If the container shares its pid namespace, some
+  // may remain.
   const { pid = 'CONTAINER' } = known.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
   if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);

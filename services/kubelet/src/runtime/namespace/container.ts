@@ -26,7 +26,10 @@ import { podFiles, volumeMounts } from './volume-mounts.js';
 
 /** Enough for the largest image on a slow disk. */
 const copyTimeoutMs = 1_800_000;
-/** The files of a start in a container's folder. They are left if a kubelet ended during the start. */
+/**
+ * The files that starting a container creates in its folder. They remain if the kubelet exits during the
+ * start.
+ */
 export const filesOfStart = [...Object.values(monitorFiles), rootfsName, 'layers', 'stage', runtimeStateName];
 
 /** The parts that all containers of a node share. */
@@ -35,7 +38,7 @@ export interface Containment extends MonitorParts {
   readonly images: NamespaceImages;
   readonly ociRuntime: OciRuntime;
   readonly cgroups: Cgroups | undefined;
-  /** The capabilities that the kubelet can give. */
+  /** The capabilities that the kubelet can grant. */
   readonly capabilities: readonly string[];
   /** The folder of localhost seccomp profiles. */
   readonly profilesDirectory: string;
@@ -131,7 +134,8 @@ async function volumesOf(
     ...Object.keys(podFiles),
     ...volumes,
   ];
-  // Of this machine's links, only those in /etc are the same in a container and may lead nowhere there.
+  // Without an image, resolve only paths in /etc. The container has the host's symlinks there, and they may
+  // dangle.
   const linked = paths
     .map((path) => posix.resolve('/', path))
     .filter((path) => rootfs !== '' || isWithin(path, '/etc'));
@@ -167,8 +171,8 @@ async function bundleOf(
     node.ociRuntime.name === 'runc' &&
     cgroups !== undefined &&
     (cgroups.version === 2 || !isInUserNamespace());
-  // Otherwise only `nodev` keeps a container from the devices that it makes, and only the built-in runtime
-  // keeps that option on all mounts.
+  // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.
+  // Only the built-in runtime keeps that option on all mounts.
   const needsNodev =
     capabilities.includes('CAP_MKNOD') && context?.privileged !== true && !runcJoins && !isInUserNamespace();
   // The other runtimes mount from within a user namespace, whose root cannot enter the data directory.
@@ -193,7 +197,7 @@ async function bundleOf(
   return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
 }
 
-/** crun ignores a profile on a machine without AppArmor. */
+/** Rejects if the machine has no AppArmor, because crun would silently ignore the profile. */
 async function assertAppArmor(world: World): Promise<void> {
   if ((await readText(world, '/sys/module/apparmor/parameters/enabled'))?.startsWith('Y') === true) return;
   throw new RuntimeError('Cannot enforce AppArmor: AppArmor is not enabled on the host', {

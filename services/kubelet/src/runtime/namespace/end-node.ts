@@ -9,9 +9,9 @@ import { endPause } from './sandbox.js';
 import { endRecorded } from './started.js';
 
 /**
- * Ends everything that a namespace runtime created for the node of this data directory: processes (and with
- * them namespaces, mounts and veth pairs), control groups, the node's interface and routes. For use after the
- * kubelet has stopped for good. Does nothing for nodes of another runtime. Idempotent.
+ * Removes everything that a namespace runtime created for the node of this data directory: processes (and
+ * with them namespaces, mounts and veth pairs), control groups, the node's interface and routes. For use
+ * after the kubelet has stopped for good. Does nothing for nodes of another runtime. Idempotent.
  */
 export async function endNamespaceNode(world: World, dataDirectory: string): Promise<void> {
   const { disk } = world;
@@ -30,7 +30,7 @@ export async function endNamespaceNode(world: World, dataDirectory: string): Pro
   await disk.remove(`${dataDirectory}/${nodeFileName}`);
 }
 
-/** Ends the processes of the pod in this folder, and leaves no exit codes. */
+/** Kills the processes of the pod in this folder without recording exit codes. */
 export async function endPod(world: World, directory: string): Promise<void> {
   const { disk } = world;
   const folder = `${directory}/containers`;

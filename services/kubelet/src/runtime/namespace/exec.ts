@@ -6,11 +6,11 @@ import { firstProcessOf, readBundle } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
 import { execCommand, hasStarted, type MonitorParts, startError } from './monitor.js';
 
-/** In a container's folder. Each running command has a folder in it. */
+/** A subfolder of a container's folder, with one folder for each running command. */
 export const commandsFolder = 'commands';
 const startPollMs = 2;
 const startWaitMs = 30_000;
-/** The time for the rest of the output, if processes that a command left behind keep it open. */
+/** How long to wait for further output if the command's child processes keep the pipes open. */
 const drainMs = 500;
 
 /**
@@ -32,7 +32,8 @@ export async function execIn(
   await world.disk.makeDirectory(directory);
   try {
     const argv = await execCommand(parts, bundle, { directory, process, pid: init.pid });
-    // The pod's environment is in the files. It must not reach the programs that run outside the container.
+    // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
+    // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, endSignal: 'SIGTERM' } as const;
     const streams = await startExec(world, container, options);
     await untilRunning(world, directory, streams);
@@ -47,7 +48,7 @@ export async function execIn(
   }
 }
 
-/** If it fails, the folder is removed with the container's. */
+/** Best effort: a remaining folder is removed together with the container's folder. */
 async function removeFolder({ disk }: World, directory: string): Promise<void> {
   await disk.remove(directory).catch((error) => {
     if (!(error instanceof DiskError)) throw error;

@@ -39,7 +39,10 @@ export interface MonitorParts {
   readonly withoutPivotRoot: boolean;
 }
 
-/** Each container has its own folder for the runtime's state, so nothing is left when that is removed. */
+/**
+ * Each container has its own folder for the runtime's state, so nothing is left when the container's folder
+ * is removed.
+ */
 export const runtimeStateName = 'runtime-state';
 const containerName = 'container';
 const processFile = 'exec.json';
@@ -50,7 +53,8 @@ const cgroupMountPoint = '/sys/fs/cgroup';
 export function runCommand(parts: MonitorParts, bundle: Bundle, stage: Stage): Promise<string[]> {
   const { launcher, withoutPivotRoot } = parts;
   const { directory, spec, runtime } = bundle;
-  // The monitor has made a keyring. Those of the runtimes count against the user's quota by name.
+  // The monitor has already created a keyring. A runtime's named keyring would count against the user's
+  // quota.
   const flags = ['--no-new-keyring', ...(withoutPivotRoot ? ['--no-pivot'] : [])];
   return explained(spec, async () => {
     assertNoZeroBytes(spec.process);
@@ -119,7 +123,7 @@ function commandLine(
   { terminal }: Process,
   words: readonly string[],
 ): string[] {
-  // With --rootless, runc goes on if it cannot write to control groups.
+  // With --rootless, runc continues if it cannot write to control groups.
   const withoutCgroups = runtime.name === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true';
   return [
     program,
@@ -136,7 +140,7 @@ function commandLine(
   ];
 }
 
-/** crun would cut such a text off without a word. */
+/** Rejects strings with NUL bytes, which crun would silently truncate. */
 function assertNoZeroBytes({ args, env, cwd }: Process): void {
   if ([...args, ...env, cwd].some((text) => text.includes('\0')))
     throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
@@ -175,7 +179,8 @@ async function cgroupSteps({ disk }: World, { runtime, spec }: Bundle): Promise<
 
 /**
  * Returns the groups for a command in a container. A privileged container may have made groups below its own,
- * which then cannot have processes in version 2. So a command joins that of the container's first process.
+ * which then cannot have processes in version 2. So a command joins the group of the container's first
+ * process.
  */
 async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
   const [own] = cgroups;

@@ -1,6 +1,6 @@
 import type { ChildProcess, World } from '@kubelab/world';
 
-/** A terminal between the process and this one may swallow a notice, so callers look again after this. */
+/** The polling interval. It is a fallback, because a terminal in between may swallow a notice. */
 const lookMs = 100;
 
 /**

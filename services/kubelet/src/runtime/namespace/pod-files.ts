@@ -35,7 +35,7 @@ export async function podFiles(
   };
 }
 
-/** Returns the full name first, because resolvers take it for the canonical one. */
+/** Returns the full name first, because resolvers treat the first name as the canonical one. */
 function namesOf(hostname: string, domain: string | undefined): string[] {
   if (domain === undefined) return [hostname];
   const label = hostname.endsWith(`.${domain}`) ? hostname.slice(0, -domain.length - 1) : hostname;

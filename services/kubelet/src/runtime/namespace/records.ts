@@ -15,7 +15,7 @@ export interface SandboxFile extends PodSandbox {
 export interface NodeFile {
   readonly bridge: PodNetwork;
   readonly cgroup: string;
-  /** The group above `cgroup`. Default: that of the machine. */
+  /** The group above `cgroup`. Default: the root group. */
   readonly cgroupRoot?: string | undefined;
 }
 

@@ -28,7 +28,7 @@ export interface RootfsOptions {
   readonly host: HostLayout;
   /** The path of an unpacked image. Undefined: use this machine's programs. */
   readonly image: string | undefined;
-  /** Otherwise device nodes of the image, or those that a container creates, cannot be opened. */
+  /** If false, device nodes of the image, or those that a container creates, cannot be opened. */
   readonly allowsDevices: boolean;
   /** The pod has its own user namespace, whose root owns the container's files. */
   readonly hasOwnUsers: boolean;
@@ -43,7 +43,7 @@ export interface Rootfs {
 }
 
 /**
- * Returns a text that the root mount of this container has in /proc/PID/mountinfo, and that of no other one:
+ * Returns a string that identifies this container's root mount in /proc/PID/mountinfo:
  * `POD_UID/containers/NAME_ATTEMPT/rootfs`.
  */
 export const rootfsMark = (directory: string) => [...directory.split('/').slice(-3), rootfsName].join('/');
@@ -102,7 +102,7 @@ const folder = (at: string, mode?: number): StageStep => ({ type: 'folder', at, 
 const withParents = (path: string): string[] =>
   path === '/' ? [] : [...withParents(posix.dirname(path)), path];
 
-/** Makes the plain folder a mount, which can have options of its own. */
+/** Bind-mounts the folder onto itself, so that it can have its own mount options. */
 const ownMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
   folder(rootfsName),
   { type: 'bind', at: rootfsName, source: rootfsName },

@@ -180,7 +180,8 @@ export class NamespaceRuntime implements ContainerRuntime {
         if (!(await world.disk.exists(`${directory}/${pausePlanFile}`))) await endPod(world, directory);
       },
       container: async ({ startedAtMs }, directory) => {
-        // The previous kubelet ended while it started this container, so it is ended and started again.
+        // The previous kubelet exited while starting this container, so the container is killed and started
+        // again.
         if (startedAtMs === 0) await endRecorded(world, directory);
         await endExecs(world, directory, 'SIGTERM');
         await world.disk.remove(`${directory}/${commandsFolder}`);
@@ -280,7 +281,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       'log',
       ...filesOfStart,
     ];
-    // A kubelet that ended during a start has left these.
+    // Remove the files that a kubelet left when it exited during a start.
     const found = (await world.disk.list(directory)).filter((name) => left.includes(name));
     await Promise.all(found.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
@@ -368,14 +369,14 @@ export class NamespaceRuntime implements ContainerRuntime {
     return this.#known.status(containerId);
   }
 
-  /** Ends containers that exceed their memory limit, if the kernel does not. To be called every second. */
+  /** Kills containers that exceed their memory limit, if the kernel does not. To be called every second. */
   async endOverMemoryLimit(): Promise<void> {
     if (this.#cgroups !== undefined) return;
     const leaders = (id: string, file: ContainerFile) => this.#leaders(id, file);
     await endOverMemoryLimit(this.#known, { leaders, kill: (id) => this.StopContainer(id, 0) });
   }
 
-  /** Returns the processes from which all of a container descend. */
+  /** Returns the processes from which all processes of a container descend. */
   async #leaders(id: string, { process: shim }: ContainerFile): Promise<number[]> {
     const commands = await execPids(this.#options.world, this.#known.directory(id));
     return shim === undefined ? commands : [shim.pid, ...commands];

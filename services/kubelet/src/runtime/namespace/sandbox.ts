@@ -37,7 +37,7 @@ export async function startPause(
     launcher.command(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
     disk.makeDirectory(shmOf(sandbox)),
     disk.remove(log),
-    // A file of an earlier start keeps its mode otherwise.
+    // Remove each file first, because an existing one would keep its old mode.
     ...files.map(([name, text]) =>
       disk
         .remove(`${directory}/${name}`)
@@ -84,8 +84,8 @@ function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
 }
 
 /**
- * Ends the pause process, even if the kubelet ended before it recorded it. The pod's network and
- * mounts disappear with the process.
+ * Kills the pause process, even if the kubelet exited before it recorded it. The pod's network and mounts
+ * disappear with the process.
  */
 export async function endPause(
   world: World,

@@ -36,7 +36,7 @@ const refused: readonly (readonly [capability: string, names: string])[] = [
 const cloneNamespaces = [0x20000, 0x2000000, 0x4000000, 0x8000000, 0x10000000, 0x20000000, 0x40000000];
 /** The refused families of sockets: the kernel's cryptography, and connections to a hypervisor. */
 const families = { alg: 38, vsock: 40 };
-/** Linux, 32 bits, no randomised addresses, both, and a question for the current value. */
+/** Allowed arguments of personality(2): PER_LINUX, PER_LINUX32, each of them with UNAME26, and the query. */
 const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
 /**
@@ -70,7 +70,7 @@ const unloadable = (name: string, why: string, cause?: unknown) =>
 
 /**
  * Returns the profile RuntimeDefault, which allows what containerd's allows: all system calls, except those
- * that let a container reach around its namespaces.
+ * that let a container escape from its namespaces.
  */
 export function defaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
   const tables = architectures[architecture];
@@ -111,8 +111,9 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
       : cloneNamespaces.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
   ];
   return {
-    // C libraries fall back to an older call only after ENOSYS. That is the answer to calls that this list or
-    // the runtime does not know, and to clone3, whose flags are in memory, where a filter cannot read them.
+    // C libraries fall back to an older call only after ENOSYS. So ENOSYS is returned for calls that this
+    // list or the runtime does not know, and for clone3, whose flags are in memory, where a filter cannot
+    // read them.
     defaultAction: 'SCMP_ACT_ERRNO',
     defaultErrnoRet: errnoNoSuchCall,
     architectures: tables.map(({ name }) => name),

@@ -16,8 +16,8 @@ import { firstIdOf, idsPerPod } from './user-namespace.js';
 type SecurityContext = LinuxContainerConfig['securityContext'];
 
 /**
- * The capabilities of root in a container: those of Docker and containerd without MKNOD. They restrict it by
- * a control group for devices, which not every node here can have.
+ * The capabilities of root in a container: those of Docker and containerd without MKNOD. They make MKNOD safe
+ * with a device cgroup, which is not available on every node here.
  */
 const defaultCapabilities =
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE NET_RAW SETFCAP
@@ -25,7 +25,7 @@ SETGID SETPCAP SETUID SYS_CHROOT`
     .split(/\s/)
     .map((name) => `CAP_${name}`);
 
-/** Kubernetes' defaults, which keep containers from what the whole machine shares. */
+/** Kubernetes' default masked paths, which hide machine-wide state from containers. */
 const maskedPaths = `/proc/asound /proc/acpi /proc/interrupts /proc/kcore /proc/keys /proc/latency_stats
 /proc/timer_list /proc/timer_stats /proc/sched_debug /proc/scsi /sys/firmware /sys/devices/virtual/powercap`.split(
   /\s/,
@@ -118,7 +118,10 @@ export function capabilitiesOf(context: SecurityContext | undefined, available: 
   return available.filter((name) => (start.includes(name) || add.includes(name)) && !drop.includes(name));
 }
 
-/** A user namespace with a single id makes the kubelet's id that of a container with another user. */
+/**
+ * Whether the container needs a nested user namespace. With a single id, that is the only way to run as a
+ * non-root user.
+ */
 export const needsOwnUser = ({ uid, gid }: Identity, hasSingleId: boolean) =>
   hasSingleId && (uid !== 0 || gid !== 0);
 
@@ -217,7 +220,7 @@ function kernelMounts({ sandbox, devices, cgroups, hasSingleId }: SpecInput, pri
     of('proc', '/proc', ...restricted),
     of('tmpfs', '/dev', 'nosuid', 'strictatime', 'mode=755', 'size=65536k'),
     of('devpts', '/dev/pts', 'nosuid', 'noexec', 'newinstance', 'ptmxmode=0666', 'mode=0620', ...terminals),
-    // An ordinary user cannot mount the queues of the machine.
+    // An ordinary user cannot mount the host's POSIX message queues.
     ...(sandbox.linux?.namespaceOptions.ipc === 'NODE' ? [] : [of('mqueue', '/dev/mqueue', ...restricted)]),
     ...devices.map((path) => bind(path, path)),
     of('sysfs', '/sys', ...restricted, access),

@@ -13,7 +13,7 @@ const logLinesMax = 10;
 
 /**
  * Waits until a container runs its command. Rejects with RuntimeError if it ends before that. `change`
- * resolves when it is worth looking again.
+ * resolves when the state may have changed.
  */
 export async function untilStarted(
   world: World,
@@ -45,7 +45,7 @@ export async function untilStarted(
 }
 
 /**
- * Kills the processes that are recorded in the container's folder. The shim is the first, so it writes no
+ * Kills the processes that are recorded in the container's folder. The shim is killed first, so it writes no
  * exit code.
  */
 export async function endRecorded(

@@ -1,9 +1,9 @@
 import type { PodSandbox, PodSandboxConfig } from '../cri.js';
 
-/** Kubernetes gives each pod as many user ids. */
+/** The number of user ids per pod, as in Kubernetes. */
 export const idsPerPod = 65_536;
 
-/** Whether each pod can have as many ids of its own: the kubelet has all of the machine's. Pure. */
+/** Whether each pod can get its own range of ids. The kubelet needs all ids of the machine for that. Pure. */
 export const hasIdsForPods = (idCount: number): boolean => idCount >= 2 ** 32 - 1;
 
 /** Returns why a pod cannot have a user namespace; undefined if it can, or wants none. Pure. */

@@ -76,7 +76,7 @@ export function volumeMounts(options: VolumeMountsOptions): {
       ),
     );
   const placed = [...mounts.values()].map((mount) => {
-    // Within a volume, the image's links are covered.
+    // Resolve only the outermost mount point, because a volume hides the image's symlinks below it.
     const [outer = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
     const destination = `${options.resolved.get(outer) ?? outer}${mount.destination.slice(outer.length)}`;
     return { ...mount, destination };

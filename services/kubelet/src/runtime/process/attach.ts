@@ -7,7 +7,7 @@ import { readText } from './files.js';
 
 const pollMs = 20;
 const toolTimeoutMs = 10_000;
-/** A new command has its terminal after at most this time. */
+/** How long to wait until a new command has its terminal. */
 const terminalWaitMs = 5_000;
 const systemPath = '/usr/local/bin:/usr/bin:/bin';
 
@@ -15,7 +15,7 @@ export interface AttachOptions {
   readonly file: ContainerFile;
   readonly directory: string;
   readonly status: () => Promise<ContainerStatus | undefined>;
-  /** Changes the size of the container's terminal. Default: that of `script`. */
+  /** Changes the size of the container's terminal. Default: resizes the terminal that `script` created. */
   readonly resize?: CommandStreams['resize'];
 }
 
@@ -83,7 +83,7 @@ function outputOf(world: World, { directory, status }: AttachOptions, gone: Abor
         for (const { stream, content } of entries) if (stream === of) yield content;
         if (entries.length > 0) continue;
         if (over) return;
-        // Ask for the state before the last read, so that it includes everything written before the end.
+        // Read the state first, so that the last read of the log includes everything written before the exit.
         over = (await status())?.state !== 'CONTAINER_RUNNING';
         if (!over) await world.timers.sleep(pollMs);
       }

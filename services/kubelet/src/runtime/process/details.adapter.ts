@@ -30,7 +30,7 @@ export async function processDetails(pids: readonly number[]): Promise<Container
   }
   const stat = (...fields: number[]) =>
     stats.flatMap((field) => fields.map(field)).reduce((sum, value) => sum + value, 0);
-  // Without a file of each process the sum would be too low. Some kernels do not count at all.
+  // If the file of any process is unreadable, the sum would be too low. Some kernels do not count I/O at all.
   const isCounted = ios.some(Boolean) && !ios.includes(undefined);
   const io = (form: RegExp) =>
     isCounted ? ios.reduce((sum, text = '') => sum + Number(form.exec(text)?.[1] ?? 0), 0) : undefined;

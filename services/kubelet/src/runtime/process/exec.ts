@@ -65,7 +65,7 @@ export async function execSync(
 
 /**
  * Starts a command in a container's environment. While it runs, it is recorded in `execs/PID`, so that it is
- * ended together with the container, even after a restart of the kubelet.
+ * killed together with the container, even after a restart of the kubelet.
  */
 export async function startExec(
   world: World,
@@ -75,7 +75,7 @@ export async function startExec(
     readonly env: Readonly<Record<string, string>>;
     readonly workingDirectory: string;
     readonly tty: boolean;
-    /** The signal that ends the command at once. Default: SIGKILL. */
+    /** The signal that kills the command at once. Default: SIGKILL. */
     readonly endSignal?: Signal;
   },
 ): Promise<CommandStreams> {
@@ -116,7 +116,7 @@ export async function startExec(
     endInput: () => child.endInput(),
     resize: (size) => child.resize(size),
     close: () => {
-      // Only SIGKILL is meant for the processes that an ended command has left in its group.
+      // After the command has exited, the processes left in its group get no signal but SIGKILL.
       if (!hasEnded || endSignal === 'SIGKILL') child.kill(endSignal);
       child.release();
     },
@@ -134,7 +134,7 @@ export async function execPids(world: World, directory: string): Promise<number[
   return pids;
 }
 
-/** Ends the commands that were started in a container, after the container itself has ended. */
+/** Kills the commands that were started in a container, after the container itself has ended. */
 export async function endExecs(
   world: World,
   directory: string,

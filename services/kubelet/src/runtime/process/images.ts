@@ -21,7 +21,7 @@ export interface Image {
    */
   readonly user?: string;
   readonly rootfs?: string;
-  /** The signal that asks its containers to end, as the image names it: `SIGQUIT`, `QUIT` or `3`. */
+  /** The signal that asks its containers to stop, as the image names it: `SIGQUIT`, `QUIT` or `3`. */
   readonly stopSignal?: string;
   /** Paths that are writable in its containers, also with a read-only root filesystem. */
   readonly volumes?: readonly string[];
@@ -29,7 +29,10 @@ export interface Image {
   readonly imageRef?: string;
   /** The compressed size of its layers. */
   readonly sizeBytes?: number;
-  /** This is not the image that was named: programs of this machine stand in, unless it can be pulled. */
+  /**
+   * True if programs of this machine substitute for the named image. They are used only if it cannot be
+   * pulled.
+   */
   readonly isStandIn?: boolean;
   /** Only as the result of a pull: why the registry was not reached, so that nothing was fetched. */
   readonly unreachable?: string;

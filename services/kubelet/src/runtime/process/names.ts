@@ -64,12 +64,13 @@ export class PodNames {
   /** Returns the command line that runs `argv` with the pod's resolv.conf. */
   async command({ directory }: PodSandbox, argv: readonly string[]): Promise<readonly string[]> {
     const file = `${directory}/${fileName}`;
-    // Pods of earlier releases have no such file. Pods that were containers have one in any case.
+    // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
+    // cannot be mounted.
     const hasOwn = (await this.#world.disk.exists(file)) && (await this.#mayBind());
     return hasOwn ? [...privately(file), ...argv] : argv;
   }
 
-  /** Tries it once. Without the Service's address, the file would be of no use. */
+  /** Checks once whether the bind mount works. Without the Service's address, the file would be of no use. */
   #mayBind(): Promise<boolean> {
     this.#isPrivate ??= this.#servers.service.length === 0 ? Promise.resolve(false) : this.#try();
     return this.#isPrivate;

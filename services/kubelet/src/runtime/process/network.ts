@@ -42,7 +42,7 @@ export async function runIp(world: World, args: readonly string[]): Promise<void
 
 /**
  * Returns the interface that gets the addresses of pods; undefined for addresses that the machine has anyway.
- * It is not that of the node's network, because that one disappears or returns with another name when the
+ * The node's own network interface is unsuitable, because it disappears or returns with another name when the
  * network is disconnected. Other machines reach the addresses by a route.
  */
 export const deviceOf = (mode: NetworkMode): string | undefined => (mode === 'interface' ? 'lo' : undefined);

@@ -70,8 +70,8 @@ export async function anonymousBytes(pids: readonly number[]): Promise<number> {
 }
 
 /**
- * The same, but shared pages count only once, as in a control group. The kernel looks at each page for it, so
- * this takes much longer. Kernels before 5.3 do not report it.
+ * Like anonymousBytes(), but shared pages count only once, as in a control group. The kernel looks at each
+ * page for it, so this takes much longer. Kernels before 5.3 do not report it.
  */
 export async function anonymousBytesOnce(pids: readonly number[]): Promise<number> {
   let bytes = 0;

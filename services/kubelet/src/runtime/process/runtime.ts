@@ -108,7 +108,8 @@ export class ProcessRuntime implements ContainerRuntime {
         if (!hostNetwork) await addPodAddress(world, placeOf(options), ip);
       },
       container: async ({ startedAtMs }, directory) => {
-        // The previous kubelet ended while it started this container, so it is ended and started again.
+        // The previous kubelet exited while starting this container, so the container is killed and started
+        // again.
         const begun = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
         if (begun !== undefined) await world.processes.signal(begun, 'SIGKILL', { group: true });
         // The clients of these commands were connected through the previous kubelet.
@@ -310,9 +311,9 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   /**
-   * Ends containers that exceed their memory limit. To be called every second, because without cgroups the
-   * kernel's OOM killer does not do it. Like the OOM killer with `memory.oom.group`, it ends all processes of
-   * a container if their private memory is above the limit.
+   * Kills containers that exceed their memory limit. To be called every second, because without cgroups the
+   * kernel's OOM killer does not do it. Like the OOM killer with `memory.oom.group`, it kills all processes
+   * of a container if their private memory is above the limit.
    */
   endOverMemoryLimit(): Promise<void> {
     return endOverMemoryLimit(this.#known, {

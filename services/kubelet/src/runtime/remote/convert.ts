@@ -69,7 +69,7 @@ export function toSandboxConfig(
       sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: withDots(key), value })),
       securityContext: {
         namespaceOptions: namespaces(config),
-        // Runtimes refuse privileged containers in other sandboxes.
+        // Runtimes accept privileged containers only in privileged sandboxes.
         privileged: linux?.privileged === true,
         seccomp: { profileType: 'RuntimeDefault' },
       },

@@ -8,7 +8,7 @@ interface RemoteImage {
 
 /**
  * Returns the image's user if the pod only sets a group, which runtimes refuse without a user. Checks
- * runAsNonRoot, which they do not know. Only asks for the image if it has to.
+ * runAsNonRoot, which CRI leaves to the kubelet. Inspects the image only if necessary.
  */
 export async function imageUserOf(
   { linux }: ContainerConfig,

@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { partsOf, removePart } from '../../log/parts.js';
 import { runScriptFile } from '../namespace/shell.js';
 
-/** As much as the kubelet's own writer keeps (log/writer.adapter.ts). */
+/** The same limits as in the kubelet's own log writer (log/writer.adapter.ts). */
 const fileBytesMax = 10 * 1024 * 1024;
 const filesMax = 5;
 

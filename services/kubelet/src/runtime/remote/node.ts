@@ -15,7 +15,10 @@ interface NodeFile {
   readonly network: PodNetwork;
 }
 
-/** Returns the path in `unix:///run/containerd/containerd.sock`, or undefined if it is no such address. */
+/**
+ * Returns the path in `unix:///run/containerd/containerd.sock`, or undefined if the endpoint has another
+ * form.
+ */
 export function socketOf(endpoint: string): string | undefined {
   return /^(?:unix:\/\/)?(\/.+)$/.exec(endpoint)?.[1];
 }
@@ -38,7 +41,7 @@ export async function openRemoteNode(
   const { problem, handlers } = await runtime.status();
   if (problem !== undefined) throw new RuntimeError(`${socket}: the runtime is not ready: ${problem}`);
   const network = { name: nodeNames(dataDirectory).bridge, podCidr, serviceCidr };
-  // Both have Secrets.
+  // Both folders are private, because they can contain Secrets.
   for (const name of ['pods', subPathsFolder])
     await world.disk.makeDirectory(`${dataDirectory}/${name}`, { private: true });
   await writeRecord(world, `${dataDirectory}/${nodeFileName}`, { socket, network } satisfies NodeFile);
@@ -51,14 +54,14 @@ export async function openRemoteNode(
 }
 
 /**
- * Ends the pods of this data directory in their runtime, which keeps its records of them for the next start.
- * For use after the kubelet has stopped for good. Does nothing for nodes of another runtime. Idempotent.
- * If the runtime does not answer, for example because it was removed, returns a message that says so.
+ * Stops the pods of this data directory in their runtime, which keeps its records of them for the next start.
+ * For use after the kubelet has stopped for good. Does nothing for nodes of another runtime. Idempotent. If
+ * the runtime does not answer, for example because it was removed, returns a message that says so.
  */
 export async function endRemoteNode(world: World, dataDirectory: string): Promise<string | undefined> {
   const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
   if (node === undefined) return undefined;
-  // Somebody may delete the data directory next, but not the volumes that are mounted in it.
+  // Unmount the volumes, so that deleting the data directory does not delete their files.
   await removeWithMounts(world, `${dataDirectory}/${subPathsFolder}`);
   const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
   try {
@@ -77,7 +80,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
   return undefined;
 }
 
-/** Ends one pod, also beside a running kubelet. Rejects with RuntimeError if the runtime does not answer. */
+/** Stops one pod, even while its kubelet runs. Rejects with RuntimeError if the runtime does not answer. */
 export async function endRemotePod(
   world: World,
   { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },

@@ -126,8 +126,8 @@ export class RemoteRuntime implements ContainerRuntime {
     const directory = `${dataDirectory}/pods/${config.uid}`;
     if (known === undefined && (await world.disk.exists(directory))) await this.#removeMoved(config.uid);
     await world.disk.makeDirectory(`${directory}/containers`);
-    // The sandbox before this one has ended, for example with the machine. Its containers stay, because
-    // the next runs count from them.
+    // The previous sandbox has stopped, for example in a reboot. Its containers are kept, because restart
+    // counts continue from them.
     if (known !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: known.remoteId });
     const own = { node: dataDirectory, logDirectory: directory, attempt: (known?.sandbox.attempt ?? -1) + 1 };
     const request = {
@@ -309,7 +309,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const hasEnded = state === 'CONTAINER_EXITED' || state === 'CONTAINER_UNKNOWN';
     const annotations = fromPairs(container.annotations);
     const isInterrupted = hasEnded && (await disk.exists(`${directory}/${interruptedFile}`));
-    // Containers without this file count as ended by the node when the node stops (cleanup.ts).
+    // Record the exit. cleanup.ts marks containers without an exit file as interrupted when the node stops.
     if (hasEnded && !isInterrupted && !(await disk.exists(`${directory}/exit`)))
       await writeScratch(this.#options.world, `${directory}/exit`, String(exitCode));
     return {
@@ -362,7 +362,7 @@ export class RemoteRuntime implements ContainerRuntime {
     return toSandboxStats(await listPodStats(list, [...this.#pods.keys()]), this.#pods);
   }
 
-  /** Ends are found by listing containers, because not every runtime reports them. */
+  /** Does nothing. Not every runtime reports exits, so the kubelet finds them by listing containers. */
   GetContainerEvents(): void {}
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
@@ -439,7 +439,7 @@ export class RemoteRuntime implements ContainerRuntime {
     if (errors.length > 0) throw errors[0];
   }
 
-  /** Begins new log files for containers that have written much. To be called every second. */
+  /** Rotates the log files that are full. To be called every second. */
   async ensureLogWriter(): Promise<void> {
     for (const [id, { remoteId: containerId }] of this.#containers) {
       if (this.#statuses.get(containerId)?.state !== 'CONTAINER_RUNNING') continue;
@@ -448,7 +448,7 @@ export class RemoteRuntime implements ContainerRuntime {
     }
   }
 
-  /** Ends the connection to the runtime. Pods keep running. */
+  /** Closes the connection to the runtime. Pods keep running. */
   close(): void {
     this.#channel.close();
   }
@@ -489,7 +489,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 }
 
-/** The conditions of CRI. Others only inform, such as containerd's about deprecated settings. */
+/** The conditions that CRI requires. Others are informational, such as containerd's deprecation warnings. */
 const required = new Set(['RuntimeReady', 'NetworkReady']);
 const createError = { reason: 'CreateContainerError' };
 

@@ -51,7 +51,7 @@ export function toSandboxStats(records: readonly RemotePodStats[], known: Known)
 
 /**
  * containerd fails the whole list if it cannot measure a single pod, for example one that is just ending.
- * Then each pod is asked for by its uid. Rejects with the list's error if none can be measured.
+ * Then the pods are requested one by one. Rejects with the list's error if none can be measured.
  */
 export async function listPodStats(
   list: (uid?: string) => Promise<readonly RemotePodStats[]>,

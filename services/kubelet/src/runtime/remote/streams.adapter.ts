@@ -31,7 +31,7 @@ export async function openCommand(
   };
 }
 
-/** Opens a connection to a port of a pod behind such a URL. */
+/** Opens a connection to a port of a pod through a URL that the runtime returned. */
 export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const connection = await connect(url, 'portforward.k8s.io');
   const headers = { port: String(port), requestid: '0' };
@@ -60,7 +60,7 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
 async function connect(url: string, protocol: string): Promise<SpdyClient> {
   const socket = await upgrade(url, protocol);
   const connection = new SpdyClient(transportOf(socket));
-  // Each stream ends with the connection, which is what its reader needs to know.
+  // The error is not needed: readers see their streams end when the connection fails.
   void connection.run().catch(() => socket.destroy());
   return connection;
 }

@@ -9,10 +9,10 @@ import { runMountTool } from '../mounts.adapter.js';
 export const subPathsFolder = 'subpaths';
 
 /**
- * Mounts a subPath at `target` for the runtime, which would follow links in the volume. Each folder
- * is opened without following links and holds the next, so a container that replaces a folder by a
- * link at the same time cannot lead this out of the volume. Nothing may be mounted at `target`,
- * because its file would be emptied.
+ * Mounts a subPath at `target` for the runtime, which would follow links in the volume. Each folder is opened
+ * relative to its parent and without following links, so a container cannot escape from the volume by
+ * replacing a folder with a link meanwhile. Nothing may be mounted at `target`, because its file would be
+ * emptied.
  */
 export async function bindSubPath(
   world: World,

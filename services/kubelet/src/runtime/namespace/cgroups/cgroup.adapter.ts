@@ -24,7 +24,7 @@ export const unlimited: LinuxContainerResources = {
 
 export interface CgroupOptions {
   readonly name: string;
-  /** The group above `name`, for example `/user.slice/x.scope`. Default: that of the machine. */
+  /** The group above `name`, for example `/user.slice/x.scope`. Default: the root group. */
   readonly parent?: string | undefined;
   readonly sleep: (ms: number) => Promise<void>;
 }
@@ -44,7 +44,7 @@ const codeOf = (error: unknown) => String(Reflect.get(Object(error), 'code'));
  */
 export class Cgroups {
   readonly version: 1 | 2;
-  /** Why CPU limits have no effect. Undefined: they have. */
+  /** Why CPU limits have no effect. Undefined: they are enforced. */
   readonly withoutCpu: string | undefined;
   readonly #name: string;
   readonly #parent: string;
@@ -86,7 +86,7 @@ export class Cgroups {
       return `${mountPoint}${parent} is not writable (${codeOf(error)})`;
     }
     if (!unified) return new Cgroups(roots, options, { version: 1, withoutCpu: undefined });
-    // A system may leave only some controllers to an ordinary user.
+    // A system may delegate only some controllers to an ordinary user.
     const own = `${mountPoint}${parent}/${options.name}`;
     const controllers = await controllersOf(own);
     if (!controllers.includes('memory')) return `${own} has no controller memory`;
@@ -133,7 +133,7 @@ export class Cgroups {
     }
   }
 
-  /** Returns how many processes of the container the kernel's OOM killer has ended. */
+  /** Returns how many processes of the container the kernel's OOM killer has killed. */
   async oomKills(pod: string, container: string): Promise<number> {
     const file = this.version === 1 ? 'memory.oom_control' : 'memory.events';
     return Number(/^oom_kill (\d+)$/m.exec(await this.#read(pod, container, file))?.[1] ?? 0);
@@ -172,7 +172,7 @@ export class Cgroups {
     await this.#removeEverywhere(this.#name);
   }
 
-  /** runc makes the groups also in the hierarchies of version 1 that have no limits here. */
+  /** With version 1, runc also creates the group in hierarchies that this class does not use. */
   async #removeEverywhere(group: string): Promise<void> {
     const entries = this.version === 2 ? [] : await readdir(mountPoint, { withFileTypes: true });
     const hierarchies = entries
@@ -241,7 +241,7 @@ async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Returns those of the controllers for limits that a group of version 2 has. */
+/** Returns the controllers that limits need and that are available in a version 2 group. */
 async function controllersOf(directory: string): Promise<string[]> {
   const all = (await readFile(`${directory}/cgroup.controllers`, 'utf8')).trim().split(' ');
   return ['cpu', 'memory', 'pids'].filter((controller) => all.includes(controller));
@@ -281,14 +281,14 @@ async function limitsOfV2(directory: string, limits: LinuxContainerResources): P
   const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod, cpuShares } = limits;
   await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
   await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
-  // If one process runs out of memory, end all processes of the container, like Kubernetes from 1.28 on.
+  // If one process runs out of memory, kill all processes of the container, like Kubernetes from 1.28 on.
   await set(`${directory}/memory.oom.group`, 1);
   // Convert 2 to 262,144 shares into a weight of 1 to 10,000 (KEP-2254).
   await set(`${directory}/cpu.weight`, Math.floor(1 + ((cpuShares - 2) * 9_999) / 262_142));
   await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
 }
 
-/** Says which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */
+/** Describes which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */
 export function unlimitedBy(cgroups: Cgroups | string): string | undefined {
   if (typeof cgroups === 'string')
     return `memory is only checked every second, CPU and processes are not limited: ${cgroups}`;

@@ -17,7 +17,7 @@ export function cgroupStats(
       const stats = { id, podSandboxId, name: config.name, ...(await cgroups.use(podSandboxId, group)) };
       if (!withDetails) return stats;
       const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimited;
-      // The groups have no controller for I/O, so that comes from the processes.
+      // The cgroups have no I/O controller, so the I/O figures come from the processes.
       const { threads, readBytes, writtenBytes } = await processDetails(
         await cgroups.pids(podSandboxId, group),
       );

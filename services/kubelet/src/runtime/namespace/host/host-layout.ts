@@ -11,7 +11,10 @@ import type { Launcher } from './launcher.js';
  */
 const shared = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/opt', '/sbin', '/usr'];
 
-/** A path of this machine in such a container: with a writable layer, copied, read-only, or as a link. */
+/**
+ * How a host path appears in a container without an image: with a writable layer, copied, read-only, or as a
+ * link.
+ */
 export interface HostPart {
   readonly path: string;
   readonly as: 'overlay' | 'copy' | 'readOnly' | 'link';
@@ -19,7 +22,7 @@ export interface HostPart {
   readonly target: string;
 }
 
-/** Paths that such containers must not see, because root in a container could read them. */
+/** Paths that containers without an image must not see, because root in a container could read them. */
 export interface PrivateFiles {
   readonly files: readonly string[];
   readonly directories: readonly string[];
@@ -44,7 +47,7 @@ export async function hostLayout(
   const { launcher, scratch, alsoShared } = options;
   const [overlayOptions, secret, mounts, top] = await Promise.all([
     tryOverlay(world, launcher, scratch),
-    // The rest of /usr comes from packages, which anybody can download, and takes seconds to search.
+    // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
     privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: alsoShared }),
     mountTable(),
     entriesOf('/'),
@@ -61,7 +64,7 @@ export async function hostLayout(
 
 /**
  * A layer does not show what is mounted below its folder, and a user namespace refuses such a layer. So a
- * folder with mounts, like /usr in WSL, is split into its entries, of which those with mounts are read-only.
+ * folder with mounts, like /usr in WSL, is split into its entries. Entries that contain mounts are read-only.
  */
 async function partsOf(
   entry: FolderEntry,
@@ -116,7 +119,7 @@ export async function privateFiles(
     [configuration, ...programs],
     'looking for private files',
   );
-  // The output is cut at a limit, so the text after the last zero byte is no path.
+  // The output is cut at a limit, so the text after the last zero byte may be an incomplete path.
   const found = text.split('\0').slice(0, -1);
   const of = (type: string) =>
     found

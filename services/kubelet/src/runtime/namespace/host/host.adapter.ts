@@ -5,7 +5,7 @@ import { kill } from 'node:process';
 import { capabilityNames, defaultDevices } from '@kubelab/launcher';
 import type { TerminalSize } from '@kubelab/world';
 
-/** The things that containers need of this machine and that World does not offer. */
+/** Host operations that containers need and that World does not provide. */
 
 const codeOf = (error: unknown) => String(Reflect.get(Object(error), 'code'));
 
@@ -33,7 +33,7 @@ export async function entriesOf(folder: string): Promise<FolderEntry[]> {
   );
 }
 
-/** Each container has its own of these. */
+/** Entries of /dev that each container gets for itself instead of from the host. */
 const ownInDev = [...defaultDevices, '/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'];
 
 /** Returns the paths of the machine's other devices, for privileged containers. */

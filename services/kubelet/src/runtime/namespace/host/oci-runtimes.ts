@@ -10,7 +10,7 @@ export type OciRuntime =
   | { readonly name: 'crun' | 'runc'; readonly path: string }
   | { readonly name: 'built-in' };
 
-/** Ends each message about a missing OCI runtime. */
+/** The advice at the end of each message about a missing OCI runtime. */
 export const installOciRuntime =
   'install crun or runc (Debian, Ubuntu: sudo apt install crun; Fedora: sudo dnf install crun; Arch: sudo pacman -S crun)';
 

@@ -34,7 +34,9 @@ export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): 
   return undefined;
 }
 
-/** Returns a line for each needed program that is not installed, or one that asks for Linux. */
+/**
+ * Returns a line for each needed program that is not installed, or a single line if the system is not Linux.
+ */
 export async function missingPrograms(world: Pick<World, 'disk'>): Promise<string[]> {
   if (!(await world.disk.exists('/proc/self/ns'))) return ['Linux'];
   const lines = Object.entries(packageOf).map(async ([name, debian]) =>

@@ -6,8 +6,8 @@ import { rootfsMark } from '../rootfs.js';
 const looksMax = 20;
 
 /**
- * Kills every process whose root directory is that of the container in this folder. They can outlive the
- * first one if the container shares its pid namespace.
+ * Kills every process whose root directory is that of the container in this folder. Such processes can
+ * outlive the container's first process if the container shares its pid namespace.
  */
 export async function killContainerProcesses(directory: string): Promise<void> {
   // Without its last part, the mark also fits containers of versions before 0.6.

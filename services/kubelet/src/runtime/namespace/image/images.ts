@@ -24,7 +24,10 @@ import { type ImageFiles, layersOf, OciLayouts } from './oci.js';
 import { RegistryOutages } from './outages.js';
 import { UnpackedImages } from './unpacked.js';
 
-/** An image that was just pulled has no container yet. The same as in Kubernetes. */
+/**
+ * The minimum age for garbage collection, as in Kubernetes. An image that was just pulled has no container
+ * yet.
+ */
 const unusedMsMin = 120_000;
 
 /** How to reach registries. */
@@ -50,9 +53,9 @@ export interface NamespaceImagesOptions {
 }
 
 /**
- * Finds images in the first place that has the name: images that somebody loaded from a file; the catalogue,
- * whose images run this machine's programs; OCI image layouts beside it; images from registries; the
- * catalogue's stand-ins for these.
+ * Looks up an image in this order: images that somebody loaded from a file; the catalogue, whose images run
+ * this machine's programs; OCI image layouts beside it; images from registries; the catalogue's stand-ins for
+ * registry images.
  */
 export class NamespaceImages {
   readonly #options: NamespaceImagesOptions;
@@ -100,14 +103,14 @@ export class NamespaceImages {
     });
   }
 
-  /** Returns the catalogue's image. Without registries it is the only one of its name. */
+  /** Returns the catalogue's image. If registries are disabled, it does not count as a stand-in. */
   async #listed(reference: string): Promise<Image | undefined> {
     const entry = await this.#catalogue.entry(reference);
     if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
     return { ...entry.image, isStandIn: true };
   }
 
-  /** Returns undefined if blobs are missing that a pull can fetch. */
+  /** Returns undefined if blobs are missing and a pull can fetch them again. */
   async #fromStore(stored: StoredImage): Promise<Image | undefined> {
     try {
       return await this.#runnable(await this.#filesOf(stored));
@@ -222,15 +225,15 @@ export class NamespaceImages {
     });
   }
 
-  /** Returns how far the pull of an image is, whichever process does it. */
+  /** Returns the progress of an image's pull, even if another process is pulling it. */
   async progress(reference: string): Promise<PullProgress | undefined> {
     return (await this.#store.pulls()).find(({ name }) => name === nameOf(reference));
   }
 
   /**
-   * Removes files that nothing needs. If `isShort` says that the disk is full, also removes images that no
-   * container uses, oldest first, until it is not. Images from files stay, because they cannot be fetched
-   * again.
+   * Removes files that nothing needs. If `isShort` reports that the disk is full, also removes images that no
+   * container uses, oldest first, until there is enough space. Images from files stay, because they cannot be
+   * fetched again.
    */
   async collect(isShort: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
@@ -274,7 +277,7 @@ export class NamespaceImages {
   }
 }
 
-/** Adds what to do about a damaged image. */
+/** Rethrows the error of a damaged image with advice on how to remove it. */
 function toRemove({ name }: StoredImage, error: unknown): never {
   if (!(error instanceof RuntimeError) || error instanceof MissingIdsError) throw error;
   throw new RuntimeError(`${error.message}; 'kubelab image rm ${name}' makes room for a new one`, {
@@ -282,7 +285,7 @@ function toRemove({ name }: StoredImage, error: unknown): never {
   });
 }
 
-/** Completes a name. A name that is not valid cannot be in the store. */
+/** Returns the fully qualified name. A name that is not valid cannot be in the store. */
 function nameOf(reference: string): string {
   try {
     return formatReference(parseReference(reference));

@@ -28,7 +28,7 @@ export interface Layer {
   readonly sizeBytes: number;
 }
 
-/** The image is sound, but this machine lacks the ids of its files' owners. */
+/** The image is valid, but its files belong to user ids that are not mapped on this machine. */
 export class MissingIdsError extends RuntimeError {}
 
 const pieceBytes = 128 * 1024;
@@ -72,7 +72,7 @@ export async function applyLayer(
     const checked = new CheckedLayer(layer, options.budget);
     if ((await readdir(root)).length === 0) {
       await chmod(root, 0o755); // Unless the layer lists its root.
-      // Nothing gives way, so one pass is enough.
+      // There are no lower files to remove, so one pass is enough.
       await extract(root, { ...layer, entries: checked.entries() }, options.toolsDirectory);
       checked.verify();
       return;
@@ -250,14 +250,15 @@ async function extract(
   const [fed, exit] = await Promise.allSettled([pipeline(toExtract(entries), child.stdin), ended]);
   await rmdir(`${root}${toolsMountPoint}`);
   if (exit.status === 'rejected') throw exit.reason;
-  // If `tar` ends early, its message is the reason; otherwise it only complains that the archive is cut off.
+  // If `tar` exits early, report its message. If the input failed first, report that: `tar` only sees a
+  // truncated archive.
   if (fed.status === 'rejected' && !endedEarly.has(String(Reflect.get(Object(fed.reason), 'code'))))
     throw fed.reason;
   if (exit.value !== 0) throw tarFailure(digest, errors.trim() || `tar: ${exit.value}`);
   if (fed.status === 'rejected') throw fed.reason;
 }
 
-/** Explains `tar`'s errors. The kernel answers with EINVAL to an owner that the user namespace lacks. */
+/** Explains `tar`'s errors. The kernel returns EINVAL for an owner that the user namespace lacks. */
 export function tarFailure(digest: string, errors: string): RuntimeError {
   const [, path, user, group] =
     /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(errors) ?? [];

@@ -7,7 +7,7 @@ import { runScriptFile } from '../shell.js';
 const what = 'linking lower layers';
 /** Enough for the largest image on a slow disk. */
 const timeoutMs = 1_800_000;
-/** Synchronous calls are several times as fast. After this many, other work of the kubelet has its turn. */
+/** Synchronous calls are several times as fast. After this many, the loop yields to the event loop. */
 const entriesPerTurn = 128;
 
 /**

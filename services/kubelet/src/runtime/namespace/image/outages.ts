@@ -2,7 +2,7 @@ import type { Clock } from '@kubelab/world';
 
 /** A check that takes longer would delay a pod's start noticeably. */
 const quickMsMax = 100;
-/** After this time without a check, the network may be another one. */
+/** An outage is forgotten after this time without a check, because the network may have changed. */
 const rememberedMs = 600_000;
 
 interface Outage {
@@ -17,7 +17,7 @@ interface Outage {
  */
 export class RegistryOutages {
   readonly #clock: Clock;
-  /** By registry. Only those of the catalogue's stand-ins are checked, so they are few. */
+  /** By registry. Only the registries of the catalogue's stand-ins are checked, so they are few. */
   readonly #outages = new Map<string, Outage>();
 
   constructor(clock: Clock) {

@@ -13,8 +13,9 @@ import { linkTree } from './link-tree.adapter.js';
 export const imageEntriesMax = 2_000_000;
 export const imageBytesMax = 64 * 1024 ** 3;
 /**
- * Images that begin with the same layers share the unpacked files of each layer from this compressed size on.
- * Smaller ones are unpacked once for each image, which is faster than linking all files below them again.
+ * Layers of at least this compressed size are unpacked once, and shared by images that begin with the same
+ * layers. Smaller ones are unpacked once for each image, which is faster than linking all files below them
+ * again.
  */
 const sharedBytesMin = 1024 * 1024;
 
@@ -28,7 +29,7 @@ interface UnpackedFile extends UnpackBudget {
 }
 
 /**
- * Returns the identity of the files that each layer results in, together with those below it (image-spec's
+ * Returns for each layer the id of the file tree that it forms with the layers below it (image-spec's
  * ChainID, as hexadecimal digits). Pure.
  */
 export function chainOf(layers: readonly Pick<Layer, 'digest' | 'diffId'>[]): string[] {
@@ -44,7 +45,7 @@ export function chainOf(layers: readonly Pick<Layer, 'digest' | 'diffId'>[]): st
 export interface UnpackOptions {
   /** The OCI image layout that has the image. Undefined: the image store has it. */
   readonly layout?: string | undefined;
-  /** Resolves when the layer's blob is on this machine. Undefined: all are. */
+  /** Resolves when the layer's blob is on this machine. Undefined: all blobs are present. */
   readonly arrival?: ((layer: Layer) => Promise<void>) | undefined;
 }
 
@@ -154,7 +155,8 @@ export class UnpackedImages {
     if ((await readText(this.#world, path)) === containerDirectory) return;
     await this.#store.exclusively(lockOf(folder), async () => {
       if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');
-      // A file without its text, as a full disk leaves it, would let a running container's image be removed.
+      // Write, then rename. A full disk could leave an empty file, which would not protect the image from
+      // removal.
       await writeScratch(this.#world, `${folder}/${name}.new`, containerDirectory);
       await this.#world.disk.rename(`${folder}/${name}.new`, path);
     });
@@ -196,7 +198,8 @@ export class UnpackedImages {
     for (const id of (await disk.exists(this.#directory)) ? await disk.list(this.#directory) : []) {
       const folder = `${this.#directory}/${id}`;
       if (id.endsWith('.old')) await disk.remove(folder);
-      // Left over if a kubelet ended while it unpacked the image. One that still unpacks it has the lock.
+      // Left over if a kubelet ended while it unpacked the image. A kubelet that is still unpacking holds the
+      // lock.
       if (id.endsWith('.new')) await this.#store.exclusively(lockOf(folder), () => disk.remove(folder));
       if (id.includes('.') || needed.has(id)) continue;
       const { layout } = (await readRecord<UnpackedFile>(this.#world, `${folder}/image.json`)) ?? {};
@@ -211,5 +214,5 @@ export class UnpackedImages {
   }
 }
 
-/** A lock that hardly any two images share. */
+/** Names the lock after four digits of the id, so two images rarely share a lock. */
 const lockOf = (folder: string) => `unpack-${folder.slice(folder.lastIndexOf('/') + 1).slice(0, 4)}`;

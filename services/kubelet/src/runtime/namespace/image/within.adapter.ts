@@ -43,7 +43,7 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
   return bytesOf([top, ...found].join('/'));
 }
 
-/** Returns the path to which the links of an image lead in the container. The root '' is the machine's. */
+/** Resolves the symlinks of a path as the container would. The root '' means the host's root. */
 export async function resolvedWithin(root: string, path: string): Promise<string> {
   const found = await pathWithin(root, Buffer.from(path).toString('latin1')).catch((error) => {
     if (Reflect.get(Object(error), 'code') !== 'EACCES') throw error;

@@ -24,7 +24,7 @@ export async function setUpIpv6(world: World, { name, podCidr }: Ipv6Network): P
   );
 }
 
-/** Idempotent. The node's interface takes its addresses along. */
+/** Idempotent. The addresses disappear when the node's interface is removed. */
 export async function removeIpv6(
   world: World,
   { name, podCidr, tables }: Ipv6Network & { readonly tables: readonly string[] },

@@ -16,7 +16,7 @@ export interface PodNetwork {
   readonly serviceCidr: string;
   /**
    * The range of all nodes' pods, if each node has a network of its own. Without it, such a node cannot tell
-   * pods from other networks, and its pods keep their addresses everywhere.
+   * pods from other networks, and its pods are never masqueraded.
    */
   readonly clusterCidr?: string | undefined;
   /** The range of the pods' IPv6 addresses, in a cluster with both families. */
@@ -33,14 +33,17 @@ const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =
   serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
 /** The pods of all clusters on one machine. */
 const podsOfMachine = '10.64.0.0/10';
-/** The destinations for which pods keep their addresses. Undefined: all. */
+/** The destinations to which pods' traffic is not masqueraded. Undefined: all. */
 const unmaskedOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
   serviceCidr === '' ? clusterCidr : podsOfMachine;
 const gatewayOf = (podCidr: string) => addressAt(podCidr, 1) ?? '';
 
 const bytesOf = (address: string) =>
   address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
-/** Names the machine's end after the pod's address, within the 15 characters that an interface may have. */
+/**
+ * Names the host end of a veth pair after the pod's address, within the 15 characters that an interface may
+ * have.
+ */
 const vethOf = (name: string, address: string) => `${name}${bytesOf(address).slice(2).join('')}`;
 
 /** Idempotent. */

@@ -34,7 +34,10 @@ for (const path of packagesOf(nativePackage))
 const { containerStart } = await import('../cli/dist/src/containers/start-script.js');
 writeFileSync(join(out, 'start'), containerStart(), { mode: 0o755 });
 
-/** A checkout from Windows or from a zip file may have CRLF, which shells do not read, and no modes. */
+/**
+ * A checkout from Windows or from a zip file may have CRLF, which shells do not read, and may lack file
+ * modes.
+ */
 function copy(path) {
   const target = join(out, path);
   cpSync(join(root, path), target);

@@ -38,8 +38,8 @@ const programs = {
 };
 
 /**
- * The components of a cluster, which start together, and the command line are CommonJS modules, because only
- * for those Node.js 20 can use compiled code of an earlier start (load-program.cjs). `dist/NAME.mjs` loads them.
+ * The components of a cluster, which start together, and the command line are CommonJS modules, because
+ * Node.js 20 can cache compiled code only for those (load-program.cjs). `dist/NAME.mjs` loads them.
  */
 const components = new Set([...componentKinds, 'envtest-apiserver', 'kubelab']);
 

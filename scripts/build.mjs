@@ -1,4 +1,4 @@
-// Installs and compiles what is missing or older than its sources: what every npm script does first.
+// Installs and compiles what is missing or older than its sources. Every npm script does this first.
 import { prepare } from './prepare.mjs';
 
 prepare();

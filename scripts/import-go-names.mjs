@@ -7,7 +7,7 @@ import { goKinds, kindOf, nameOf, structFields, structs } from './go-reflection.
 
 const shortName = (name) => name.split('.').slice(-3).join('.');
 
-/** Like Go's JSON, this puts the fields of embedded structs in their place. */
+/** Flattens embedded structs, as Go's JSON encoder does. */
 function flatFields(struct) {
   return structFields(struct).flatMap((field) =>
     field.isEmbedded && !field.json?.[0] && field.name !== 'ObjectMeta' ? flatFields(field.type) : [field],

@@ -1,6 +1,6 @@
 /**
- * The sources are those of a later version, which has MutatingAdmissionPolicies. Kubernetes 1.34 lacks these
- * types and fields. The interfaces keep them, because earlier releases may have stored them.
+ * The imported sources come from a later Kubernetes version, which has MutatingAdmissionPolicies. Kubernetes
+ * 1.34 lacks these types and fields. The interfaces keep them, because earlier releases may have stored them.
  */
 export const later =
   `ImageVolumeStatus NodeAllocatableResourceClaimStatus NodeAllocatableResourceMapping PodSchedulingGroup

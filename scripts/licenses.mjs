@@ -1,4 +1,4 @@
-// Collects the licences of the packages in a bundle. Whoever passes on a copy must include them.
+// Collects the licences of the packages in a bundle. Every distributed copy must include them.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

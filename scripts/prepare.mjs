@@ -52,7 +52,9 @@ export function markInstalled() {
   writeFileSync(join(root, installedStamp), hashOfLock());
 }
 
-/** A new version of kubelab itself changes no package, so images that have the packages stay useful. */
+/**
+ * The hash ignores kubelab's own version, so a release does not invalidate images with installed packages.
+ */
 function hashOfLock() {
   const {
     version: _version,

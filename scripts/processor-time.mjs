@@ -14,10 +14,7 @@ export function secondsOf(times) {
 const sampleMs = 500;
 const ticksPerSecond = 100;
 
-/**
- * Watches for processes that outlive their parent, whose time nobody adds up. Linux
- * only: elsewhere they count nothing.
- */
+/** Tracks processes that outlive their parent, whose CPU time `times` misses. Outside Linux, it counts 0. */
 export function watchDaemons() {
   /** From process id to the root of its tree, for the trees that are watched; undefined for all others. */
   let roots = new Map();
@@ -25,7 +22,7 @@ export function watchDaemons() {
   const seconds = new Map();
   const sample = () => {
     const next = new Map();
-    // A parent has a lower process id than its children, except when the ids start again.
+    // A parent has a lower process id than its children, except when the ids wrap around.
     for (const pid of processes()) {
       const known = roots.has(pid);
       if (known && roots.get(pid) === undefined) {
@@ -43,7 +40,7 @@ export function watchDaemons() {
   const timer = setInterval(sample, sampleMs);
   return {
     watch: (pid) => void watched.add(pid),
-    /** Ends the watch over this tree. */
+    /** Returns the CPU seconds of this process tree, and stops tracking it. */
     secondsOf: (pid) => {
       watched.delete(pid);
       const own = [...seconds].filter(([key]) => key.startsWith(`${pid} `));

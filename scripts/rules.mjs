@@ -1,5 +1,5 @@
-// This project's own rules, which no linter knows: the one world, the direction of imports, sizes of files
-// and lines, words that promise later work, a README per folder, links and names in the docs.
+// This project's own rules, which no linter knows: all I/O through packages/world, the direction of imports,
+// sizes of files and lines, words that promise later work, a README per folder, links and names in the docs.
 // docs/architecture.md says why. Prints one line per breach: `file:line: breach`, and what to do. biome.json
 // limits the length of functions.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -72,7 +72,7 @@ const layers = {
   ],
 };
 
-/** The outside, reached around packages/world. */
+/** Patterns of code that does I/O directly instead of through packages/world. */
 const outside = [
   [/\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(|\bprocess\.hrtime/, 'the clock', 'world.clock'],
   [/(?<![.\w])(setTimeout|setInterval|setImmediate)\(/, 'timers', 'world.timers'],
@@ -83,7 +83,7 @@ const outside = [
   [/(?<![.\w/-])process\.(?!stdout\.isTTY)/, 'this process', 'an argument from main.ts'],
   [/\bAbortSignal\.timeout\(/, 'timers', 'world.timers'],
 ];
-/** A text that a person reads stands in one piece, so that it can be found by searching for it. */
+/** A long message may exceed the line limit, because splitting it would make it hard to search for. */
 const longText = /'[^']{70,}'|"[^"]{70,}"|`[^`]{70,}`|\/.{70,}\/;$/;
 const laterWords = /\b(TODO|FIXME|XXX|HACK)\b|not implemented|\.skip\(|skip: *true|\.only\(/i;
 const typesGivenUp = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|nocheck|expect-error)/;
@@ -115,7 +115,7 @@ function checkPlace(place) {
     const name = relative(root, path);
     const lines = readFileSync(path, 'utf8').split('\n');
     if (name.endsWith('.cts')) {
-      // Texts for people, no code.
+      // These files contain prose, not code.
       checkSizes(name, lines);
       continue;
     }
@@ -197,10 +197,10 @@ function headings(path) {
   );
 }
 
-/** Tests, benchmarks and the adapters that hold the real thing. */
+/** Whether a file may bypass packages/world. Tests, benchmarks and adapters may. */
 function mayReachOutside(place, name) {
   if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(place)) return true;
-  // The page's world is the browser's.
+  // The web page uses the browser's APIs instead of a World.
   if (name.startsWith('services/dashboard/page/')) return true;
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);
 }
@@ -244,7 +244,7 @@ function checkLayers(name, lines) {
   });
 }
 
-/** By the name in its package.json: a folder may be called otherwise. */
+/** Finds a workspace by the name in its package.json, which may differ from its folder's name. */
 function placeOf(name) {
   return places.find((place) => packageName(place) === `@kubelab/${name}`) ?? name;
 }

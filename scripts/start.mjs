@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url';
 import { entry, prepare } from './prepare.mjs';
 
-// Before the installation, which takes long.
+// Refuse Windows before the slow installation starts.
 if (process.platform === 'win32') {
   console.error(
     "kubelab: 'npm start' does not work on Windows. Run it in WSL 2 (wsl --install), or 'docker compose up --build'",

@@ -33,14 +33,14 @@ for (const file of files) {
   const result = { ok: test.passing(), left, passed, failed, cpuSeconds: seconds - usedSeconds };
   process.stdout.write(`\n# end of file ${JSON.stringify(result)}\n`);
   usedSeconds = seconds;
-  // The file would not end in a process of its own either, and can disturb those that follow.
+  // A file that hangs or leaks resources would also hang on its own, and could disturb later files.
   if (left.length > 0 || test.timedOut) {
     await new Promise((done) => process.stdout.write('', done));
     process.exit(leftOpenCode);
   }
 }
 
-/** Makes the root that test files import stand for `test`. */
+/** Redirects tap's root object, which test files import, to the subtest `test`. */
 function actAs(test) {
   const get = (_, name) => (typeof test[name] === 'function' ? test[name].bind(test) : test[name]);
   const set = (_, name, value) => {

@@ -67,7 +67,7 @@ export async function runGroup(files, { limitSeconds, env, daemons, onResult }) 
       endFile({ ...result, ok: result.ok && left.length === 0 });
       output = rest;
     }
-    // The end tells more about a file that prints without end.
+    // If a file prints too much, the end of its output is the more useful part.
     if (output.length > outputCharactersMax) output = output.slice(-outputCharactersMax / 2);
   };
   const limits = { TAP_TIMEOUT: String(limitSeconds * files.length) };
@@ -126,7 +126,7 @@ function startTests(args, { env, onText, daemons }) {
   return { ended: ended(), kill: () => signalGroup(child.pid, 'SIGKILL') };
 }
 
-/** Whatever a test left behind: a cluster ends its components when it is asked to. */
+/** Terminates processes that a test left behind. SIGTERM comes first, so that a cluster can clean up. */
 async function endGroup(leader) {
   for (let waitedMs = 0; signalGroup(leader, waitedMs === 0 ? 'SIGTERM' : 0); waitedMs += 100) {
     if (waitedMs > groupEndMs) return void signalGroup(leader, 'SIGKILL');
@@ -134,7 +134,7 @@ async function endGroup(leader) {
   }
 }
 
-/** Whether there is anybody in the group. */
+/** Signals a process group. Returns whether the group still has any process. */
 function signalGroup(leader, signal) {
   try {
     return process.kill(-leader, signal);

@@ -8,7 +8,9 @@ import { root } from './prepare.mjs';
 const packageOf = { etcd: 'etcd-server', etcdctl: 'etcd-client', kubectl: 'kubernetes-client' };
 const cache = join(root, 'node_modules/.cache/programs');
 
-/** Returns a PATH that has the programs. If they cannot be had, it says so, and their tests fail. */
+/**
+ * Returns a PATH that has the programs. If they cannot be fetched, it prints a warning, and their tests fail.
+ */
 export function pathWithTestPrograms(path = '') {
   const folders = [...path.split(delimiter), cache];
   const isMissing = (program) => !folders.some((folder) => existsSync(join(folder, program)));

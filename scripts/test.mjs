@@ -33,8 +33,8 @@ if (files.length === 0) {
   console.error(`no test matches ${words.join(' ')}`);
   process.exit(1);
 }
-// Each starts a whole cluster, which then mostly waits: it leaves time for the unit tests beside it. Long tests
-// have no others beside them, because some start a browser or load their cluster.
+// End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them. Long tests run
+// alone, because some start a browser or load their cluster.
 const how = {
   jobs: Number(values.jobs),
   again: Number(values.again),
@@ -67,8 +67,8 @@ function argumentsOrUsage() {
 }
 
 /**
- * The tests of a package or service share a process, except those of the kubelet's runtime suite. This
- * comment in its source gives a file its own:
+ * The tests of a package or service share a process, except those of the kubelet's runtime suite. A file gets
+ * its own process if it has a comment like this:
  *     // Own process: it measures memory.
  */
 function partOf(file) {

@@ -1,10 +1,10 @@
-// Runs compiled tap tests, several processes at a time, and tells their results and times.
+// Runs compiled tap tests, several processes at a time, and reports their results and times.
 import { watchDaemons } from './processor-time.mjs';
 import { runFile, runGroup } from './test-process.mjs';
 
 /** Files in the list of those that took the most processor time. */
 const shownMax = 15;
-/** Lines of TAP that say that all is well. */
+/** TAP lines that report no failure. */
 const fine = /^\s*(ok \d+|1\.\.\d+|# Subtest|# time=|TAP version|$)/;
 
 /** Returns this process's environment, changed so that the thousands of commands in tests start cheaply. */
@@ -17,12 +17,11 @@ export function testEnvironment() {
 }
 
 /**
- * Runs `files`, prints a line of TAP for each as it ends, with all that went wrong, and sums up; what a
- * single one says is printed as it says it. Answers the files that failed.
- * `waitsMuch`: files that mostly wait. `waitingJobs` of them run at a time, beside `jobs` others.
- * `groupOf`: files with the same group run in one process; those without one have their own.
- * `again`: how many may fail and be run once more, alone: tests kill processes of a busy machine and wait for
- * others; what fails on its own too is broken. The output of their first run is printed as comments.
+ * Runs `files`, prints a TAP line and any failures for each, and then a summary. The output of a single file
+ * is streamed. Returns the files that failed.
+ * - `waitsMuch` selects files that mostly wait. `waitingJobs` of them run in parallel with `jobs` others.
+ * - `groupOf`: files with the same group share a process. Files without a group get their own.
+ * - `again`: up to this many failed files are rerun alone, because a busy machine can cause timeouts.
  */
 export async function runTests(files, options) {
   const { jobs, limitSeconds, env = process.env, again = 0 } = options;
@@ -58,7 +57,7 @@ export async function runTests(files, options) {
       ...Array.from({ length: Math.min(workers, waitingJobs) }, () => work(slow)),
       ...Array.from({ length: workers }, async (_, worker) => {
         await work(others);
-        // When the others are done, there is room for one more of those that mostly wait.
+        // When the CPU-bound files are done, this worker takes files that mostly wait.
         if (worker === 0 && waitingJobs > 1) await work(slow);
       }),
     ]);
@@ -96,7 +95,7 @@ function grouped(files, groupOf) {
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }
 
-/** Wall time and processor time: a file that mostly waits has little of the second. */
+/** Formats wall time and processor time. */
 const timesOf = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
 
 /** Shows where the time of a run went. */

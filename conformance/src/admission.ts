@@ -11,7 +11,7 @@ export interface AdmissionRequest {
   readonly oldObject?: Thing;
 }
 
-/** Refuses with a message, or allows, with changes as a JSON patch. */
+/** A webhook's decision: it denies with a message, or allows with an optional JSON patch. */
 export type Verdict = { readonly refuse: string } | { readonly patch?: readonly object[] };
 
 export interface Hook {
@@ -60,7 +60,7 @@ export function webhook(lab: Lab, hook: Hook): object {
   };
 }
 
-/** Creates a configuration, and waits until the apiserver asks its webhooks. */
+/** Creates a configuration, and waits until the apiserver calls its webhooks. */
 export async function install(
   lab: Lab,
   kind: HookKind,
@@ -92,9 +92,7 @@ export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }
   return lab.create('configmaps', { metadata: { name }, data });
 }
 
-/**
- * Creates ConfigMaps until one comes out like `pattern`: changes of configurations take effect after a while.
- */
+/** Creates ConfigMaps until one is stored with `data`, because admission changes take effect with a delay. */
 export async function comesOut(lab: Lab, data: object): Promise<void> {
   let count = 0;
   await lab.wait(async () => {

@@ -86,7 +86,7 @@ export class Connection {
     return new Connection(kubeconfig, new URL(server), { tls, headers });
   }
 
-  /** Answers whatever the status code is. */
+  /** Resolves with the response, even for an error status. */
   async call(method: string, path: string, call: Call = {}): Promise<Answer> {
     const answer = await this.stream(method, path, call);
     const chunks: Buffer[] = [];
@@ -104,7 +104,7 @@ export class Connection {
     };
   }
 
-  /** Answers once the head of the response is there. */
+  /** Resolves as soon as the response headers arrive. */
   stream(method: string, path: string, call: Call = {}): Promise<IncomingMessage> {
     const url = this.url(path, call.query);
     const body =

@@ -13,7 +13,7 @@ export interface ContainerCluster {
   remove(): void;
 }
 
-/** Starts one. Returns the reason if this machine allows none. */
+/** Starts the cluster. If this machine cannot run containers, returns the reason instead. */
 export function startContainerCluster(root: string): ContainerCluster | string {
   const data = mkdtempSync(join(tmpdir(), 'kubelab-conformance-'));
   const kubelab = (...args: readonly string[]) =>

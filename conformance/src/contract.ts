@@ -1,10 +1,10 @@
 import type { Lab } from './lab.js';
 
-/** Conditions of a behaviour that not every cluster meets. `needs.ts` finds out which ones a cluster does. */
+/** Prerequisites of a behaviour that not every cluster meets. `needs.ts` detects which ones are met. */
 export type Need =
   /** A ready node that runs pods. */
   | 'nodes'
-  /** Two of them. */
+  /** Two ready nodes. */
   | 'two nodes'
   /** Containers with a user, a root file system and an /etc of their own. */
   | 'isolated containers'
@@ -20,10 +20,10 @@ export type Need =
 /** kubelab's own check of a behaviour that Kubernetes' conformance suite asks for. */
 export interface Behaviour {
   readonly area: string;
-  /** Unique in its area: with it, a row of docs/conformance.md is compared with the next run. */
+  /** Unique within its area. It is the key that matches a result to its row in docs/conformance.md. */
   readonly title: string;
   readonly needs: readonly Need[];
-  /** The minor version of Kubernetes 1 whose suite was the first to ask for it; 0 for all. */
+  /** The first minor version of Kubernetes whose suite requires this behaviour; 0 for all versions. */
   readonly since: number;
   readonly limitMs: number;
   /** Rejects if the cluster behaves differently. The message says how. */

@@ -19,8 +19,8 @@ export function groupOf({ id }: Lab): string {
 }
 
 /**
- * A definition of `labs.GROUP` with kind Lab. The first version is stored, and all are
- * served, unless they say otherwise.
+ * A definition of `labs.GROUP` with kind Lab. The first version is stored, and all are served, unless a
+ * version overrides that.
  */
 export function definition(
   lab: Lab,

@@ -6,7 +6,7 @@ import type { Draft, Thing, ThingList } from './thing.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 
-/** An object's place, if it is not in the lab's namespace, and the subresource that is meant. */
+/** Selects a subresource, or a namespace other than the lab's. */
 export interface Place {
   readonly namespace?: string;
   readonly sub?: string;
@@ -28,7 +28,7 @@ const pollLastMs = 500;
  * The tools of one behaviour: a namespace of its own, and requests that throw a Refusal unless they succeed.
  */
 export class Lab {
-  /** The name of the namespace, unique in the cluster: also for names and labels of cluster-wide objects. */
+  /** The namespace's name. It is unique in the cluster, so it also names and labels cluster-wide objects. */
   readonly id: string;
   readonly connection: Connection;
   readonly webhooks: WebhookServer;
@@ -114,7 +114,7 @@ export class Lab {
     return (await this.ask('GET', path, { query })) as ThingList;
   }
 
-  /** Sends a PUT of the object as it is, changed by `change`; reads again and repeats after a conflict. */
+  /** Reads the object, applies `change` and sends a PUT. Retries after a conflict. */
   async replace(
     plural: string,
     name: string,
@@ -154,7 +154,7 @@ export class Lab {
     await this.ask('DELETE', this.path(plural), { query: { labelSelector }, body: options });
   }
 
-  /** Waits until the object is like `pattern`, and returns it. */
+  /** Waits until the object matches `pattern`, and returns it. */
   async until(
     plural: string,
     name: string,
@@ -174,9 +174,7 @@ export class Lab {
     return last as Thing;
   }
 
-  /**
-   * Waits until the list's items are like `pattern` (a list, or a function of the items), and returns them.
-   */
+  /** Waits until the list's items match `pattern` (a list, or a function of the items), and returns them. */
   async untilList(
     plural: string,
     labelSelector: string | undefined,
@@ -210,7 +208,7 @@ export class Lab {
     );
   }
 
-  /** Repeats `check` until it returns undefined instead of what is still wrong. Refusals count as wrong. */
+  /** Retries `check` until it returns undefined instead of a problem. A Refusal also causes a retry. */
   async wait(check: () => Promise<string | undefined>, about: string, limitMs = waitLimitMs): Promise<void> {
     const endMs = performance.now() + limitMs;
     for (let pauseMs = pollFirstMs; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {

@@ -103,7 +103,10 @@ interface Result {
   readonly outcomes: readonly Outcome[];
 }
 
-/** A process has no mounts and no network of its own, so these checks would prove little there. */
+/**
+ * A pod of the process runtime has no mounts and no network of its own, so these checks would prove little
+ * there.
+ */
 function wantsContainers({ area, needs }: Behaviour): boolean {
   const startsPods = needs.includes('nodes') || needs.includes('two nodes');
   return needs.includes('isolated containers') || (startsPods && ['storage', 'network'].includes(area));
@@ -147,7 +150,7 @@ async function check(path: string, some: readonly Behaviour[]): Promise<Result> 
   return { version: facts.version, outcomes };
 }
 
-/** A check that fails on Kubernetes is wrong, unless it is one of a later version. Returns the exit code. */
+/** A check that fails on Kubernetes is wrong, unless it targets a later version. Returns the exit code. */
 async function checkKubernetes(path: string): Promise<number> {
   const { version, outcomes } = await check(path, chosen);
   if (chosen.length === behaviours.length)
@@ -167,7 +170,7 @@ function finish({ version, outcomes }: Result): number {
   const before = recorded();
   const worse = regressions(before, outcomes);
   const writes = words.length === 0 && (worse.length === 0 || values.accept);
-  // The rows of other areas stay, also of those that another run has written meanwhile.
+  // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
     (behaviour) => sameIn(outcomes, behaviour) ?? sameIn(before, behaviour) ?? [],
   );

@@ -13,7 +13,7 @@ export interface PodOptions {
   readonly metadata?: object;
 }
 
-/** Creates a pod with one container, which waits until it is ended unless `command` says otherwise. */
+/** Creates a pod with one container. Without `command`, the container idles until it is terminated. */
 export function startPod(
   lab: Lab,
   { name = 'pod', container = {}, spec = {}, metadata = {} }: PodOptions = {},
@@ -24,7 +24,7 @@ export function startPod(
   });
 }
 
-/** Pods of which only the object matters: no scheduler places them. */
+/** Creates a pod that no scheduler picks up, for checks that need only the API object. */
 export function storePod(lab: Lab, options: PodOptions = {}): Promise<Thing> {
   return startPod(lab, { ...options, spec: { schedulerName: 'none', ...options.spec } });
 }

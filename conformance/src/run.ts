@@ -16,7 +16,7 @@ export interface RunOptions {
   readonly isKnown?: (outcome: Outcome) => boolean;
 }
 
-/** For behaviours of newer versions, which are hardly there. Some start four pods. */
+/** A shorter timeout for behaviours of newer versions, which are expected to fail. Some start four pods. */
 const laterLimitMs = 30_000;
 
 /**

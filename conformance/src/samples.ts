@@ -5,7 +5,7 @@ import { conditions, type Sample } from './verbs.js';
 
 export const busybox = 'busybox:1.36';
 
-/** A container that waits until it is ended. */
+/** A container that idles until it is terminated. */
 export const idleContainer = {
   name: 'main',
   image: busybox,

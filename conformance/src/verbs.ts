@@ -7,11 +7,11 @@ import type { Draft, Thing } from './thing.js';
 export interface Sample {
   readonly plural: string;
   readonly draft: Draft | ((lab: Lab) => Draft | Promise<Draft>);
-  /** Names of the two objects; default: made from the lab's. */
+  /** Names of the two objects. By default they are derived from the lab's id. */
   readonly names?: readonly [string, string];
-  /** A change by merge patch, which the object has afterwards. Default: an annotation. */
+  /** A merge patch whose fields the object must have afterwards. Default: an annotation. */
   readonly change?: Draft;
-  /** A status to send by PATCH and PUT of /status, which the answer has. */
+  /** A status to write by PATCH and PUT of /status. The responses must contain it. */
   readonly status?: object;
   /** Whether requests to /status change labels and annotations too. Default: true. */
   readonly statusTakesMetadata?: boolean;
@@ -89,7 +89,7 @@ async function putAnnotation(lab: Lab, plural: string, name: string): Promise<vo
   expect(await lab.read(plural, name), wanted, 'after PUT');
 }
 
-/** Sends `status` by PATCH, with an annotation, and by PUT; both answers have it. */
+/** Sends `status` by PATCH, with an annotation, and by PUT. Checks that both responses contain it. */
 export async function checkStatus(
   lab: Lab,
   plural: string,
@@ -106,13 +106,13 @@ export async function checkStatus(
   expect(await lab.replace(plural, name, put, place), { status }, 'PUT of /status');
 }
 
-/** A PUT of a changed object is in later reads. */
+/** Checks that later reads return the change made by a PUT. */
 export async function replaced(lab: Lab, sample: Sample): Promise<void> {
   const { metadata } = await make(lab, sample, 0);
   await putAnnotation(lab, sample.plural, metadata.name);
 }
 
-/** Deletecollection by label takes the objects with the label and leaves the other. */
+/** Checks that deletecollection with a label selector deletes only the matching objects. */
 export async function deletedTogether(lab: Lab, sample: Sample): Promise<void> {
   const { plural } = sample;
   const draft = typeof sample.draft === 'function' ? await sample.draft(lab) : sample.draft;

@@ -26,11 +26,11 @@ export class Watch {
       rest = lines.pop() ?? '';
       for (const line of lines) if (line !== '') this.events.push(JSON.parse(line));
     });
-    // The lab ends the connection.
+    // An error is expected when the lab closes the connection.
     response.on('error', () => this.close());
   }
 
-  /** Returns the next event like `pattern`, and passes over others. */
+  /** Returns the next event that matches `pattern`, skipping others. */
   async until(pattern: unknown, limitMs = eventLimitMs): Promise<WatchEvent> {
     const endMs = Date.now() + limitMs;
     for (;;) {

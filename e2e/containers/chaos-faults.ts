@@ -88,5 +88,5 @@ const asObjects: Row = {
   },
 };
 
-/** They need examples/echo.yaml, and a verdict that has been started. */
+/** These tests need examples/echo.yaml, and a verdict that has been started. */
 export const chaosFaultRows: readonly Row[] = [...byCommand, ofApiClient, asObjects];

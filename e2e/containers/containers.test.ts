@@ -139,7 +139,7 @@ t.test('the state is the same after stop and start, and after down and up', asyn
 });
 
 t.test('a second cluster of another size runs beside it, with docker-compose 1.29', async (t) => {
-  // In a project that has never run, as in a new checkout.
+  // Uses a Compose project that has never run, like that of a new checkout.
   const env = {
     ...onlyDocker.env,
     COMPOSE_PROJECT_NAME: 'kubelab-e2e-large',

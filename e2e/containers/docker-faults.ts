@@ -22,7 +22,7 @@ interface Victim {
   readonly ownNetwork: boolean;
 }
 
-/** A victim with the service of Compose that its target stands for at present. */
+/** A victim, with the Compose service to which its target currently resolves. */
 type Chosen = Victim & { readonly service: string };
 
 /** The commands of docs/compose.md. Each hits all victims together. */
@@ -35,7 +35,7 @@ async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Pro
     { title: 'stop', harm: compose('stop'), mend: compose('start') },
     { title: 'pause', harm: pauseAll, mend: compose('unpause') },
   ];
-  // It is the same as stop and start, unless others have to notice the short absence.
+  // A restart differs from stop and start only for services whose peers must notice a brief outage.
   if (services.some((service) => /^(etcd-raft|machine|node)-/.test(service)))
     harms.push({ title: 'restart', harm: compose('restart'), mend: async () => undefined });
   const connected = await Promise.all(
@@ -90,7 +90,7 @@ const victims: readonly Victim[] = [
   { target: 'supervisor', ownNetwork: true },
 ];
 
-/** Neither writes nor requests pass through these. They fail together, which saves minutes. */
+/** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const together = [/^active /, /^(dns|chaos|history|dashboard)-/];
 const groups: readonly (readonly Victim[])[] = [
   ...victims.filter(({ target }) => !together.some((kinds) => kinds.test(target))).map((victim) => [victim]),
@@ -143,7 +143,7 @@ const everyKind = groups.map(
         // These two have the published ports, and exist only once.
         if (!hits('endpoint-0')) await goesOn(`after ${title}, writes`, writes, harmedMs);
         if (!hits('load-balancer-0')) await goesOn(`after ${title}, requests`, requests, harmedMs);
-        // A silent holder of a Lease keeps it for 15 s, which the simulation checks (sim/test).
+        // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
         for (const { target, service } of chosen.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
             await untilTakenOver(cluster, target, service);
@@ -173,7 +173,7 @@ const longPartition: Row = {
     const machine = await cluster.container('machine-2');
     await kubectl('rollout', 'restart', 'deployment/echo');
     await kubectl('rollout', 'status', 'deployment/echo');
-    // Old pods that still end would be counted below.
+    // Old pods that are still terminating would be counted below.
     const areThree = async () => (await namesOf(kubectl, 'pods', '-l', 'app=echo')).size === 3;
     await until('the old pods are gone', areThree, { timeoutMs: patienceMs });
     const podsOn = (node: string) =>
@@ -190,5 +190,5 @@ const longPartition: Row = {
   },
 };
 
-/** They need examples/echo.yaml, and a verdict that has been started. */
+/** These tests need examples/echo.yaml, and a verdict that has been started. */
 export const dockerFaultRows: readonly Row[] = [...everyKind, longPartition];

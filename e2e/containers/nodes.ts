@@ -191,5 +191,5 @@ const faults: Row = {
   },
 };
 
-/** They need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
+/** These tests need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
 export const nodeRows: readonly Row[] = [isolation, podFaults, network, images, registryConfig, faults];

@@ -111,7 +111,10 @@ const losesTwoDisks: Row = {
   },
 };
 
-/** They need examples/echo.yaml, and a verdict that has been started. They leave other names. */
+/**
+ * These tests need examples/echo.yaml, and a verdict that has been started. Afterwards, some components have
+ * different names.
+ */
 export const reshapeRows: readonly Row[] = [growsAndShrinks, losesTwoDisks];
 
 /** For a cluster whose COMPOSE_FILE is set in the shell. */

@@ -6,7 +6,7 @@ import { until } from './run.js';
 import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
 const lookMsMax = 90_000;
-/** The guide tells readers to repeat the commands that only look. */
+/** The guide tells readers to repeat read-only commands until the output appears. */
 const looking = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
 const failure = /^(problem: |command terminated with exit code)/;
 
@@ -16,7 +16,10 @@ export function guideSteps(): Step[] {
   return [...text.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) => parseTranscript(block));
 }
 
-/** Throws unless the command prints what the guide shows. It must fail exactly if that is a failure. */
+/**
+ * Throws unless the command prints what the guide shows. The command must fail if and only if the guide shows
+ * an error.
+ */
 export async function takeStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
   const expectedCode = step.expected.some((line) => failure.test(line)) ? 1 : 0;
   const attempt = async () => {

@@ -97,7 +97,7 @@ export function testCluster(options: { port: number; nodes?: number }): TestClus
     },
     up: async (...flags) => {
       const args = ['up', '--detach', '--port', String(options.port), '--nodes', String(options.nodes ?? 2)];
-      // Names outside of the cluster are nobody's business in a test.
+      // Tests must not resolve names outside of the cluster.
       args.push('--dns-upstream', 'none');
       withoutDockerHub(dataDirectory);
       if (!flags.includes('--runtime')) args.push('--runtime', 'process');

@@ -9,7 +9,7 @@ import type { Printed } from './guide-shell.js';
 export type TypeLine = (line: string) => Promise<Printed>;
 
 const chapterFolder = join(root, 'docs/course');
-/** Readers repeat a command that only looks, until the cluster has reacted. */
+/** Readers repeat a read-only command until the cluster has reacted. */
 const onlyLooks = /^(kubectl (get|describe|logs|exec)|kubelab (status|which|why|incidents))\b/;
 const looksMax = 40;
 

@@ -25,8 +25,8 @@ interface Running {
 /**
  * Returns a cluster whose components share one process. It starts within a second, and uses a fraction of the
  * processor time of a cluster of processes (testCluster), which is for tests that kill, trace or configure
- * components. It is not the test's own process: that one starts kubectl for each step, and starting a program
- * takes the longer the more memory a process has.
+ * components. The cluster runs outside the test's process, because the test spawns kubectl for each step, and
+ * spawning is slower from a large process.
  */
 export function embeddedCluster({ nodes }: { readonly nodes: number }): EmbeddedCluster {
   let child: ChildProcess | undefined;

@@ -46,7 +46,10 @@ export interface RealControlPlane {
   stop(): Promise<void>;
 }
 
-/** Resolves when the apiserver is ready. `flags` are further ones for it, and `hosts` for its certificate. */
+/**
+ * Resolves when the apiserver is ready. `flags` are extra apiserver flags; `hosts` are extra names for its
+ * certificate.
+ */
 export async function startRealControlPlane(
   flags: readonly string[] = [],
   hosts: readonly string[] = [],

@@ -17,7 +17,7 @@ import { MockRegistry } from '@kubelab/registry/mock';
 
 /** An image of programs that are installed on this machine. */
 export interface MachineImage {
-  /** Paths of the programs. Their libraries come along. */
+  /** Paths of the programs. Their libraries are included. */
   readonly programs: readonly string[];
   /** Paths of folders of this machine that the programs read. */
   readonly folders?: readonly string[];

@@ -16,7 +16,8 @@ export function missingForRealCluster(): string[] {
 
 /**
  * Starts Kubernetes' control plane and two nodes. `programs` is the folder of kubelet and kube-proxy. The
- * caller must be in a new network namespace: this changes its routes, and the kubelets answer everybody.
+ * caller must be in a new network namespace: this changes its routes, and the kubelets accept anonymous
+ * requests.
  */
 export async function startRealCluster(
   programs: string,
@@ -108,7 +109,7 @@ async function connect(node: RealNode, index: number, plane: RealControlPlane): 
     throw new Error(await node.logs());
   };
   await until(`${name} is ready`, takesPods, { timeoutMs: 180_000, everyMs: 1_000 });
-  // The limit of connections is a setting of the whole machine.
+  // kube-proxy must not change the conntrack limit, which is global to the machine.
   node.daemon(
     'kube-proxy',
     `exec kube-proxy --kubeconfig ${kubeconfig} --cluster-cidr ${podRange} --conntrack-max-per-core 0`,

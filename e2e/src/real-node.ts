@@ -27,7 +27,7 @@ export function missingForRealNode(): string[] {
   return Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
 }
 
-/** A machine with containerd and Kubernetes' programs, which cannot change this one (e2e/real-node). */
+/** A sandboxed node with containerd and Kubernetes' programs. It cannot change the host (e2e/real-node). */
 export interface RealNode {
   /** A process in its network namespace. */
   readonly pid: number;

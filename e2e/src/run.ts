@@ -84,9 +84,9 @@ function gather(child: ChildProcess): () => Omit<Result, 'code'> {
 const pauseMaxMs = 1_000;
 
 /**
- * Repeats `probe` until it succeeds. The error after the time limit says what was
- * expected and what happened last. Pauses are twice as long as a probe takes: most probes start a program,
- * and one after the other would take the processor from the cluster that they wait for.
+ * Repeats `probe` until it succeeds. The error after the time limit says what was expected and what happened
+ * last. Pauses are twice as long as a probe takes: most probes start a program, and running them back to back
+ * would starve the cluster of CPU.
  */
 export async function until<T>(
   what: string,

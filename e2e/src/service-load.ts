@@ -44,7 +44,7 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadOrder, 'u
   });
   const order: LoadOrder = { urls, ...options };
   child.send(order);
-  // If a test ends early, its process may end too, and the clients follow.
+  // The clients must not keep the test's process alive. They exit when it does.
   child.unref();
   child.channel?.unref();
   return {

@@ -5,7 +5,7 @@ export interface Step {
   readonly prints: RegExp;
   /** Default: 0. */
   readonly exitCode?: number;
-  /** It shows something that takes some seconds, so a reader would repeat it. */
+  /** The expected output takes a few seconds to appear, so a reader would repeat the command. */
   readonly repeated?: true;
 }
 
@@ -62,7 +62,7 @@ export const dockerTour: readonly Step[] = [
   { command: './kubelab status', prints: /6443 is ready/, repeated: true },
 ];
 
-/** The tour of both ways, as it is written for Node.js. */
+/** README's tour, in its form for Node.js. withDocker() derives the form for Docker. */
 export const tour: readonly Step[] = [
   { command: 'kubectl apply -f examples/echo.yaml', prints: /deployment.apps\/echo created/ },
   { command: 'kubectl rollout status deployment/echo', prints: /successfully rolled out/ },

@@ -15,13 +15,13 @@ function listenWhenFree(what: string, address: Address): Promise<Server> {
   return until(`${what} is free`, listen, { timeoutMs: turnMs });
 }
 
-/** Waits until no cluster has the pod addresses of this port. Embedded ones take any free range. */
+/** Waits until no cluster has the pod addresses of this port. Embedded clusters take any free range. */
 export async function untilSubnetIsFree(port: number): Promise<void> {
   const server = await listenWhenFree(`the subnet of port ${port}`, subnetClaimAddress(subnetOf(port)));
   await new Promise((closed) => server.close(closed));
 }
 
-/** Waits until no other test file uses the NodePort of examples/echo.yaml. This process then has it. */
+/** Waits until no other test file uses the NodePort of examples/echo.yaml. Then reserves it. */
 export async function reserveEchoPort(): Promise<void> {
   await listenWhenFree('the NodePort of the example', { host: '127.0.0.1', port: 29_997 });
 }

@@ -37,7 +37,7 @@ export async function underLoad(cluster: TestCluster, prefix: string, harm: () =
   return { writeOutageMs: outageMs(writes, atMs), requestOutageMs: outageMs(requests, atMs), lost };
 }
 
-/** Kills a component, and returns the time since when it has been dead. */
+/** Kills a component, and returns a time by which it was certainly dead. */
 export async function kill(cluster: TestCluster, name: string): Promise<number> {
   await cluster.kubelab('kill', name, '--no-wait');
   // Start the measurement only now: requests during the command may have

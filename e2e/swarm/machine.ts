@@ -34,7 +34,7 @@ export class Machine {
     return this.#process !== undefined;
   }
 
-  /** Each boot has another link, because Linux removes the namespace of the last one with a delay. */
+  /** Each boot gets a new link name, because Linux removes the previous boot's namespace with a delay. */
   get #link(): string {
     return `m${this.number}-${this.#boots}`;
   }

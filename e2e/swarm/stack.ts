@@ -14,7 +14,7 @@ function required(variable: string): string {
 }
 
 const directory = required('KUBELAB_SWARM_DIRECTORY');
-/** All machines see it, as if the user had copied the kubeconfig to each. */
+/** All machines share this folder, as if the user had copied the kubeconfig to each. */
 const checkout = join(directory, 'checkout');
 export const kubeconfig = join(checkout, '.kubelab/swarm/kubeconfig');
 
@@ -65,7 +65,7 @@ export async function runOnNode(machine: Machine, ...command: readonly string[])
   return machine.run('docker', 'exec', id.trim(), ...command);
 }
 
-/** Returns what helps to understand a failure. */
+/** Returns diagnostics for a failed test. */
 export async function describeMachines(): Promise<string> {
   const parts = [(await run('uptime', [])).stdout];
   for (const machine of machines.filter(({ isRunning }) => isRunning)) {

@@ -79,8 +79,8 @@ async function untilServed(running: readonly Machine[]): Promise<void> {
 }
 
 /**
- * Prints the answers to 20 requests, of which the last two go through the Ingress. Each has its own DNS
- * question and connection, and none is repeated.
+ * Prints the answers to 20 requests, of which the last two go through the Ingress. Each has its own DNS query
+ * and connection, and none is repeated.
  */
 const askService = `(async () => {
   for (let count = 0; count < 20; count += 1) {

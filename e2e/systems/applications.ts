@@ -22,7 +22,7 @@ metadata: { name: nginx }
 spec: { type: NodePort, selector: { app: nginx }, ports: [{ port: 80, nodePort: 30081 }] }
 `;
 
-/** postgres accepts a key of root that its group may read. Charts arrange that in these two ways. */
+/** postgres accepts a root-owned key that is group-readable. Helm charts set that up in these two ways. */
 const databases = [
   { name: 'as-user', securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 2_000 }, keyMode: 0o400 },
   { name: 'from-root', securityContext: { fsGroup: 999 }, keyMode: 0o640 },

@@ -29,8 +29,8 @@ export type Trait =
 const usual = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as const;
 
 /**
- * Not every combination: each runtime meets each kind of user. The built-in launcher meets each trait that
- * changes programs and files, because it relies most on them.
+ * Not all combinations are tested. Each runtime runs with each kind of user. The built-in launcher also runs
+ * with each variation of programs and files, because it depends on them the most.
  */
 export const systems: readonly System[] = [
   {
@@ -112,7 +112,7 @@ export const systems: readonly System[] = [
     user: 'without ids',
     traits: ['no-cgroups'],
     without: ['script', 'nft'],
-    // crun and runc fail here, so `up` must pass over them.
+    // crun and runc fail here, so `up` must skip them.
     runtime: 'built-in',
   },
   {

@@ -9,7 +9,7 @@ import type { System, Trait } from './table.js';
 
 const read = (path: string) => readFileSync(path, 'utf8');
 
-/** A system that is not what its row says would pass without proving anything. */
+/** Checks that the system matches its row in table.ts. Otherwise the test could pass and prove nothing. */
 export async function assertSystem(t: Test, system: System): Promise<void> {
   const has: Record<Trait, boolean> = {
     'bash-as-sh': (await mustRun('/bin/sh', ['-c', 'echo "$BASH_VERSION"'])).trim() !== '',
@@ -61,11 +61,12 @@ const stateFiles = { crun: 'status', runc: 'state.json' };
 async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session): Promise<void> {
   const versions = await kubectl('get', 'nodes', '-o', 'jsonpath={..containerRuntimeVersion}');
   t.match(versions.split(' '), [system.runtime, system.runtime], `both nodes report ${system.runtime}`);
-  // Folders of the containers' users are closed to find, so its exit code says nothing.
+  // find cannot enter the folders of the containers' users, so its exit code is ignored.
   const pattern = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
   const files = (await run('find', [dirname(kubeconfig), ...pattern])).stdout.split('\n');
   const count = (name: string) => files.filter((file) => file === name).length;
-  // With a single id, the container with a USER gets a user namespace, and with it the built-in launcher.
+  // Without subordinate ids, the container with a USER needs a user namespace, so the built-in launcher runs
+  // it.
   const containers = system.user === 'without ids' ? 3 : 4;
   for (const [runtime, name] of Object.entries(stateFiles))
     t.equal(count(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);

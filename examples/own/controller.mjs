@@ -1,6 +1,6 @@
 // A controller that gives each ConfigMap with the label `count-keys` an annotation with the number of its keys.
 //   kubelab add controller-manager --program examples/own/controller.mjs
-// It needs no Lease, because two of them would write the same. docs/own-components.md explains more.
+// It needs no Lease, because two instances would write the same value. docs/own-components.md explains more.
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { createInterface } from 'node:readline';
@@ -26,7 +26,7 @@ async function call(method, path, body) {
   return response;
 }
 
-// Compares what is with what should be. Its own write causes another event, which finds nothing to do.
+// Compares actual and desired state. The write causes another event, which finds nothing to do.
 async function reconcile({ metadata: { namespace, name, annotations }, data = {} }) {
   const keys = String(Object.keys(data).length);
   if (annotations?.keys === keys) return;

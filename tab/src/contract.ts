@@ -39,7 +39,7 @@ export interface Shell {
   /** Returns the exit code. Several commands may run at a time. */
   run(line: string, io: CommandIo): Promise<number>;
   /**
-   * Returns the words that can replace the last word. Completion is no part of the run: it may only use
+   * Returns the words that can replace the last word. Completion is not part of the run: it may only use
    * `reader` and read files, and must leave nothing behind that run() uses, such as a cache of discovery.
    */
   complete(line: string, reader: ApiTransport): Promise<readonly string[]>;

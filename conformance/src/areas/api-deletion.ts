@@ -6,7 +6,7 @@ import type { Thing } from '../thing.js';
 import { condition } from '../verbs.js';
 
 const check = areaOf('api-machinery');
-/** Pods stay where they are stored: no node is needed. */
+/** No scheduler picks up these pods, so the check needs no node. */
 const unplaced = { schedulerName: 'none' };
 const app = 'app=web';
 
@@ -41,7 +41,7 @@ function owner({ apiVersion = 'v1', kind, metadata: { name, uid } }: Thing, more
   return { apiVersion, kind, name, uid, ...more };
 }
 
-/** Deletes a namespace with an object in it, makes it again, and finds nothing of that kind. */
+/** Deletes a namespace with an object in it, recreates the namespace, and checks that the object is gone. */
 async function emptied(lab: Lab, plural: string, draft: object): Promise<void> {
   const name = `${lab.id}-again`;
   const place = { namespace: name };

@@ -15,7 +15,7 @@ async function groups(lab: Lab): Promise<{ name: string; versions: unknown[]; pr
   return found;
 }
 
-/** Asks /api or /apis for the aggregated list; clients prefer it, and take the plain list otherwise. */
+/** Requests aggregated discovery from /api or /apis. Clients prefer it, and fall back to the plain list. */
 async function discover(lab: Lab, path: string, accept = aggregated): Promise<unknown> {
   const list = await lab.ask('GET', path, { headers: { Accept: accept } });
   expect(list, { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2' });
@@ -61,7 +61,7 @@ export const discovery: readonly Behaviour[] = [
   check('two requests of a client discover everything', async (lab) => {
     expect(await discover(lab, '/api', clientAccept), hasResource(undefined, 'v1', 'pods'));
     const list = await discover(lab, '/apis', clientAccept);
-    // Custom resources of other checks come and go.
+    // Other checks create and delete custom resources concurrently.
     for (const { name } of await groups(lab))
       if (!name.endsWith('.example.com')) expect(list, including({ metadata: { name } }), name);
   }),
@@ -85,7 +85,7 @@ export const discovery: readonly Behaviour[] = [
     for (const { name, preferredVersion } of await groups(lab)) {
       const groupVersion = String(at(preferredVersion, 'groupVersion'));
       const answer = await lab.call('GET', `/apis/${groupVersion}`);
-      // Another check's custom resource may have gone meanwhile.
+      // Another check's custom resource may have been deleted meanwhile.
       if (answer.code === 404 && name.endsWith('.example.com')) continue;
       expect(answer.body, { groupVersion, resources: including({ name: /./ }) }, name);
     }

@@ -23,7 +23,7 @@ function manifest(lab: Lab, fields: object, name = 'one'): object {
   return { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab', metadata: { name }, ...fields };
 }
 
-/** kubectl creates, applies and deletes an object with these fields. */
+/** Checks that kubectl creates, applies and deletes an object with these fields. */
 async function accepted(lab: Lab, fields: object): Promise<void> {
   await kubectlSays(lab, ['create', '-f', '-'], manifest(lab, fields));
   await kubectlSays(lab, ['delete', '-f', '-'], manifest(lab, fields));

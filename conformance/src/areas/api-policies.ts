@@ -29,7 +29,7 @@ async function bind(lab: Lab, kind: 'mutating' | 'validating', spec: object): Pr
   });
 }
 
-/** Policies take effect a while after they are stored: tries until the answer is a refusal. */
+/** Retries until the request is denied, because policies take effect with a delay. */
 async function refusedSoon(lab: Lab, draft: Draft, words: RegExp): Promise<void> {
   await lab.wait(async () => {
     const answer = await lab

@@ -32,7 +32,7 @@ function used(lab: Lab, amounts: Record<string, string>, name = 'quota') {
   return lab.until('resourcequotas', name, { status: { used: amounts } });
 }
 
-/** A quota follows the creation and deletion of a kind's object. */
+/** Checks that a quota's usage tracks the creation and deletion of an object. */
 async function counts(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await quota(lab, { [resource]: hard });
   const before = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
@@ -44,7 +44,7 @@ async function counts(lab: Lab, resource: string, plural: string, hard = '5'): P
   await used(lab, { [resource]: String(base) });
 }
 
-/** Of two quotas with opposite scopes, a pod counts for one. */
+/** Checks that a pod is charged to only one of two quotas with opposite scopes. */
 async function scopes(lab: Lab, [first, second]: [string, string], pods: [Draft, Draft]): Promise<void> {
   await quota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
   await quota(lab, { pods: '5' }, { name: 'second', scopes: [second] });

@@ -22,7 +22,7 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, r
 
 const spoil = { mutating: () => add('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
-/** Whether new ConfigMaps are changed or refused, as the kind's webhook does. */
+/** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
 async function takesEffect(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
   if (kind === 'mutating') return comesOut(lab, { hooked: isOn ? 'yes' : absent });
   let count = 0;
@@ -274,7 +274,7 @@ function conversion(lab: Lab): object {
     const response = { uid, result: { status: 'Success' }, convertedObjects: objects.map(convert) };
     return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response };
   });
-  // The last objects may be converted before they are deleted.
+  // Keep the webhook up until the definition is gone, because deleting its objects may convert them.
   lab.later(() => lab.gone('customresourcedefinitions', `labs.${groupOf(lab)}`));
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }

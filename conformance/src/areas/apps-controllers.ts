@@ -38,7 +38,7 @@ function replicationController(replicas: number, podSpec: object = unplaced): Dr
   };
 }
 
-/** GET, PUT and PATCH of /scale. */
+/** Checks GET, PUT and PATCH of /scale. */
 async function scales(lab: Lab, plural: string): Promise<void> {
   const place = { sub: 'scale' };
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 1 } };
@@ -127,7 +127,7 @@ export const replicas: readonly Behaviour[] = [
   ),
 ];
 
-/** The replicas that the Deployment's ReplicaSets want, in ascending order. */
+/** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function shares(lab: Lab, wanted: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
     const found = (items as Thing[]).map((set) => Number(at(set, 'spec.replicas'))).sort((a, b) => a - b);

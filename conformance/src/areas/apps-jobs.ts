@@ -133,7 +133,7 @@ export const jobs: readonly Behaviour[] = [
   check('a container is restarted in its pod until it succeeds', async (lab) => {
     const script = 'if test -e /lab/tried; then exit 0; fi; touch /lab/tried; exit 1';
     const volumes = { volumes: [{ name: 'lab', emptyDir: {} }], restartPolicy: 'OnFailure' };
-    // The path is a word of its own in the arguments, which the process runtime needs.
+    // The path is a separate argument, because the process runtime maps only those to volumes.
     const command = ['sh', '-c', script.replaceAll('/lab/tried', '"$0"'), '/lab/tried'];
     const containers = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },
@@ -165,8 +165,8 @@ export const jobs: readonly Behaviour[] = [
 const minuteMs = 60_000;
 
 /**
- * Creates a CronJob that was due a minute ago, so that its first Job starts at once, and
- * the next with the next minute.
+ * Creates a CronJob that was due a minute ago, so that its first Job starts at once, and the second at the
+ * next full minute.
  */
 async function everyMinute(lab: Lab, concurrencyPolicy: string, more: object = {}): Promise<void> {
   const { spec } = job('sleep 3600');
@@ -178,7 +178,7 @@ async function everyMinute(lab: Lab, concurrencyPolicy: string, more: object = {
   await lab.patch('cronjobs', 'cron', { status: { lastScheduleTime } }, { sub: 'status' });
 }
 
-/** Waits until the clock has passed a full minute by some seconds. */
+/** Waits until a few seconds after the next full minute. */
 function nextMinute(lab: Lab, marginMs = 3_000): Promise<void> {
   return lab.sleep(minuteMs - (Date.now() % minuteMs) + marginMs);
 }

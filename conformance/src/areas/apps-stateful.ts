@@ -193,7 +193,7 @@ const budgets: readonly Behaviour[] = [
   }),
 ];
 
-/** Each of a controller's pods answers its own name through the apiserver. */
+/** Checks that each pod of a controller responds with its own name through the apiserver's proxy. */
 const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural) =>
   check(
     `pods of ${plural === 'replicasets' ? 'ReplicaSets' : 'ReplicationControllers'} answer through the proxy`,

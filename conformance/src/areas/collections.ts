@@ -85,7 +85,7 @@ function rows(list: readonly Row[], check: typeof everyVerb): Behaviour[] {
   );
 }
 
-/** Kinds as collections of objects: the same requests for each. */
+/** Checks that run the same collection requests against each kind. */
 export const collections: readonly Behaviour[] = [
   ...rows(withEveryVerb, everyVerb),
   ...rows(withReplacement, replaced),

@@ -49,7 +49,7 @@ function addressOf(node: Thing | undefined): string {
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
 
-/** A pod on each node answers a client, which is in a pod of the first node. */
+/** Checks that a client pod on the first node reaches a pod on every node. */
 async function everyNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
   const nodes = (await readyNodes(lab)).slice(0, 3);
   const from = { nodeName: nodes[0]?.metadata.name, ...client };
@@ -88,7 +88,7 @@ async function sharedHostPort(lab: Lab): Promise<void> {
   expect(datagram, 'datagrams');
 }
 
-/** A Service whose port 80 takes connections and datagrams. */
+/** Checks a Service that serves both TCP and UDP on port 80. */
 async function twoProtocols(lab: Lab): Promise<void> {
   const port = (protocol: string) => ({
     name: protocol.toLowerCase(),
@@ -138,7 +138,7 @@ async function namedPorts(lab: Lab): Promise<void> {
   await endpointsOf(lab, absent);
 }
 
-/** Asks at the node port of each node, and checks sessionAffinity there. */
+/** Sends requests to the node port of each node, and checks sessionAffinity there. */
 async function nodePorts(lab: Lab): Promise<void> {
   const made = await service(lab, {
     type: 'NodePort',

@@ -32,7 +32,7 @@ const ports = [
   { name: 'other', containerPort: 8_081 },
 ];
 
-/** Fields of the first port replace those of a server's two ports, if there are any. */
+/** Returns the two default ports, or a single port with the fields of `port` if that is given. */
 const portsWith = (port?: object) => (port === undefined ? ports : [{ containerPort: 8_080, ...port }]);
 
 /** Starts a pod that answers HTTP with its name, the port, the method, the path and the body. */
@@ -178,7 +178,7 @@ const forwarded = (name: string, ip: unknown, port: number) => ({
   endpoints: [{ addresses: [ip], conditions: { ready: true } }],
 });
 
-/** Two slices made by hand lead the two ports of a Service to these pods. */
+/** Checks that two manually created EndpointSlices route a Service's two ports to these pods. */
 async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise<void> {
   const servers = await Promise.all([...new Set(names)].map((name) => startServer(lab, name)));
   const addresses = servers.map((server) => at(server, 'status.podIP'));
@@ -197,7 +197,7 @@ async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise
   ]);
 }
 
-/** Asks pods/web/proxy and services/web/proxy, with every method. */
+/** Calls pods/web/proxy and services/web/proxy, with every method. */
 async function proxied(lab: Lab, path: string): Promise<void> {
   await startServer(lab);
   await service(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
@@ -268,7 +268,7 @@ const traffic: readonly Behaviour[] = [
   }),
 ];
 
-/** Asks a Service of two pods twelve times from one pod, and returns the names that answered. */
+/** Sends twelve requests from one pod to a Service with two pods, and returns the names that answered. */
 export async function namesThatAnswer(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
   const script = `(async () => { for (let count = 0; count < 12; count += 1)
   console.log((await (await fetch(process.argv[1], { headers: { connection: 'close' } })).text()).split(' ')[0]); })()`;

@@ -154,7 +154,7 @@ function terminated(state: object): object {
   return { status: { containerStatuses: [{ state: { terminated: state } }] } };
 }
 
-/** Runs a container to its end, and checks its termination message. */
+/** Runs a container to completion, and checks its termination message. */
 async function message(lab: Lab, script: string, wanted: string, more: object = {}, args: string[] = []) {
   const container = { ...shell(script), ...more, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
@@ -187,7 +187,7 @@ const ends: readonly Behaviour[] = [
   ),
   check('restart policies follow exit codes', async (lab) => {
     const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
-    // Fails first, then succeeds, then runs on.
+    // The first run fails, the second succeeds, and the third keeps running.
     const script =
       'echo x >> "$0"; runs=$(wc -l < "$0"); test $runs = 1 && exit 1; test $runs = 2 && exit 0; sleep 3600';
     const start = (name: string, restartPolicy: string) =>

@@ -56,7 +56,7 @@ const objects: readonly Behaviour[] = [
   }),
 ];
 
-/** Generations belong to 1.35. */
+/** Kubernetes' suite checks pod generations from 1.35 on. */
 const generations: readonly Behaviour[] = [
   area(
     "a pod's generation counts its deletion",
@@ -129,7 +129,7 @@ const runtimeClasses: readonly Behaviour[] = [
 
 const keepsDaemonsAway = { key: 'no-kubelet', effect: 'NoSchedule' };
 
-/** A Node without a kubelet, whose pods are deleted at once. */
+/** Creates a Node without a kubelet, and pods on it that tolerate its taint for the given seconds. */
 async function taints(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
   await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [keepsDaemonsAway] } });
   for (const [name, tolerationSeconds] of Object.entries(pods)) {
@@ -175,7 +175,7 @@ const restarts = (test: (count: number) => boolean) => ({
   status: { containerStatuses: [{ restartCount: test }] },
 });
 const quick = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
-/** Good probes are watched for as long as some failures would take. */
+/** A passing probe is watched long enough for several failures to have occurred. */
 const watchedMs = 4_000;
 
 async function staysUp(lab: Lab, name = 'pod'): Promise<void> {
@@ -187,7 +187,7 @@ async function staysUp(lab: Lab, name = 'pod'): Promise<void> {
   );
 }
 
-/** A container that ends quickly, and whose probe detects this. */
+/** Starts a pod, and waits until its container has restarted `count` times. */
 function restarted(lab: Lab, container: object, count = 1): Promise<Thing> {
   return startPod(lab, { container }).then(() =>
     lab.until(

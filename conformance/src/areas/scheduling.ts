@@ -10,8 +10,8 @@ const unschedulable = {
 };
 
 /**
- * Creates a Node without a kubelet for the lab's pods alone, so that no other pod is disturbed. It counts as
- * ready for as long as silent nodes do.
+ * Creates a Node without a kubelet for the lab's pods alone, so that no other pod is disturbed. It stays
+ * Ready until the node monitor grace period expires.
  */
 async function ownNode(lab: Lab, amounts: Record<string, string> = {}): Promise<void> {
   await lab.create('nodes', {
@@ -44,7 +44,8 @@ async function priorityClass(lab: Lab, value: number): Promise<string> {
 }
 
 /**
- * A node of 4 CPUs has pods of low and middle priority; one that needs 2 CPUs takes the place of the low one.
+ * A node with 4 CPUs runs pods of low and medium priority. A new pod that needs 2 CPUs must preempt the
+ * low-priority pod.
  */
 async function preempts(
   lab: Lab,

@@ -12,7 +12,7 @@ const isolated = { needs: ['nodes', 'isolated containers'] as const };
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 
 /**
- * Runs a command with the volume at /lab; each path is a word of its own, which the process runtime needs.
+ * Runs a command with the volume at /lab. Each path is a separate argument, as the process runtime requires.
  */
 function inside(lab: Lab, volume: object, command: readonly string[], more: object = {}): Promise<string> {
   const volumes = [{ name: 'lab', ...volume }];
@@ -60,7 +60,7 @@ const mounted: readonly Kind[] = [
   },
 ];
 
-/** In a projected volume the default mode belongs to the whole, other fields to the source. */
+/** In a projected volume, defaultMode is set on the volume, and the other fields on the source. */
 function projected(source: string, name: string, { defaultMode, ...fields }: Fields) {
   return {
     projected: {
@@ -75,7 +75,7 @@ function data(plural: string, values: object): Draft {
 }
 
 const updateLimitMs = 130_000;
-/** Kubelets look at mounted objects once a minute. */
+/** Kubelets refresh mounted ConfigMaps and Secrets once a minute. */
 const slowly = { needs: ['nodes'] as const, limitMs: 150_000 };
 
 async function follow(lab: Lab, path: string, wanted: string | RegExp): Promise<void> {

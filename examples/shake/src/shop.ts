@@ -46,7 +46,7 @@ async function ensurePassword(shop: Shop): Promise<void> {
   const { name, uid } = shop.metadata;
   const [server, client] = [`${name}-server`, `${name}-client`];
   const fresh = { password: btoa(randomUUID()) };
-  // The next process does not know which shops have a password, and replaces it.
+  // After a restart, the operator has forgotten which shops have a password, and replaces it.
   if (mistake === 'state-in-memory' && !shopsWithPassword.has(uid)) {
     await secrets.delete(server);
     await secrets.delete(client);
@@ -76,13 +76,13 @@ async function ensureTills(shop: Shop): Promise<void> {
 
 async function writeStatus({ metadata, spec: { tills }, status }: Shop): Promise<void> {
   const path = `${metadata.name}/status`;
-  // Each new time is a change, which causes the next reconciliation.
+  // Each new timestamp is a change, which causes the next reconciliation.
   if (mistake === 'status-loop') await shops.patch(path, { status: { tills, checkedAt: new Date() } });
   else if (status?.tills !== tills) await shops.patch(path, { status: { tills } });
 }
 
 async function close(shop: Shop): Promise<void> {
-  // Without its finalizer the shop is gone, and nothing reminds the next process of the orders.
+  // Without its finalizer the shop is deleted at once. If the operator crashes now, the orders are leaked.
   if (mistake === 'finalizer-first') await setFinalizers(shop, []);
   await configMaps.delete(`${shop.metadata.name}-orders`);
   await setFinalizers(shop, []);

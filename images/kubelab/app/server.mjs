@@ -1,11 +1,11 @@
-// A web application whose environment says how it can break (images/README.md).
+// A web application whose failure modes are set by environment variables (images/README.md).
 import { existsSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 
 const { env } = process;
 const { PORT = '8080', MESSAGE = 'hello', UPSTREAM, REQUIRED_ENV = '', REQUIRED_FILE } = env;
 const upstreamMs = 1_000;
-/** The proxies hear of a pod's end at the same time as the pod, so requests still arrive after SIGTERM. */
+/** Proxies learn of the deletion at the same time as the pod, so requests still arrive after SIGTERM. */
 const drainMs = 1_000;
 
 function fail(message) {

@@ -1,8 +1,9 @@
 import { createServer } from 'node:http';
 
 const { PORT = '8080', POD_IP = '', POD_NAME, HOSTNAME = '', NODE_NAME = '' } = process.env;
-// A pod and the proxies hear of its end at the same time, and a busy proxy is late. A connection that arrives
-// while the server closes is reset. So after SIGTERM, it serves until clients have stayed away for a while.
+// Proxies learn of a pod's deletion at the same time as the pod, or later if they are busy. A connection that
+// arrives while the server closes is reset. So after SIGTERM, the server keeps running until no request has
+// arrived for this long.
 const quietMs = 1_000;
 const drainMsMax = 10_000;
 let quiet;

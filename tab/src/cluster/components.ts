@@ -30,7 +30,10 @@ const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const nodeNumbers = [1, 2, 3];
 const historyBytesMax = 64 * 2 ** 20;
 
-/** A browser's cryptography is asynchronous and random, and a tab can call no server. */
+/**
+ * Token signing is off, because a browser's cryptography is asynchronous and not deterministic. Webhooks are
+ * off, because a tab cannot call servers.
+ */
 export const apiserverSettings: Partial<ApiserverConfig> = {
   defaultTolerationSeconds: 5,
   tokens: ownTokenConfig({
@@ -83,7 +86,7 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods): Componen
         apiservers,
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
-        // Each operation costs time again at every replay.
+        // The rate is low, because every replay has to run each operation again.
         verdictOperationsPerSecond: 10,
         labsDirectory: '/examples/labs',
         httpFailure: (target, timeoutMs) => pods.httpFailure(target, timeoutMs, world),

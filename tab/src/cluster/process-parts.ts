@@ -25,7 +25,7 @@ export function telemetryOf(world: World, component: string): Telemetry {
   return { ...telemetry, messages: { ...telemetry.messages, record } };
 }
 
-/** Creates what runComponent() gives to a real process. */
+/** Creates the dependencies that runComponent() gives to a real process. */
 export function processParts(
   host: World,
   about: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,

@@ -23,25 +23,25 @@ export interface Machine {
   readonly simulation: Simulation;
   readonly viewing: ViewingNetwork;
   readonly supervisor: WireContext;
-  /** When the certificates of hosts have expired. */
+  /** The expiry time of each expired certificate, by host. */
   readonly expired: Map<string, string>;
   /** Starts a host. */
   boot(name: string): World;
   nextPid(): number;
 }
 
-/** The time from one start to the next end. */
+/** One run of the process, from its start to its exit. */
 interface Life {
   readonly pid: number;
   readonly startedAtMs: number;
   running?: RunningComponent;
 }
 
-/** A component on its simulated host. It starts again after an end, unless it was stopped. */
+/** A component on its simulated host. It restarts after it exits, unless it was stopped. */
 export class SimulatedProcess {
   readonly definition: ComponentDefinition;
   state: ProcessState = 'stopped';
-  /** Of its latest start. */
+  /** The telemetry of the latest run. */
   telemetry: Telemetry | undefined;
   readonly #machine: Machine;
   #life: Life | undefined;

@@ -17,8 +17,8 @@ const caller: Caller = {
 const allKeys = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 /**
- * Shows the latest state that any member has applied, without a message. Each member has one watch for this,
- * whether or not anybody reads.
+ * Exposes the latest state that any member has applied, without sending simulated messages. Each member has
+ * one watch for this, whether or not anybody reads.
  */
 export class StoreMirror {
   readonly #listeners = new Set<(response: WatchResponse) => void>();

@@ -7,7 +7,7 @@ import {
   realTimers,
 } from '@kubelab/world';
 
-/** The name of the page's server. history-0 lets it ask for the visitor. */
+/** The name of the page's server. history-0 lets it query on the visitor's behalf. */
 export const viewerName = 'dashboard-0';
 
 interface Host {

@@ -102,7 +102,7 @@ export class SimulatedPods {
     });
   }
 
-  /** The network for the user's machine, which is no pod, but resolves names like one in `namespace`. */
+  /** The network for the user's machine, which is not a pod, but resolves names like one in `namespace`. */
   outsideClient(world: World, namespace = 'default'): NetworkClient {
     const searches = [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
     const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };

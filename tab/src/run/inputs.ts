@@ -19,7 +19,7 @@ export interface TimedInput {
   readonly input: Input;
 }
 
-/** They hold for a run as for a link, so that every run can be opened again. */
+/** Runs and links have the same limits, so that every run can be reopened from its link. */
 export const limits = {
   inputsMax: 5_000,
   /** All inputs together, as JSON. */

@@ -5,26 +5,26 @@ import type { Flight } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { historyHost } from '../cluster/components.js';
 
-/** Messages that have arrived are forgotten after this many further ones. */
+/** Delivered messages are pruned each time this many new messages have been sent. */
 const tidyEvery = 64;
 const raftKinds = /^((PreVote|RequestVote|AppendEntries)(Reply)?|TimeoutNow|Commit|InstallSnapshot)$/;
 
 interface Sent {
   readonly flight: Flight;
-  /** Made when somebody looks. `null`: it only serves the protocol, like a ping. */
+  /** Computed on demand. `null` marks a protocol message, such as a ping. */
   description?: PendingMessage | null;
 }
 
 /**
- * Numbers and hashes the messages of a run, and knows those on their way. Those of history-0 do not count:
- * they contain stack traces, which differ between browsers, and no component waits for them.
+ * Numbers and hashes the messages of a run, and tracks those in flight. Those of history-0 do not count: they
+ * contain stack traces, which differ between browsers, and no component waits for them.
  */
 export class Messages {
   readonly #cluster: Cluster;
   readonly #sent = new Map<number, Sent>();
   #count = 0;
   #hash = 0x811c9dc5;
-  /** The latest election that somebody has looked at, and the first entry of its winner. */
+  /** The latest election among the described messages, and the first log entry of its winner. */
   #election: { readonly term: number; firstIndex?: number } | undefined;
 
   constructor(cluster: Cluster) {
@@ -49,7 +49,7 @@ export class Messages {
     return found.sort((a, b) => a.arrivesAtMs - b.arrivesAtMs);
   }
 
-  /** Returns undefined unless the message is on its way. */
+  /** Returns undefined unless the message is in flight. */
   find(id: number): PendingMessage | undefined {
     const sent = this.#sent.get(id);
     if (sent === undefined || sent.flight.arrivesAtMs <= this.#cluster.simulation.nowMs) return undefined;

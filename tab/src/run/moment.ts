@@ -23,7 +23,7 @@ const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
 const pieceBytes = 1_024;
 const form = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
-/** The time changes much more often than the inputs. */
+/** Caches the encoded inputs, because a link's time changes much more often than its inputs. */
 const packed = new WeakMap<Moment['inputs'], string>();
 
 export function encodeMoment({ version, build, seed, atUs, hash, inputs }: Moment): string {

@@ -7,9 +7,9 @@ import type { Run } from './run.js';
 const tickMs = 100;
 /** A slow machine gives up the rest of an advance after this long, so that the page gets its turn. */
 const workMsMax = 100;
-/** But it runs this many events, so that the page's polls cannot take all of its time. */
+/** An advance runs at least this many events, so that the page's polling cannot starve the simulation. */
 const eventsMin = 500;
-/** A longer gap between two ticks, as after the machine has slept, is not made up. */
+/** The simulation does not catch up on a longer gap between two ticks, as after the machine has slept. */
 const gapMsMax = 500;
 const speeds = { min: 0.001, max: 100 };
 
@@ -21,7 +21,7 @@ export interface PlayerListener {
   failed(error: unknown): void;
 }
 
-/** Lets the time of a run pass with the real time, and gives other work its turns in between. */
+/** Advances a run in step with real time, and yields to other work between advances. */
 export class Player {
   readonly #real: Pick<World, 'clock' | 'timers'>;
   readonly #run: Run;
@@ -126,7 +126,7 @@ export class Player {
       this.#settings.paused = true;
       this.#listener.ended();
     }
-    // At the normal speed the page's own clock is right between reports, and each report makes it draw.
+    // Skips reports at normal speed: the page's own clock is right then, and each report causes a redraw.
     if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
       this.#report();
     this.#schedule();

@@ -16,7 +16,7 @@ const labelLengthMax = 120;
 
 /**
  * A cluster with the log of its inputs. Its state is a function of the seed, the inputs and the time, no
- * matter in which pieces the time has passed. Callers must await each method before they call the next.
+ * matter in which steps the time was advanced. Callers must await each method before they call the next.
  */
 export class Run {
   readonly cluster: Cluster;
@@ -63,7 +63,9 @@ export class Run {
     this.#readyAtUs = this.#nowUs;
   }
 
-  /** Returns true if it stops earlier, at the end of the microsecond in which `until` holds. */
+  /**
+   * Advances to `timeUs`. If `until` holds earlier, stops at the end of that microsecond and returns true.
+   */
   async advanceTo(timeUs: number, until?: () => boolean): Promise<boolean> {
     const { simulation } = this.cluster;
     let endUs = Math.max(this.#nowUs, Math.min(timeUs, limits.runUsMax));
@@ -106,7 +108,7 @@ export class Run {
     return { delivered, pending: this.messages.pending(filter) };
   }
 
-  /** Repeats the inputs of a moment. `mayGoOn` is asked often. Returns false if it has refused. */
+  /** Replays the inputs of a moment. Polls `mayGoOn`, and returns false if that cancels the replay. */
   async replay({ inputs, atUs }: Moment, mayGoOn: () => boolean = () => true): Promise<boolean> {
     for (const next of [...inputs, { atUs, input: undefined }]) {
       do {

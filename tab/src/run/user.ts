@@ -6,7 +6,7 @@ import type { Shell, ShellContext } from '../contract.js';
 import type { Input } from './inputs.js';
 import { type Replier, replyJson, replyToWrite } from './replies.js';
 
-/** A page that attaches to a longer stream misses its later messages up to that moment. */
+/** Replies that are buffered for a stream until the page attaches. Further replies are dropped. */
 const keptRepliesMax = 2_000;
 
 interface Stream {
@@ -16,7 +16,9 @@ interface Stream {
   reader: Replier | undefined;
 }
 
-/** Carries out inputs on the user's machine, within the simulation. They are known by their position. */
+/**
+ * Carries out inputs on the user's machine, within the simulation. An input's id is its position in the log.
+ */
 export class User {
   readonly #context: ShellContext;
   readonly #shell: Shell;

@@ -42,7 +42,7 @@ export async function complete(sources: Sources, line: string): Promise<string[]
   const fitting = (await candidates({ ...sources, namespace }, words, typed)).filter(
     (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
   );
-  // Names of files and of roles can contain the shell's operators.
+  // Skips names that would need quoting: files and roles can contain shell operators.
   return [...new Set(fitting)]
     .filter((word) => /^[\w./:=@+-]+$/.test(word))
     .sort()

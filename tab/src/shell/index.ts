@@ -52,7 +52,7 @@ export function createShell(context: Surroundings): Shell {
       interruptedCode,
       async (task) => {
         const code = await shell.runScript(task, line);
-        // The terminal could not interrupt a job after its line has ended.
+        // Waits for background jobs, because Ctrl+C could not reach them after the line has returned.
         await Promise.all(shell.state.jobs);
         return code;
       },

@@ -1,2 +1,2 @@
-// The command line's parser extends it.
+// The command-line parser needs EventEmitter as its base class.
 export { EventEmitter } from 'eventemitter3';

@@ -11,7 +11,7 @@ const { port1, port2 } = new MessageChannel();
 port1.addEventListener('message', () => waiting.shift()?.callback?.());
 port1.start();
 
-/** A message is the only task of a browser that has no minimal delay. */
+/** Uses a message, because browsers impose a minimum delay on timers. */
 export function setImmediate(callback: () => void): Immediate {
   const immediate = { callback };
   waiting.push(immediate);

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { apiserverSettings } from '../cluster/components.js';
 import { viewerName } from '../cluster/viewing-network.js';
 
-/** The page's server, as far as it reads. It is outside of the run, and its timers are real. */
+/** The read-only part of the page's server. It runs outside of the simulation, with real timers. */
 export interface Viewer {
   /** An apiserver of its own, on the mirror of the store. */
   readonly api: ApiTransport;

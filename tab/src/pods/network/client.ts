@@ -139,7 +139,7 @@ export class NetworkClient {
   }
 }
 
-/** Words a failure as Node.js does. */
+/** Formats a failure as Node.js does. */
 export function nodeErrorText({ failure, target: { host, port } }: ConnectError, timeout: string): string {
   return {
     refused: `connect ECONNREFUSED ${host}:${port}`,

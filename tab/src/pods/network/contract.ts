@@ -6,7 +6,7 @@ import type { Address } from '@kubelab/world';
  */
 export interface Server {
   http?(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
-  /** Undefined: the question gets no answer. */
+  /** Undefined: the query gets no answer. */
   dns?(question: Buffer): Promise<Buffer | undefined>;
   redis?(command: readonly string[]): string;
 }
@@ -49,7 +49,7 @@ export type Failure =
   /** No DNS server gave a usable answer. */
   | 'noDns';
 
-/** Each program words the failure like its model. */
+/** A failed connection. Each simulated program reports it with the real program's message. */
 export class ConnectError extends Error {
   override readonly name = 'ConnectError';
   readonly failure: Failure;

@@ -3,7 +3,7 @@ import type { PodNetwork } from './network.js';
 
 const headerBytes = 12;
 const noName = 3;
-/** A response to a recursive question, by a server that offers recursion. */
+/** A response to a recursive query, by a server that offers recursion. */
 const responseFlags = 0x8180;
 
 /** The sockets of a DNS server. Outside of the simulated cluster, no name exists. */
@@ -11,7 +11,7 @@ export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets'
   return {
     listen: async (world, address, handle) => {
       const dns = async (question: Buffer) => {
-        // The timers of a paused server do not fire.
+        // Blocks while the server is paused, because its timers do not fire then.
         await world.timers.sleep(0);
         return handle(question, 'tcp');
       };

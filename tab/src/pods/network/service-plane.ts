@@ -63,7 +63,7 @@ export class SimulatedPlane implements ServicePlane {
     serverAt: (target: Target) => Server | undefined,
   ): Promise<Server> {
     const { world, permits, openLink, spans } = this.#options;
-    // The timers of a paused kube-proxy do not fire.
+    // Blocks while the kube-proxy is paused, because its timers do not fire then.
     await world.timers.sleep(0);
     const listener = this.#listeners.get(keyOf(target));
     if (listener === undefined) throw new ConnectError('refused', target);
@@ -93,7 +93,10 @@ export class SimulatedPlane implements ServicePlane {
     }
   }
 
-  /** Whether the policies allow a connection to a pod's own address. They outlast the kube-proxy. */
+  /**
+   * Whether the policies allow a connection to a pod's own address. Policies stay in force while kube-proxy
+   * is down.
+   */
   permits(client: string, target: Target): boolean {
     return this.#options.permits(() => connectionOf(client, target, target));
   }

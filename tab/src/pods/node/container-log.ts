@@ -26,7 +26,7 @@ export class ContainerLog implements SimulatedLog {
     this.dropped += this.lines.splice(0, this.lines.length - linesMax).length;
   }
 
-  /** Adds the lines that have no end. */
+  /** Flushes the last lines, which have no line break yet. */
   close(): void {
     for (const stream of ['stdout', 'stderr'] as const)
       if (this.#unfinished[stream] !== '') this.write(stream, '\n');

@@ -175,7 +175,7 @@ export class Container implements ContainerControl {
     const address = { host: sandbox.ip, port };
     if (node.network.serverAt(address) !== undefined) return undefined;
     const http = async (request: HttpRequest) => {
-      // The timers of a paused machine do not fire.
+      // Blocks while the machine is paused, because its timers do not fire then.
       await node.world.timers.sleep(0);
       if (server.http === undefined || !this.isRunning || this.#openRequests >= openRequestsMax)
         throw new ConnectError('reset', address);
@@ -223,7 +223,7 @@ export class Container implements ContainerControl {
 
   attach(): CommandStreams {
     return commandStreams(this.#stdin, async (output, killer) => {
-      // Simulated programs are faster than `kubectl run -i` can attach.
+      // Replays recent output, because a simulated program prints before `kubectl run -i` has attached.
       for (const { stream, text } of this.log.lines.slice(-replayedLinesMax))
         output[stream].write(`${text}\n`);
       this.#attached.add(output);
@@ -258,7 +258,7 @@ export class Container implements ContainerControl {
 
 const isKill = (error: unknown) => error instanceof Error && error.name === 'AbortError';
 
-/** A ProgramError gets here if the output that should report it is full. */
+/** A ProgramError arrives here if it could not be printed because the output was full. */
 function exitCodeOf(error: unknown): number {
   if (error instanceof ProgramError) return error.exitCode;
   if (isKill(error)) return killedCode;

@@ -26,7 +26,7 @@ export class Machine {
   readonly pulledImages = new Set<string>();
   readonly sandboxes = new Map<string, PodSandbox>();
   readonly containers = new Map<string, Container>();
-  /** Tells the current kubelet that a container has ended. */
+  /** Notifies the current kubelet that a container has ended. */
   onEnded: ((sandbox: PodSandbox) => void) | undefined;
   #lastAddress = 1;
 

@@ -4,7 +4,7 @@ const tokensMax = 200;
 
 type Operators = ReadonlyMap<string, (a: number, b: number) => number>;
 
-/** Operators that bind least come first. */
+/** Operators by precedence, lowest first. */
 const levels: readonly Operators[] = [
   new Map([
     ['+', (a, b) => a + b],

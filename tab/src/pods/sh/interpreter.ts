@@ -8,7 +8,7 @@ import { parseScript } from './parse.js';
 import { redirected } from './redirect.js';
 import type { ChainLink, Command, Redirect, Word } from './syntax.js';
 
-/** A turn of a loop takes at least this long, so that `while true` does not occupy the browser. */
+/** A loop iteration takes at least this long, so that `while true` does not occupy the browser. */
 const turnMinMs = 50;
 const brokenPipeCode = 141;
 const randomLimit = 32_768;
@@ -185,7 +185,7 @@ export class Interpreter {
       }
       const restMs = startedMs + turnMinMs - world.clock.monotonicMs();
       if (restMs <= 0) continue;
-      // A real shell would have spent this time on further turns.
+      // Counts the delay as CPU time, because a real shell would have kept looping.
       container?.work(restMs);
       await sleep(task, restMs);
     }

@@ -29,7 +29,7 @@ export interface System {
   readonly programs: ReadonlyMap<string, Program>;
   /** The programs that run, whose number is limited. */
   readonly tasks: Set<Task>;
-  /** Follows `NAME: not found`. */
+  /** A hint that is printed after `NAME: not found`. */
   readonly adviceIfMissing: string;
   /** Undefined on the user's machine. */
   readonly container?: ContainerControl;

@@ -52,13 +52,13 @@ export class Files {
     this.#mounts = new Map(mounts?.sort(([a], [b]) => b.length - a.length));
   }
 
-  /** Returns undefined if the path is no file. */
+  /** Returns undefined if the path is not a file. */
   read(file: string): string | undefined {
     const { disk, path } = this.#placeOf(file);
     return file === '/dev/null' ? '' : disk.get(path);
   }
 
-  /** Returns the sorted names in a folder, or undefined if the path is no folder. */
+  /** Returns the sorted names in a folder, or undefined if the path is not a folder. */
   list(folder: string): string[] | undefined {
     if (this.read(folder) !== undefined) return undefined;
     const { disk, path } = this.#placeOf(folder);

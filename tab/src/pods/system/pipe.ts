@@ -41,7 +41,7 @@ export async function wholeText(input: AsyncIterable<string>): Promise<string> {
   return text;
 }
 
-/** Yields lines without their ends. */
+/** Yields lines without their line breaks. */
 export async function* linesOf(input: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
   for await (const piece of input) {

@@ -2,12 +2,11 @@ import type { LoadBalancerIngress, Node, NodeAddress, Service } from '@kubelab/a
 import type { ControllerClient } from '@kubelab/wire/csi';
 
 /**
- * Does the work of the controllers that differs from place to place, like a provider
- * of k8s.io/cloud-provider. It has only the parts that make sense there; the
- * controllers of absent parts do not run.
+ * The environment-specific part of the controllers, like a provider of k8s.io/cloud-provider. Each part is
+ * optional; the controllers of absent parts do not run.
  *
- * A provider stores nothing itself but its disks. After a restart, the Services and Nodes of the
- * cluster lead to the same answers.
+ * A provider stores nothing itself but its disks. After a restart, it rebuilds its state from the cluster's
+ * Services and Nodes.
  */
 export interface CloudProvider {
   /** Its provider IDs begin with `NAME://`. */
@@ -60,7 +59,7 @@ export interface Instances {
    * so does one that never belonged to this provider.
    */
   exists(node: Node): Promise<boolean>;
-  /** Calls the listener when machines have come or gone, until the returned function is called. */
+  /** Calls the listener when machines are added or removed, until the returned function is called. */
   onChange?(listener: () => void): () => void;
 }
 
@@ -74,10 +73,7 @@ export interface InstanceMetadata {
   readonly addresses?: readonly NodeAddress[];
 }
 
-/**
- * The provider cannot do what was asked. The message tells people why, in an
- * Event; the controller tries again.
- */
+/** The provider cannot do what was asked. The message appears in an Event; the controller tries again. */
 export class CloudError extends Error {
   override readonly name = 'CloudError';
 }

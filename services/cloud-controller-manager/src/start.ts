@@ -82,7 +82,8 @@ export async function startCloudControllerManager(
     name: 'cloud-controller-manager',
     identity: name,
     isUrgent,
-    // In a container it shares the network of a node, so its own name is no host.
+    // Use the node's address: in a container this process shares a node's network, so its name does not
+    // resolve.
     watchable: watchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
     lead: (signal) => {
       // A new provider for each term: another leader may have changed the load balancers meanwhile.

@@ -18,7 +18,7 @@ interface Parts {
   readonly calls: Calls;
   readonly live: Live;
   readonly sessions: Pick<Sessions, 'mint'>;
-  /** The store of a test cluster has no address. */
+  /** Undefined in a test cluster, whose store has no address. */
   readonly store: Store | undefined;
   readonly isTestCluster: boolean | undefined;
 }

@@ -38,8 +38,8 @@ const streamsAllowed = [
 ];
 
 /**
- * `refused`: an attempt to connect has shown that the process has ended. `added` and `removed`: the
- * component has joined or left the cluster. `names` and `client()` show that already.
+ * `refused`: an attempt to connect has shown that the process has ended. `added` and `removed`: the component
+ * has joined or left the cluster. `names` and `client()` already reflect the change.
  */
 export type ConnectionChange = 'opened' | 'closed' | 'refused' | 'added' | 'removed';
 
@@ -54,7 +54,7 @@ export interface Calls {
   onConnection(listener: (name: string, change: ConnectionChange) => void): () => void;
   /** Throws a WireError. */
   call(name: string, method: string, head: unknown): Promise<unknown>;
-  /** Calls `history.METHOD` in the visitor's name. history-0 checks the permissions. */
+  /** Calls `history.METHOD` on behalf of the visitor. history-0 checks the permissions. */
   askHistory(method: string, request: unknown, visitor: Identity): Promise<unknown>;
   openStream(name: string, method: string, head: unknown, signal: AbortSignal): WireStream;
   close(): Promise<void>;

@@ -18,12 +18,12 @@ export interface DashboardConfig extends ComponentConfig {
   readonly secureListen: Address;
   /** HOST:PORT, or '' for none. */
   readonly plainListen: string;
-  /** Their HTTPS addresses. */
+  /** The apiservers' HTTPS addresses. */
   readonly apiservers: MayChange<readonly Address[]>;
   readonly components: MayChange<Readonly<Record<string, Address>>>;
   /**
-   * The cluster is that of startCluster(). The page explains the views that it lacks. Sign-in links last as
-   * long as sessions, because no command prints another.
+   * True for a cluster of startCluster(). The page then explains why some views are missing. Sign-in links
+   * last as long as sessions, because no command prints another.
    */
   readonly isTestCluster?: boolean;
 }

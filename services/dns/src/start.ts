@@ -22,9 +22,9 @@ import { informedObjects } from './zone/informed.js';
 
 export interface DnsConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
-  /** The address for questions, by UDP and TCP. */
+  /** The address for queries, by UDP and TCP. */
   readonly dnsListen: Address;
-  /** The address at which others reach it, if it listens on all addresses. */
+  /** The address at which others reach this server, if it listens on all addresses. */
   readonly advertiseHost?: string | undefined;
   /** The zone of the cluster's names. Example: `cluster.local`. */
   readonly clusterDomain: string;
@@ -41,11 +41,11 @@ export interface DnsConfig extends ComponentConfig {
 }
 
 export interface RunningDns extends RunningComponent {
-  /** The bound address for questions, with the actual port. */
+  /** The bound address for queries, with the actual port. */
   readonly dnsAddress: Address;
 }
 
-/** Answers DNS questions about the cluster, and forwards others. */
+/** Answers DNS queries about the cluster, and forwards others. */
 export async function startDns(world: World, config: DnsConfig): Promise<RunningDns> {
   const { name, telemetry, links, tls, dnsListen } = config;
   const { log } = telemetry;
@@ -116,7 +116,10 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   };
 }
 
-/** A resolv.conf changes when the machine joins another network. It must not lead back to this server. */
+/**
+ * Rereads resolv.conf, which changes when the machine joins another network. Skips entries that lead back to
+ * this server.
+ */
 async function upstreamsOf(
   world: World,
   { upstreams, clusterIp, dnsListen }: DnsConfig,

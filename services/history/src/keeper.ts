@@ -26,7 +26,7 @@ export interface LaneSink {
 /** A component whose journal history-0 reads. */
 export interface Source {
   readonly name: string;
-  /** It connects again by itself. A stream with an infinite deadline waits until it has. */
+  /** The client reconnects by itself. A stream with an infinite deadline waits for the connection. */
   readonly client: WireClient;
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
   readonly over: AbortSignal;
@@ -37,7 +37,10 @@ export interface Source {
 /** The components that the cluster has at the moment. */
 export interface Sources {
   list(): readonly Source[];
-  /** Runs `work` for each of them, and for each that is added. Resolves when all has ended after the stop. */
+  /**
+   * Runs `work` for each component, and for each that is added. Resolves when history-0 stops and all work
+   * has finished.
+   */
   each(work: (source: Source) => Promise<void>): Promise<void>;
 }
 
@@ -61,7 +64,7 @@ export interface Question {
   readonly signal: AbortSignal;
 }
 
-/** Stores one subject of the history, and answers questions about it. start.ts lists the keepers. */
+/** Stores one subject of the history, and answers queries about it. start.ts lists the keepers. */
 export interface Keeper {
   readonly lanes: Readonly<Partial<Record<Lane, LaneSink>>>;
   /**

@@ -5,7 +5,7 @@ import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 
 const reviewDeadlineMs = 3_000;
-/** The only user that may ask in the name of others, as it may at the apiservers. */
+/** The only user that may impersonate others, as at the apiservers. */
 const impersonator = 'dashboard-0';
 
 /** `resourceAttributes` of a SubjectAccessReview. Without a namespace it means all namespaces. */
@@ -19,15 +19,16 @@ export interface Permission {
   readonly name?: string | undefined;
 }
 
-/** The user who asks a question. */
+/** The user who sends a query. */
 export interface Reader {
   /** Operators may read what concerns components: incidents, traces, and their logs and figures. */
   readonly isOperator: boolean;
   /** Throws WireError `permissionDenied` for others. `what` is the subject, such as `incidents`. */
   requireOperator(what: string): void;
   /**
-   * Asks RBAC, once per question and permission. `system:masters` may read everything without asking, so the
-   * administrator reads while the cluster is broken. Throws WireError `unavailable` if no apiserver answers.
+   * Asks RBAC, once per query and permission. `system:masters` may read everything without asking, so the
+   * administrator can read while the cluster is broken. Throws WireError `unavailable` if no apiserver
+   * answers.
    */
   may(permission: Permission): Promise<boolean>;
   /** Like may(), but throws WireError `permissionDenied` with the text that the apiserver would have. */

@@ -24,13 +24,13 @@ import { keepUsage } from './usage/keeper.js';
 
 const tidyEveryMs = 60_000;
 
-/** Their shares of the size add up to less than 1: 0.06, 0.5, 0.28, 0.005 and 0.15. */
+/** The keepers' shares of the disk space add up to less than 1: 0.06, 0.5, 0.28, 0.005 and 0.15. */
 const keepers = [keepIncidents, keepLogs, keepChanges, keepDecisions, keepUsage];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The wire addresses of all other components, and of the supervisor if there is one. */
   readonly components: MayChange<Readonly<Record<string, Address>>>;
-  /** They check the permissions of readers. */
+  /** The apiservers check the permissions of readers. */
   readonly apiservers: MayChange<readonly Address[]>;
   readonly dataDirectory: string;
   readonly limits: LogLimits;
@@ -82,7 +82,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   };
 }
 
-/** Every certificate of the cluster may ask. The methods check permissions. */
+/** Every certificate of the cluster may call this service. The methods check permissions. */
 function historyService(api: ApiTransport, started: readonly Keeper[]): WireService {
   const unary: Record<string, UnaryHandler> = {};
   for (const [name, method] of started.flatMap(({ methods }) => Object.entries(methods)))

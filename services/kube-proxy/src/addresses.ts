@@ -52,7 +52,7 @@ export class LocalAddresses {
   }
 
   async #set(action: 'replace' | 'del', address: string, device: string): Promise<boolean> {
-    // A new IPv6 address would be unusable while the system asks whether somebody else has it.
+    // Skip duplicate address detection, during which a new IPv6 address would be unusable.
     const target = address.includes(':')
       ? [`${address}/128`, 'dev', device, 'nodad']
       : [`${address}/32`, 'dev', device];

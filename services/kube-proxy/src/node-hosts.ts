@@ -4,7 +4,7 @@ export interface NodeAddresses {
   readonly network: 'loopback' | 'interface';
   /** The node's InternalIP. */
   readonly nodeIp: string;
-  /** Its second one, in a cluster with both IP families. */
+  /** The node's second InternalIP, in a cluster with both IP families. */
   readonly nodeIpv6?: string | undefined;
   readonly proxyMode?: 'userspace' | 'nftables' | undefined;
 }
@@ -13,13 +13,13 @@ export interface NodeAddresses {
 export interface NodeHosts {
   readonly tcp: readonly string[];
   /**
-   * A UDP socket that listens on all addresses cannot tell to which one a client sent, and would answer from
-   * another one.
+   * Specific addresses for UDP. A wildcard socket does not learn a datagram's destination, so it might reply
+   * from the wrong address.
    */
   readonly udp: readonly string[];
   /** The addresses that no other node has. */
   readonly own: readonly string[];
-  /** Those at which health checks of load balancers are answered. */
+  /** The addresses at which health checks of load balancers are answered. */
   readonly health: readonly string[];
 }
 

@@ -14,7 +14,7 @@ export interface NodePodsOptions extends Omit<HostPortsInput, 'pods'> {
   readonly changed: () => void;
 }
 
-/** Follows the pods of this node, for their hostPorts. */
+/** Watches the pods of this node, for their hostPorts. */
 export class NodePods {
   readonly #options: NodePodsOptions;
   readonly #pods: Informer<Pod>;

@@ -31,7 +31,7 @@ import { type DesiredListener, desiredListeners, type RulesInput, serviceNameLab
 const syncDelayMs = 20;
 /** The interval of complete checks, which repeat failed external steps (`ip` commands). */
 const resyncMs = 10_000;
-/** The node's interface, which holds addresses of Services, may not exist yet. */
+/** The retry delay for Service addresses, because the node's interface may not exist yet. */
 const addressRetryMs = 1_000;
 
 export interface KubeProxyConfig extends ComponentConfig {
@@ -46,9 +46,9 @@ export interface KubeProxyConfig extends ComponentConfig {
   /** The connections of these load balancers to NodePorts go to this node's pods first. */
   readonly loadBalancerIps?: readonly string[];
   /**
-   * Set if several kube-proxies share the addresses of Services: an address of this machine at
-   * which they meet, to hear at once when one of them has ended. Without it, addresses that are
-   * in use are tried every 250 ms.
+   * Set if several kube-proxies share the addresses of Services: an address of this machine at which they
+   * meet, to learn at once when one of them has exited. Without it, addresses that are in use are tried every
+   * 250 ms.
    */
   readonly meetingAddress?: Address | undefined;
   /** Replaces the sockets, on a simulated node. Its addresses need no interface. */
@@ -110,7 +110,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
     const inKernel = rules && (() => rules.apply({ ...known, ...others }, { node, hostPorts }));
     plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(known), inKernel);
-    // Changes do not wait for this timer.
+    // The retry has its own timer, so that it does not delay other changes.
     retry?.cancel();
     if (missing.size > 0) retry = world.timers.setTimeout(soon, addressRetryMs);
   };
@@ -196,7 +196,7 @@ function noteChanges(spans: ProxySpans, services: Informer<Service>, slices: Inf
     changed: ({ metadata: { namespace, labels }, endpoints }, old, trace) => {
       const service = labels?.[serviceNameLabel] ?? '';
       spans.note(`${namespace}/${service}`, trace);
-      // The first list shows no changes.
+      // The initial list does not count as a change.
       if (!slices.synced) return;
       for (const change of endpointChanges({ namespace, service }, old?.endpoints ?? [], endpoints ?? []))
         spans.noteEndpoint(change, trace);
@@ -212,7 +212,7 @@ function kernelRules(
   if (simulatedPlane !== undefined) return undefined;
   const options = { ...parts, nodeName, nodeIp, nodeIpv6, network };
   if (proxyMode === 'nftables') return new NodeServices(options);
-  // Pods without a network of their own were never served by rules.
+  // Remove rules left by the nftables mode. It writes none for pods without a network of their own.
   if (!nodeIp.startsWith('127.')) void removeServiceTable(options);
   return undefined;
 }

@@ -33,7 +33,7 @@ const settleMs = 20;
 
 export interface IngressOptions extends FrontOptions {
   readonly nodePorts?: IngressNodePorts | undefined;
-  /** Called when this instance begins or ends to answer requests. */
+  /** Called when this instance starts or stops serving requests. */
   readonly serving?: (isServing: boolean) => void;
 }
 
@@ -75,7 +75,7 @@ class IngressReconciler {
   readonly #options: IngressOptions;
   readonly #again: () => void;
   #front: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
-  /** Whether the class was created or found. From then on people may delete it. */
+  /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
   #hasClass = false;
 
   constructor(context: CloudContext, options: IngressOptions, again: () => void) {

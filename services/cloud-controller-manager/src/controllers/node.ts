@@ -6,8 +6,8 @@ import type { InstanceMetadata, Instances } from '../provider.js';
 const uninitialized = 'node.cloudprovider.kubernetes.io/uninitialized';
 
 /**
- * Tells the cluster about the machines of its nodes, like Kubernetes' cloud-node and
- * cloud-node-lifecycle controllers:
+ * Updates Nodes from the provider's machines, like Kubernetes' cloud-node and cloud-node-lifecycle
+ * controllers:
  * - A node with the taint `uninitialized` gets its provider ID, labels and addresses, and loses the taint.
  * - Other nodes only get their provider ID.
  * - A node that is not ready is deleted if its machine is gone for good.

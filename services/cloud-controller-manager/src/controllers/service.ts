@@ -12,7 +12,7 @@ import { CloudError, type LoadBalancers } from '../provider.js';
 
 const finalizer = 'service.kubernetes.io/load-balancer-cleanup';
 const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers';
-/** Pauses after failures: each is twice as long as the one before. Kubernetes waits up to five minutes. */
+/** Bounds of the retry delay, which doubles after each failure. Kubernetes waits up to five minutes. */
 const retryMinMs = 5_000;
 const retryMaxMs = 60_000;
 
@@ -29,10 +29,7 @@ export const serviceController: CloudController = {
     const balancers = context.cloud.loadBalancers;
     const services = context.informer<Service>(serviceKind);
     const nodes = context.informer<Node>(nodeKind);
-    /**
-     * Keys of Services whose spec has changed, so that people see an Event
-     * although the status stays the same.
-     */
+    /** Keys of Services whose spec has changed. They get an Event even if their status stays the same. */
     const edited = new Set<string>();
     const failures = new Map<string, number>();
     services.handle({
@@ -46,7 +43,7 @@ export const serviceController: CloudController = {
       deleted: (service) => {
         edited.delete(keyOf(service));
         failures.delete(keyOf(service));
-        // Somebody removed the finalizer. Releasing twice does no harm.
+        // Release the load balancer in case a user removed the finalizer. The call is idempotent.
         void balancers?.ensureDeleted(service);
       },
     });
@@ -120,8 +117,8 @@ class BalancerOf {
   }
 
   /**
-   * The finalizer and the address appear together, so no Service with an
-   * address disappears without a cleanup.
+   * Writes the finalizer and the address together, so that a Service with an address cannot be deleted
+   * without cleanup.
    */
   #publish(ingress: readonly LoadBalancerIngress[]): Promise<Service> {
     const { finalizers = [] } = this.#service.metadata;
@@ -139,7 +136,8 @@ class BalancerOf {
   }
 
   /**
-   * Rejects with a conflict if the Service has changed since. The next change of the cache repeats the work.
+   * Rejects with a conflict if the Service has changed since it was read. The informer's next event then
+   * triggers a retry.
    */
   #patch(finalizers: readonly string[], status: object | undefined): Promise<Service> {
     const { namespace, name, resourceVersion } = this.#service.metadata;

@@ -52,7 +52,7 @@ export function volumeController(disks: Disks): CloudController {
   };
 }
 
-/** Creates the objects if they are missing. Changes by users stay. */
+/** Creates the objects if they are missing. Changes by users are kept. */
 async function offer(
   { client }: CloudContext,
   { driver, className }: Disks,
@@ -70,7 +70,7 @@ async function offer(
     apiVersion,
     kind: 'CSIDriver',
     metadata: { name: driver },
-    // With each call, the node plugin checks that the pod's guard still runs.
+    // With requiresRepublish, the node plugin is called periodically and checks that the pod's guard runs.
     spec: { attachRequired: true, requiresRepublish: true, fsGroupPolicy: 'File' },
   });
   await create<StorageClass>(storageClassKind, {

@@ -7,8 +7,8 @@ export interface Certificate {
 }
 
 /**
- * Returns the certificate for each host that an Ingress names in `tls`. The key
- * '' is for those without hosts.
+ * Returns the certificate for each host that an Ingress names in `tls`. The key '' is for `tls` entries
+ * without hosts.
  */
 export function certificatesOf(
   ingresses: readonly Ingress[],

@@ -31,7 +31,7 @@ export interface FrontOptions {
   readonly checkedNodes?: CheckedNodes | undefined;
 }
 
-/** Answers requests by the rules of Ingresses. It runs only while there are any, and so do its watches. */
+/** Routes requests by the rules of Ingresses. It and its watches run only while there are Ingresses. */
 export class IngressFront {
   readonly #context: ControllerBase & ControllerRun;
   readonly #options: FrontOptions;
@@ -41,7 +41,7 @@ export class IngressFront {
   readonly #secrets: Informer<Secret>;
   readonly #policies: PolicyFeed;
   readonly #checks: NodeChecks | undefined;
-  /** The pod that NetworkPolicies take for the source of the connections to backends. */
+  /** The pod that NetworkPolicies treat as the source of the connections to backends. */
   readonly #self: Pod;
   #ingresses: readonly Ingress[] = [];
   #routes = new RouteTable([]);
@@ -132,8 +132,8 @@ export class IngressFront {
   }
 
   /**
-   * Nobody else can check these connections: they come from the address of a node, and a node always reaches
-   * its pods.
+   * Applies NetworkPolicies. kube-proxy cannot do that for these connections: they come from a node's
+   * address, and a node may always reach its pods.
    */
   #permitted(backends: readonly Backend[]): readonly Backend[] {
     const index = this.#policies.current();

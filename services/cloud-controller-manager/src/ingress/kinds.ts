@@ -3,7 +3,7 @@ import { knownKind } from '@kubelab/api';
 export const ingressKind = knownKind('networking.k8s.io', 'v1', 'Ingress');
 export const ingressClassKind = knownKind('networking.k8s.io', 'v1', 'IngressClass');
 
-/** The controller that IngressClasses name for this one. */
+/** The value of `spec.controller` in the IngressClasses that this controller serves. */
 export const ingressControllerName = 'kubelab.dev/ingress';
-/** Names the class of Ingresses from before there was a field for it. */
+/** The legacy annotation that predates `spec.ingressClassName`. */
 export const ingressClassAnnotation = 'kubernetes.io/ingress.class';

@@ -19,7 +19,7 @@ interface Path {
 
 interface Host {
   readonly paths: Path[];
-  /** For requests that fit none of the paths. */
+  /** For requests that match none of the paths. */
   fallback?: Target;
 }
 
@@ -36,7 +36,7 @@ export class RouteTable {
     for (const { paths } of this.#hosts.values()) paths.sort(bySpecificity);
   }
 
-  /** `host` has no port, and `path` no query. Undefined: no rule fits. */
+  /** `host` has no port, and `path` no query. Undefined: no rule matches. */
   find(host: string, path: string): Target | undefined {
     const everywhere = this.#hosts.get('');
     const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? everywhere;
@@ -72,8 +72,8 @@ export function wildcardOf(host: string): string {
 }
 
 /**
- * Compares element by element: `/a` is a prefix of `/a` and `/a/b`, but not of
- * `/ab`. A last slash does not count.
+ * Compares element by element: `/a` is a prefix of `/a` and `/a/b`, but not of `/ab`. A trailing slash does
+ * not count.
  */
 function hasPrefix(path: string, prefix: string): boolean {
   const whole = prefix.replace(/\/+$/, '');

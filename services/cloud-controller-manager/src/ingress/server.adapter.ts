@@ -16,19 +16,19 @@ import type { Certificate } from './certificates.js';
 
 /** Limit of connections per port. Further ones are closed. */
 const connectionsMax = 4_096;
-/** Limit of backends that one request is offered to. */
+/** Limit of backends that are tried for one request. */
 const attemptsMax = 4;
-/** Limit of the time in which a backend must begin to answer, and of its pauses. */
+/** The timeout for a backend's response headers, and for pauses in its body. */
 const backendTimeoutMs = 120_000;
 
 /** Limit of the headers of a request or a response. Cookies of login services exceed Node.js's 16 KiB. */
 const maxHeaderSize = 64 * 1024;
 
-/** The headers with which a client offers another protocol. */
+/** The headers with which a client requests a protocol upgrade. */
 const offerHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
 
 export interface Route {
-  /** NAMESPACE/SERVICE, for people. */
+  /** NAMESPACE/SERVICE, for messages. */
   readonly service: string;
   readonly backends: readonly Address[];
   /** There are backends, but NetworkPolicies forbid the connections to all of them. Default: false. */
@@ -42,7 +42,7 @@ export interface IngressServerOptions {
   readonly defaultCertificate: Certificate | undefined;
   /** Calls `then` as soon as `route` is up to date. Default: it always is. */
   readonly whenKnown?: ((then: () => void) => void) | undefined;
-  /** Returns undefined if no rule fits. */
+  /** Returns undefined if no rule matches. */
   readonly route: (host: string, path: string) => Route | undefined;
   /** `host` is the name that the client asked for. Undefined: the default certificate is used. */
   readonly certificate: (host: string) => Certificate | undefined;
@@ -70,7 +70,7 @@ export class IngressServer {
 
   constructor(options: IngressServerOptions) {
     this.#options = options;
-    // Streams of events, and of uploads, may begin long after their headers.
+    // Flush the headers early, because the body of an event stream or upload may begin much later.
     this.#proxy.on('proxyReq', (outgoing, request) => {
       if (hasBody(request)) sendHeadersSoon(outgoing);
     });
@@ -124,7 +124,7 @@ export class IngressServer {
         again();
         return;
       }
-      // Until then the socket belongs to nobody, and an error without a listener would end the process.
+      // The socket has no error listener while it waits, and an unhandled error would crash the process.
       socket.once('error', () => socket.destroy());
       latest.once('close', again);
     });
@@ -185,7 +185,7 @@ export class IngressServer {
     return route;
   }
 
-  /** Returns the backends, and begins with another one each time. */
+  /** Returns the backends in round-robin order. */
   #inTurn({ service, backends }: Route): Address[] {
     const turn = (this.#turns.get(service) ?? 0) % Math.max(1, backends.length);
     this.#turns.set(service, turn + 1);
@@ -209,10 +209,12 @@ export class IngressServer {
   }
 }
 
-/** The proxy fills `ssl` with the options of its request, also without TLS, so each request needs its own. */
+/** The proxy library mutates `ssl`, even without TLS, so each request needs a new object. */
 const towards = ({ host, port }: Address) => ({ target: { host, port }, ssl: { maxHeaderSize } });
 
-/** Headers leave together with the first part of the body if that has already arrived. */
+/**
+ * Flushes the headers after this turn, so that they share a packet with body data that has already arrived.
+ */
 function sendHeadersSoon(message: OutgoingMessage): void {
   setImmediate(() => {
     if (!message.headersSent && !message.destroyed) message.flushHeaders();

@@ -15,7 +15,7 @@ const labels = { 'app.kubernetes.io/name': name, 'app.kubernetes.io/managed-by':
 
 export const ingressServiceKey = `${namespace}/${name}`;
 
-/** The ports of the Service, and which of the two servers answers there. The last two need no privileges. */
+/** The Service's ports, each with the server behind it. 8080 and 8443 work without root. */
 const ports = [
   { name: 'http', port: 80, server: 'http' },
   { name: 'https', port: 443, server: 'https' },
@@ -23,7 +23,7 @@ const ports = [
   { name: 'https-alt', port: 8443, server: 'https' },
 ] as const;
 
-/** Returns the ports that `kubectl get ingress` shows, each with the other one that has the same server. */
+/** Returns the ports that `kubectl get ingress` shows, each with its unprivileged alternative. */
 export function shownPorts({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
   const [http, https, otherHttp, otherHttps] = ports;
   const plain = { port: http.port, alternative: otherHttp.port };

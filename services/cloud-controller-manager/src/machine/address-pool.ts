@@ -10,8 +10,8 @@ export class AddressPool {
   readonly #holders = new Map<string, string>();
   readonly #addresses = new Map<string, string>();
   /**
-   * The position of the last address that was given out. Free ones behind it come
-   * first, so a released one rests.
+   * The position of the last address that was given out. Allocation continues after it, so that a released
+   * address is not reused at once.
    */
   #last = 0;
 
@@ -36,7 +36,10 @@ export class AddressPool {
     return this.#addresses.get(holder);
   }
 
-  /** Gives a certain address to the holder, in place of its present one. False: another one holds it. */
+  /**
+   * Assigns a specific address to the holder, replacing its current one. Returns false if the address is
+   * taken.
+   */
   reserve(holder: string, address: string): boolean {
     if (!this.contains(address)) return false;
     const other = this.#holders.get(address);

@@ -5,8 +5,8 @@ import type { InstanceMetadata, Instances } from '../provider.js';
 const scheme = 'kubelab://';
 
 /**
- * The machines of kubelab's own nodes. One that is taken off the list (`kubelab remove`, or `up --nodes 2`
- * after `--nodes 3`) is gone for good. An empty list means that the machines are not known.
+ * The machines of kubelab's own nodes. A machine that is removed from the list (`kubelab remove`, or `up
+ * --nodes 2` after `--nodes 3`) is gone for good. An empty list means that the machines are not known.
  */
 export class MachineInstances implements Instances {
   readonly #names: MayChange<readonly string[]>;
@@ -24,7 +24,10 @@ export class MachineInstances implements Instances {
     return Promise.resolve(currentOf(this.#names).includes(name) ? found : undefined);
   }
 
-  /** Nodes that are made by hand or by kubeadm have no provider ID of this provider, so they exist. */
+  /**
+   * Nodes that are made by hand or by kubeadm have no provider ID of this provider, so they always count as
+   * existing.
+   */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const names = currentOf(this.#names);
     const isGone = spec?.providerID === `${scheme}${name}` && names.length > 0 && !names.includes(name);

@@ -6,7 +6,7 @@ import { AddressPool } from './address-pool.js';
 /** The reason why a program of this machine cannot listen at an address and port. */
 export type PortProblem = 'inUse' | 'notAllowed' | 'noSuchAddress';
 
-/** Listens for a moment. Returns undefined if that worked. */
+/** Binds the port and releases it. Returns undefined on success. */
 export type TryPort = (
   address: string,
   port: number,
@@ -53,7 +53,8 @@ export class MachineLoadBalancers implements LoadBalancers {
       const pool = this.#poolOf(address);
       if (pool?.addressOf(holder) === undefined) pool?.reserve(holder, address);
     }
-    // The range moves with the cluster's port. Only this provider publishes loopback addresses.
+    // A loopback address outside the range is ours too: the range changes with the cluster's port, and no
+    // other provider publishes loopback addresses.
     return own.length > 0 || addresses.some((address) => loopback.test(address));
   }
 
@@ -62,7 +63,7 @@ export class MachineLoadBalancers implements LoadBalancers {
     const pools = this.#poolsFor(service);
     for (const pool of this.#pools.values()) if (!pools.includes(pool)) pool.release(holder);
     const addresses = pools.map((pool) => addressFrom(pool, service));
-    // A kube-proxy adds IPv6 addresses to the machine when it serves them.
+    // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
     const tried = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
     if (tried !== undefined) {
       if (!publishedAddresses(service).includes(tried) && this.#checked.get(holder) !== tried)
@@ -113,8 +114,7 @@ export class MachineLoadBalancers implements LoadBalancers {
 }
 
 /**
- * `lowest` is the lowest port of the Service: the command must allow all of them,
- * because a later one replaces it.
+ * `lowest` is the Service's lowest port. The suggested sysctl has a single value, which must cover all ports.
  */
 function explain(
   problem: PortProblem,

@@ -40,8 +40,8 @@ export const tryPort: TryPort = (address, port, protocol) =>
 const answerMsMax = 10_000;
 
 /**
- * For a cluster in a network namespace, whose load balancers listen outside of it: `kubelab up` tries the
- * port there, when it is asked at this Unix socket.
+ * For a cluster in a network namespace, whose load balancers listen outside of it. Asks `kubelab up`, through
+ * this Unix socket, to try the port there.
  */
 export function tryPortThrough(socketPath: string): TryPort {
   return async (address, port, protocol) => {

@@ -8,7 +8,9 @@ import { volumeKind } from './kinds.js';
 
 /** Names the disk, so that it can be detached after its PersistentVolume is gone. */
 const diskAnnotation = 'kubelab.dev/volume-handle';
-/** After a restore, the disks may be attached to other nodes than the objects say. */
+/**
+ * Attachments are rechecked periodically, because after a restore they may not match the disks' real state.
+ */
 const recheck: ReconcileResult = { requeueAfterMs: 15_000 };
 
 const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/[^a-zA-Z0-9-]/g, '-')}`;
@@ -80,7 +82,10 @@ async function detach(
   await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, call);
 }
 
-/** Detaches a disk from nodes that have no attachment for it, because a restore or a person removed that. */
+/**
+ * Detaches a disk from nodes that have no attachment for it, because a restore or a user removed the
+ * VolumeAttachment.
+ */
 export async function releaseStrays(
   context: VolumeContext,
   volumeId: string,

@@ -13,7 +13,7 @@ export interface VolumeContext extends CloudContext {
 /** The delay before a refused operation is tried again, unless its objects change first. */
 export const retry: ReconcileResult = { requeueAfterMs: 5_000 };
 
-/** Returns the text for an Event about a refusal. Throws errors that are none. */
+/** Returns the Event text for a refused operation. Rethrows all other errors. */
 export function refusalOf(error: unknown): string {
   if (error instanceof GrpcError) return grpcErrorText(error);
   if (error instanceof CloudError) return error.message;
@@ -37,7 +37,10 @@ export function capabilityOf(spec: {
     : { accessMode, mount: { mountFlags: spec.mountOptions } };
 }
 
-/** Returns a patch of the metadata that adds or removes a finalizer, unless the object has changed. */
+/**
+ * Returns a patch of the metadata that adds or removes a finalizer. It fails with a conflict if the object
+ * has changed.
+ */
 export function finalizerPatch({ metadata }: KubeObject, finalizer: string, isWanted: boolean) {
   const others = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
   return {

@@ -11,7 +11,7 @@ const storeDeadlineMs = 3_000;
 
 export interface HistorySources {
   readonly store: Pick<Store, 'range' | 'status'>;
-  /** Calls `history.METHOD` in the visitor's name. */
+  /** Calls `history.METHOD` on behalf of the visitor. */
   ask(method: string, request: object): Promise<unknown>;
 }
 
@@ -29,7 +29,7 @@ export async function answerHistory(sources: HistorySources, path: string, body:
   return path === 'between' ? between(sources, fields) : undefined;
 }
 
-/** Handles /dashboard/traces, with the fields of earlier releases too. */
+/** Handles /dashboard/traces. The response keeps the fields of earlier releases. */
 export async function listTraces({ ask }: Pick<HistorySources, 'ask'>): Promise<unknown> {
   const { traces }: TraceList = Object(await ask('traces', { routine: true }));
   return {
@@ -59,7 +59,7 @@ async function changes({ store, ask }: HistorySources, { after, ...filter }: Jso
   };
 }
 
-/** The store also knows writes that the history lacks, such as those of etcdctl. */
+/** Prefers the store, which also has writes that the history lacks, such as those of etcdctl. */
 async function between({ store, ask }: HistorySources, fields: JsonObject): Promise<unknown> {
   const { from, to } = fields;
   const namespace = typeof fields.namespace === 'string' ? fields.namespace : undefined;
@@ -95,7 +95,7 @@ async function objectAt({ store, ask }: HistorySources, fields: JsonObject) {
   return { revision, modRevision: kv.modRevision, object: { ...object, metadata } };
 }
 
-/** Anybody with etcdctl can store something else than JSON. */
+/** The value may not be JSON, because anybody with etcdctl can write to the store. */
 function parsed(place: ObjectPlace, value: Uint8Array): JsonObject {
   try {
     return Object(JSON.parse(withoutCredentials(place, Buffer.from(value).toString())));

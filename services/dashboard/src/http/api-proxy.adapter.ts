@@ -37,8 +37,8 @@ const keptBack: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Headers of responses that are not forwarded: they apply only to one connection, or a program behind an
- * apiserver would change with them what the browser stores for the page and for other ports of this machine.
+ * Response headers that are not forwarded. They are hop-by-hop, or would let a program behind an apiserver
+ * change the browser's stored data for this page and for other ports of this machine.
  */
 const notReturned: ReadonlySet<string> = new Set([
   'clear-site-data',

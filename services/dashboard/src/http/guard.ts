@@ -1,8 +1,8 @@
 /**
- * Protects against foreign pages that make a browser send requests here, in three ways: browsers send
- * the session only from the page's own scripts (credentials.adapter.ts); requests that change
- * something must have the page's own Origin; and over plain HTTP only names of this machine are
- * accepted, which prevents DNS rebinding.
+ * The input of refusal(). The server protects itself against foreign pages that make a browser send requests
+ * here, in three ways: browsers send the session only from the page's own scripts (credentials.adapter.ts);
+ * requests that change something must have the page's own Origin; and over plain HTTP only names of this
+ * machine are accepted, which prevents DNS rebinding.
  */
 export interface RequestFacts {
   readonly method: string;

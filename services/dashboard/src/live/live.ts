@@ -14,7 +14,7 @@ export interface Live {
   states(): readonly ComponentState[];
   /** Returns current states, even if no page was connected for a while. */
   freshStates(): Promise<readonly ComponentState[]>;
-  /** Called when somebody uses the page, even without live data. */
+  /** Called when a visitor uses the page, even without live data. */
   used(): void;
   /** Connects the WebSocket on which a page receives all live data. */
   join(): SocketHandler;

@@ -87,7 +87,7 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
     const polls = (unanswered.get(name) ?? 0) + 1;
     unanswered.set(name, polls);
     const isDown = client?.connected === false && client.dialFailures > 0;
-    // A busy component can miss one poll. One that is paused misses the next as well.
+    // A busy component can miss one poll. A paused component misses the next as well.
     if (isDown || polls > 1) set(absent(stateOf(name), isDown ? 'down' : 'silent', lastMs));
     if (polls === silentPolls) listener.silent(name);
   };
@@ -200,7 +200,7 @@ function answering(before: ComponentState, head: Record<string, unknown>, nowMs:
   };
 }
 
-/** A component that turns from silent to down keeps its time. */
+/** `sinceMs` does not change when a silent component turns out to be down. */
 function absent(before: ComponentState, state: 'silent' | 'down', atMs: number): ComponentState {
   const sinceMs = answers(before) ? atMs : before.sinceMs;
   return { ...before, state, sinceMs, ready: false, role: '', pid: null, memoryBytes: null };

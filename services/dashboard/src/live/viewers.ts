@@ -148,7 +148,7 @@ export class Viewers {
     const members = this.#states().filter(
       ({ component, state }) => component === 'etcd-raft' && state !== 'down',
     );
-    // Each answer is passed on at once. It would be stale after the wait for a member that does not answer.
+    // Forward each answer at once. Waiting for an unresponsive member would make the other answers stale.
     await Promise.all(members.map(async ({ name }) => this.#tellRaft(members, await this.#raftOf(name))));
   }
 

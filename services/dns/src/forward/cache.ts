@@ -1,6 +1,6 @@
 import type { ForeignAnswer } from '../wire/foreign.js';
 
-/** kubeadm's CoreDNS keeps answers for at most 30 s, too, and those without records for 5 s. */
+/** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for answers without records. */
 const keepMsMax = 30_000;
 const keepEmptyMs = 5_000;
 const entriesMax = 2_000;
@@ -12,10 +12,7 @@ interface Entry {
   readonly untilMs: number;
 }
 
-/**
- * Keeps answers of other servers for their lifetime. When it is full, those that were
- * not read for longest are dropped.
- */
+/** Caches upstream answers for their TTL. When it is full, the least recently used ones are dropped. */
 export class AnswerCache {
   readonly #entries = new Map<string, Entry>();
   #bytes = 0;

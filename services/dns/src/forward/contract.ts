@@ -4,10 +4,10 @@ import type { Query } from '../wire/query.js';
 
 export type Transport = 'udp' | 'tcp';
 
-/** Asks one server one question. */
+/** Sends one query to one upstream server. */
 export interface Exchange {
   /**
-   * Resolves with the server's answer, whatever it says. Packets that do not answer this question are
+   * Resolves with the server's answer, whatever its status. Packets that do not answer this query are
    * ignored. Rejects if the server cannot be reached or does not answer in time.
    */
   ask(server: Address, query: Query, transport: Transport): Promise<ForeignAnswer>;

@@ -7,21 +7,21 @@ import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import type { Exchange, Transport } from './contract.js';
 
-/** Resolvers of programs wait 5 s for an answer, so two servers can be asked before they give up. */
+/** Clients' resolvers wait 5 s for an answer, so two servers can be asked before they give up. */
 const timeoutMs = 2_000;
 const connectHeadBytesMax = 4_096;
 
 export interface ExchangeOptions {
   /**
-   * A Unix socket that opens connections outside of this network (HTTP CONNECT). All questions then go there,
-   * and leave it by their own transport. Undefined: connect directly.
+   * A Unix socket that opens connections outside of this network (HTTP CONNECT). All queries are tunnelled
+   * through it, and reach the server by UDP or TCP as requested. Undefined: connect directly.
    */
   readonly egressSocket?: string | undefined;
 }
 
 /**
- * Asks other servers over the network. Each question has an id and a port of its own, both random, so that
- * nobody can guess them and answer first.
+ * Queries upstream servers over the network. Each query has a random id and source port, against spoofed
+ * answers.
  */
 export class NetworkExchange implements Exchange {
   readonly #world: World;

@@ -4,15 +4,15 @@ import type { Query } from '../wire/query.js';
 import { AnswerCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';
 
-/** Limit of questions that wait for other servers at the same time. Further ones fail at once. */
+/** Limit of concurrent upstream queries. Further ones fail at once. */
 const waitingMax = 1_000;
-/** Servers that are asked for one question. glibc also reads only three. */
+/** Limit of servers that are tried for one query. glibc also uses only three. */
 const serversMax = 3;
 
 export interface ForwarderOptions {
   readonly clock: Clock;
   readonly exchange: Exchange;
-  /** The servers in the order in which they are asked, read anew for each question. */
+  /** The servers in the order in which they are asked, read again for each query. */
   readonly servers: () => Promise<readonly Address[]>;
 }
 
@@ -21,9 +21,7 @@ export interface Forwarded {
   readonly ageSeconds: number;
 }
 
-/**
- * Asks other servers, one after the other until one answers. Equal questions at the same time are asked once.
- */
+/** Tries the upstream servers in order until one answers. Identical concurrent queries are sent only once. */
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #cache = new AnswerCache();
@@ -56,7 +54,7 @@ export class Forwarder {
     for (const server of (await servers()).slice(0, serversMax)) {
       try {
         const answer = await exchange.ask(server, query, transport);
-        // SERVFAIL and REFUSED: another server may know more.
+        // After SERVFAIL or REFUSED, try the next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;
         failure = new Error(`${server.host} answered with the status ${answer.rcode}`);
       } catch (error) {
@@ -67,7 +65,7 @@ export class Forwarder {
   }
 }
 
-/** Questions with the same key have the same answer. Flags matter: answers repeat them. */
+/** Queries with the same key have the same answer. The key includes the flags, because answers echo them. */
 function keyOf({ flags, questionBytes, edns }: Query): string {
   const question = Buffer.from(questionBytes).toString('latin1').toLowerCase();
   return `${flags} ${edns === undefined ? '' : edns.dnssecOk} ${question}`;

@@ -5,7 +5,7 @@ import { serviceNameLabel } from '../zone/objects.js';
 export const dnsNamespace = 'kube-system';
 const serviceName = 'kube-dns';
 
-/** The Service `kube-dns` as kubeadm makes it, but without a selector, because the servers are no pods. */
+/** The Service `kube-dns` as kubeadm makes it, but without a selector, because the servers are not pods. */
 export function dnsService(clusterIP: string): Service {
   const port = (name: string, protocol: string) => ({ name, port: 53, protocol, targetPort: 53 });
   return {

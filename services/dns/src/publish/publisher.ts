@@ -13,10 +13,13 @@ import type { Address, Timer, World } from '@kubelab/world';
 import { dnsNamespace, dnsService, dnsSlice, sliceNameOf } from './objects.js';
 
 const retryDelayMs = 1_000;
-/** A server that stops does not wait longer for an apiserver that may stop, too. */
+/** The timeout for the last write at shutdown, when the apiservers may be stopping too. */
 const lastWriteMs = 1_000;
 const lookEveryMs = 2_000;
-/** A server is silent after this many looks without a connection. A paused observer makes no looks. */
+/**
+ * A peer counts as silent after this many checks without a connection. Counting checks instead of time
+ * ignores pauses of this process.
+ */
 const silentAfterLooks = 3;
 
 export interface PublisherOptions {
@@ -37,14 +40,14 @@ export interface PublisherOptions {
 
 interface Peer {
   close(): void;
-  /** The server has been removed from the cluster. */
+  /** Called when the server has been removed from the cluster. */
   end(): void;
 }
 
 /**
- * Keeps the Service `kube-dns`: creates it, adds this server to its endpoints, and takes other servers out
- * when they have ended or are silent. It compares the objects with what they should be after each change,
- * so a server that was taken out by mistake, or before it started again, adds itself.
+ * Maintains the Service `kube-dns`: creates it, adds this server to its endpoints, and removes other servers
+ * that have exited or are silent. It reconciles after each change, so a server that was removed by mistake,
+ * or before its restart, adds itself again.
  */
 export class Publisher {
   readonly #options: PublisherOptions;
@@ -89,8 +92,8 @@ export class Publisher {
   }
 
   /**
-   * A machine that fails refuses no connection, so its server never counts as ended. It is taken out once
-   * for each silence: if only the link between the servers is broken, it adds itself again and stays.
+   * Detects a failed machine, which does not refuse connections but goes silent. The peer is removed only
+   * once per silence, so if only the link between the servers is broken, it adds itself again and stays.
    */
   #lookForSilence(peer: string, watched: ProcessWatch): Timer {
     let looks = 0;

@@ -1,6 +1,9 @@
 import type { DnsFault } from '@kubelab/component';
 
-/** Nobody listens there, and packets to it never leave the machine. */
+/**
+ * The address in deliberately wrong answers. Nothing listens there, and packets to it never leave the
+ * machine.
+ */
 export const wrongAddress = '127.255.255.254';
 
 export interface Disturbance {

@@ -11,13 +11,13 @@ export type Handle = (
 ) => Buffer | undefined | Promise<Buffer | undefined>;
 
 const connectionsMax = 256;
-/** A connection without a complete question for this long is closed (RFC 7766, 6.2.3). */
+/** A connection without a complete query for this long is closed (RFC 7766, 6.2.3). */
 const idleMs = 10_000;
-/** Questions have at most 300 bytes. A connection that announces much more is closed. */
+/** Queries have at most 300 bytes. A connection that announces much more is closed. */
 const questionBytesMax = 4_096;
-/** Questions of one connection that are answered at the same time. Further ones are not read until then. */
+/** Limit of concurrent queries per connection. At the limit, reading pauses. */
 const pendingMax = 64;
-/** A client that does not read its answers loses its connection when this much waits for it. */
+/** A client that does not read its answers loses its connection when this many bytes are queued. */
 const unreadBytesMax = 256 * 1_024;
 
 const freePortAttempts = 20;
@@ -51,7 +51,7 @@ export async function listenForQuestions(
   udp.on('message', (message, { address, port }) => {
     if (port === 0) return; // Nobody can be answered there, and send() would throw.
     const reply = (answer: Buffer | undefined) => {
-      // An error of a single packet, such as an unreachable client, concerns nobody else.
+      // Ignore send errors, such as an unreachable client. They affect only this packet.
       if (answer !== undefined && !closed) udp.send(answer, port, address, () => {});
     };
     const answer = handle(message, 'udp');
@@ -95,7 +95,7 @@ function bindUdp(host: string, port: number): Promise<UdpSocket> {
     socket.once('error', reject);
     socket.bind(port, host, () => {
       socket.off('error', reject);
-      // Errors of sending arrive at the callback of send(), and nothing else can fail.
+      // Send errors go to the callback of send(), and nothing else can fail.
       socket.on('error', () => {});
       resolve(socket);
     });

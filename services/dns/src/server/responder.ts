@@ -28,7 +28,7 @@ export interface ResponderOptions {
   readonly metrics: Metrics;
   /** The name of this instance. */
   readonly name: string;
-  /** The lifetime of answers about the cluster. Default: 5. */
+  /** The TTL of answers about the cluster. Default: 5. */
   readonly ttlSeconds?: number;
   readonly timers: Timers;
   readonly faults: () => readonly DnsFault[];
@@ -45,11 +45,11 @@ const names = new Map<number, string>(
     BADVERS: 16,
   }).map(([name, rcode]) => [rcode, name]),
 );
-/** Limit of answers that a fault delays at the same time. Further questions get none. */
+/** Limit of answers that a fault delays at the same time. Further queries get no answer. */
 const delayedMax = 1_000;
 const empty = { isAuthoritative: false, answers: [], authorities: [], additionals: [] };
 
-/** Answers packets: those about the cluster at once, others with the answer of another server. */
+/** Answers queries about the cluster itself, and forwards all others to upstream servers. */
 export class Responder {
   readonly #options: ResponderOptions;
   readonly #requests;
@@ -82,7 +82,7 @@ export class Responder {
     return answer.then((bytes) => this.#record(query, bytes));
   }
 
-  /** Answers as a fault demands it. Undefined: not at all. */
+  /** Returns the answer that a fault prescribes, or undefined to drop the query. */
   async #disturbed(
     query: Query,
     transport: Transport,
@@ -135,7 +135,7 @@ export class Responder {
         return write(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
-        // A foreign record that cannot be written again is a failure, too.
+        // An upstream record that cannot be re-encoded also counts as a failure.
         return this.#follow(query, answer, transport)
           .then((response) => write(rcodes.noError, response))
           .catch(() => write(rcodes.serverFailure, { answers: answer.answers }));
@@ -150,7 +150,7 @@ export class Responder {
     }
   }
 
-  /** Adds the records of an alias' target, which another server knows. */
+  /** Resolves the target of a CNAME upstream, and appends its records. */
   async #follow(
     query: Query,
     { answers, target }: Extract<Answer, { kind: 'alias' }>,
@@ -170,7 +170,7 @@ export class Responder {
     messages.record({
       timeMs: messages.nowMs(),
       direction: 'receive',
-      // Most questions pass through kube-proxy, so their address does not tell which pod asked.
+      // Most queries pass through kube-proxy, so their source address does not identify the pod.
       from: 'client',
       to: name,
       kind: `dns ${query.question.type}`,

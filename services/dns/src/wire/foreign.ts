@@ -2,15 +2,15 @@ import { headerBytes, type Query } from './query.js';
 
 /**
  * An answer of another server, as it was received. It is passed on byte by byte, so that records of any type
- * survive; only the id, the spelling of the question and the lifetimes are replaced.
+ * survive; only the id, the spelling of the question and the TTLs are replaced.
  */
 export interface ForeignAnswer {
   readonly message: Buffer;
   readonly rcode: number;
   readonly isTruncated: boolean;
-  /** The positions of the records' lifetimes in the message. */
+  /** The positions of the records' TTLs in the message. */
   readonly lifetimes: readonly number[];
-  /** The shortest lifetime, in seconds. Undefined without records. */
+  /** The shortest TTL, in seconds. Undefined without records. */
   readonly ttlSeconds: number | undefined;
 }
 
@@ -18,8 +18,8 @@ const optionType = 41;
 const pointerBits = 0xc0;
 
 /**
- * Reads an answer to `query`, which was sent with `id`. Returns undefined if it is none: the id or the
- * question differ, or the message is damaged.
+ * Reads an answer to `query`, which was sent with `id`. Returns undefined if the id or the question differs,
+ * or the message is damaged.
  */
 export function readForeign(
   message: Buffer,
@@ -59,7 +59,7 @@ function endOfName(message: Buffer, start: number): number | undefined {
   }
 }
 
-/** Returns the answer as the one to `query`. `ageSeconds` is the time since it was received. */
+/** Adapts an upstream answer to `query`. `ageSeconds` is the time since it was received. */
 export function passOn({ message, lifetimes }: ForeignAnswer, query: Query, ageSeconds: number): Buffer {
   const copy = Buffer.from(message);
   copy.writeUInt16BE(query.id, 0);

@@ -1,7 +1,7 @@
 import { CHECKING_DISABLED, decode, type OptAnswer, RECURSION_DESIRED } from 'dns-packet';
 import type { Question } from '../zone/answer.js';
 
-/** A question as it was received. */
+/** A query as it was received. */
 export interface Query {
   readonly id: number;
   /** The flags of the request that its answer repeats. */
@@ -33,7 +33,7 @@ export const rcodes = {
 } as const;
 export type Rcode = (typeof rcodes)[keyof typeof rcodes];
 
-/** `broken` requests get this status, and packets that are no request get no answer at all (undefined). */
+/** `broken` requests get this status, and packets that are not requests get no answer at all (undefined). */
 export type Received =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'broken'; readonly id: number; readonly flags: number; readonly rcode: Rcode };

@@ -75,7 +75,10 @@ function header(id: number, head: number, counts: readonly number[]): Buffer {
   return bytes;
 }
 
-/** Says which size this server accepts. It also carries the upper bits of the status. */
+/**
+ * Returns the OPT record with the UDP size that this server accepts. It also carries the upper bits of the
+ * status.
+ */
 function optionRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
   const option = { udpPayloadSize: ednsBytesMax, extendedRcode: rcode >> 4, ednsVersion: 0, options: [] };
   const flags = dnssecOk ? DNSSEC_OK : 0;
@@ -93,7 +96,10 @@ function recordBytes(record: ResourceRecord): Buffer {
   return encode({ type: 'response', answers: [{ ...record, name: '.' }] }).subarray(headerBytes);
 }
 
-/** Adds records as long as there is room. An owner that was written before is replaced by a pointer to it. */
+/**
+ * Adds records as long as there is room. An owner name that was written before is replaced by a pointer to
+ * it.
+ */
 class Writer {
   readonly parts: Uint8Array[] = [];
   readonly #positions = new Map<string, number>();
@@ -117,7 +123,7 @@ class Writer {
     const rest = recordBytes(record).subarray(1);
     if (this.#bytes + owner.length + rest.length > this.#bytesMax) return false;
     this.#remember(owner, this.#bytes);
-    // The type, class, lifetime and length take 10 bytes. In SRV records, three numbers precede the name.
+    // The type, class, TTL and length take 10 bytes. In SRV records, three numbers precede the name.
     if (record.type === 'CNAME') this.#remember(rest.subarray(10), this.#bytes + owner.length + 10);
     if (record.type === 'SRV') this.#remember(rest.subarray(16), this.#bytes + owner.length + 16);
     this.#add([owner, rest]);
@@ -132,7 +138,7 @@ class Writer {
     return pointer;
   }
 
-  /** Remembers where a name and each of its endings begins. */
+  /** Remembers where a name and each of its suffixes begins. */
   #remember(name: Buffer, position: number): void {
     const labels: { readonly label: string; readonly position: number }[] = [];
     for (let at = 0; ; ) {

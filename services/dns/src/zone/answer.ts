@@ -9,7 +9,7 @@ export const ttlSeconds = 5;
 const versionTtlSeconds = 28_800;
 /** The version of Kubernetes' DNS specification. */
 const specification = '1.1.0';
-/** Aliases in the cluster that are followed one after the other. */
+/** Limit of the length of a CNAME chain within the cluster. */
 const aliasesMax = 8;
 
 export interface Question {
@@ -43,7 +43,7 @@ export function answerOf(objects: ClusterObjects, zone: string, question: Questi
   return follow(objects, zone, question, 0);
 }
 
-/** Whether the answer may depend on the cluster's objects. Any address (PTR) may be one of the cluster. */
+/** Whether the answer may depend on the cluster's objects. Every PTR query may concern a cluster address. */
 export function isAboutCluster(zone: string, { labels, type }: Question): boolean {
   return type === 'PTR' || labelsBelow(labels, zone) !== undefined;
 }
@@ -52,7 +52,7 @@ function follow(objects: ClusterObjects, zone: string, question: Question, alias
   const { labels, type } = question;
   const below = labelsBelow(labels, zone);
   if (below === undefined) return type === 'PTR' ? pointers(objects, zone, labels) : { kind: 'outside' };
-  // From here on from right to left: `svc`, the namespace, the Service.
+  // The remaining labels are read from right to left: `svc`, the namespace, the Service.
   const [kind, ...rest] = below.toReversed();
   const name = labels.join('.');
   if (kind === undefined) return ofZone(objects, zone, type);
@@ -180,7 +180,7 @@ export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
   };
 }
 
-/** Gives the records of an answer another lifetime than the usual one. */
+/** Overrides the TTL of an answer's records. */
 export function withTtl(answer: Answer, ttl = ttlSeconds): Answer {
   if (ttl === ttlSeconds || !('answers' in answer)) return answer;
   const changed = (record: ResourceRecord) =>

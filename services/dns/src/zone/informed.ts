@@ -8,7 +8,7 @@ interface Informers {
   readonly slices: Informer<EndpointSlice>;
 }
 
-/** The objects of informers. A change is visible with the next question. */
+/** Reads the objects from informers, so the next query sees each change. */
 export function informedObjects({ namespaces, services, slices }: Informers): ClusterObjects {
   const byService = slices.index(({ metadata }) => [
     `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`,

@@ -14,9 +14,7 @@ export interface ClusterObjects {
 
 export const serviceNameLabel = 'kubernetes.io/service-name';
 
-/**
- * Returns the one text of an IP address, so that addresses can be compared, or undefined if the text is none.
- */
+/** Returns the canonical form of an IP address, for comparisons. Undefined if the text is not an address. */
 export function canonical(address: string): string | undefined {
   const parsed = parseIp(standardIp(address));
   return parsed === undefined ? undefined : formatIp(parsed);

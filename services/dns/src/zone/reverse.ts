@@ -3,8 +3,8 @@ import { type ClusterObjects, canonical, serviceNameLabel } from './objects.js';
 import { hostOf, isReady } from './targets.js';
 
 /**
- * Returns the address of a name such as `3.2.1.10.in-addr.arpa`, or undefined if
- * the name is none of an address.
+ * Returns the address of a name such as `3.2.1.10.in-addr.arpa`, or undefined if the name is not a reverse
+ * name.
  */
 export function reverseAddress(labels: readonly string[]): string | undefined {
   const parts = labels.slice(0, -2).toReversed();

@@ -45,7 +45,7 @@ interface PortName {
   readonly protocol: string;
 }
 
-/** The label of a port or protocol begins with `_`. CoreDNS also finds it without. */
+/** Strips the leading `_` of a port or protocol label. As in CoreDNS, it is optional. */
 function bare(label = ''): string {
   return label.replace(/^_/, '');
 }
@@ -94,12 +94,14 @@ function ofSlice(
   );
 }
 
-/** publishNotReadyAddresses makes endpoints ready in the EndpointSlice already. */
+/**
+ * publishNotReadyAddresses needs no handling here: the EndpointSlice already marks such endpoints as ready.
+ */
 export function isReady({ conditions }: Endpoint): boolean {
   return conditions?.ready !== false;
 }
 
-/** An endpoint without a host name is called after its address, with dashes. */
+/** An endpoint without a host name is named after its address, with dashes. */
 export function hostOf({ hostname = '' }: Endpoint, address: string): string {
   return hostname === '' ? address.replaceAll(/[.:]/g, '-') : hostname.toLowerCase();
 }

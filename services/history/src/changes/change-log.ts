@@ -38,7 +38,9 @@ export const tags = {
   about: (value: string) => `about ${value}`,
 };
 
-/** This cannot occur within a string, in which quotes are escaped. */
+/**
+ * Marks the start of the object in a line. It cannot occur inside a JSON string, where quotes are escaped.
+ */
 const objectField = ',"object":';
 
 /** Stores the lane `changes` of the apiservers. */
@@ -67,7 +69,10 @@ export class ChangeLog implements LaneSink {
     return this.log.append(head, body);
   }
 
-  /** Yields the records of the period and the revisions, the last stored first. Callers check the rest. */
+  /**
+   * Yields the records of the period and the revisions, the last stored first. Callers apply all other
+   * filters.
+   */
   async *search(search: ChangeSearch): AsyncGenerator<FoundChange> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;
     const { afterRevision = 0, untilRevision = Number.POSITIVE_INFINITY } = search;

@@ -1,4 +1,4 @@
-/** The most text that an answer with objects has. */
+/** The size limit of a response that contains objects. */
 const answerBytesMax = 4 * 2 ** 20;
 
 interface Entry<T> {

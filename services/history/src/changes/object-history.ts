@@ -9,9 +9,12 @@ import { Latest } from './latest.js';
 import { requireObject } from './permissions.js';
 
 const revisionsMax = 500;
-/** The clocks of apiservers may differ, so the latest time need not belong to the latest revision. */
+/**
+ * The number of latest changes to compare. The clocks of apiservers may differ, so the latest time need not
+ * belong to the latest revision.
+ */
 const candidates = 4;
-/** A Node has about 10,000 in a week. */
+/** Limit of heartbeats that are read for one object. A Node has about 10,000 in a week. */
 const heartbeatsMax = 20_000;
 
 export function objectRevisions(log: ChangeLog, question: Question): Promise<ObjectRevisions> {

@@ -2,7 +2,7 @@ import type { ObjectPlace } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
 
-/** Each costs a request to an apiserver. */
+/** Limit of collections whose permissions one query checks. Each check costs a request to an apiserver. */
 const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */
@@ -12,8 +12,8 @@ export async function requireObject(reader: Reader, place: ObjectPlace): Promise
 }
 
 /**
- * Returns the check for each object that a question finds. If the question names a resource and a namespace
- * in which the reader may see nothing, it throws `permissionDenied` instead.
+ * Returns the check for each object that a query finds. If the query names a resource and a namespace in
+ * which the reader may see nothing, it throws `permissionDenied` instead.
  */
 export async function visibility(
   reader: Reader,

@@ -61,7 +61,7 @@ export class SpanLog implements LaneSink {
 }
 
 const routinePaths = /^\/apis\/(coordination|authorization|authentication)\.k8s\.io\//;
-/** Reads and renewals of Leases have such spans too. */
+/** Spans that routine requests have too, so they do not make a trace notable. */
 const generalSpans = /^(raft |admission |watch leases$|store txn$)/;
 
 /** Reports whether the span shows that its trace does more than read, review, or renew a Lease. */

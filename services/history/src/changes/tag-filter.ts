@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-/** With 5,000 different tags in a segment, a filter is wrong about 1 of 800 others. */
+/** With 5,000 different tags in a segment, the false positive rate is about 1 in 800. */
 const bits = 2 ** 17;
 const probes = 3;
 

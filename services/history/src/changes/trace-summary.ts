@@ -1,7 +1,7 @@
 import type { TraceSummary } from '@kubelab/history/changes';
 import type { SpanRecord } from '@kubelab/telemetry';
 
-/** A trace may reach thousands of hollow nodes. */
+/** Limit of components in a summary. A trace may reach thousands of hollow nodes. */
 const componentsMax = 50;
 
 /** Returns a summary for each trace that the spans belong to. */

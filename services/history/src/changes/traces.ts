@@ -12,9 +12,9 @@ import { addSummary } from './trace-summary.js';
 const tracesMax = 300;
 const traceIdsMax = 200;
 const spanBytesMax = 6 * 2 ** 20;
-/** The search goes this far beyond the listed traces, so that it finds all spans of nearly each. */
+/** The search extends this far beyond the listed traces, so that nearly all of them are complete. */
 const marginMs = 60_000;
-/** It ends earlier if it has met this many traces. */
+/** The search stops early after this many traces. */
 const summariesMax = 10_000;
 
 export async function listTraces(log: SpanLog, question: Question): Promise<TraceList> {
@@ -22,7 +22,7 @@ export async function listTraces(log: SpanLog, question: Question): Promise<Trac
   const limit = limitIn(question.fields, tracesMax);
   const routine = question.fields.routine === true ? await summaries(log.routine, question, limit) : [];
   const all = [...routine, ...(await summaries(log.notable, question, limit))];
-  // The routine log may have the first spans of a notable trace, whose own summary replaces theirs.
+  // A notable trace may have its first spans in the routine log. The summary from the notable log wins.
   const traces = [...new Map(all.map((trace) => [trace.traceId, trace])).values()];
   traces.sort((a, b) => b.startMs - a.startMs);
   return { traces: traces.slice(0, limit), hasOlder: traces.length > limit };

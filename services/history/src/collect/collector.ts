@@ -21,7 +21,7 @@ export interface CollectorParts {
   readonly sinks: Readonly<Partial<Record<Lane, LaneSink>>>;
 }
 
-/** Stores the journal of a component until it is `over`. It continues where the sinks have ended. */
+/** Stores a component's journal until the signal `over` aborts. Resumes from the sinks' cursors. */
 export async function collect(parts: CollectorParts, { name, client, over }: Source): Promise<void> {
   const { world, sinks } = parts;
   while (!over.aborted) {
@@ -39,7 +39,7 @@ export async function collect(parts: CollectorParts, { name, client, over }: Sou
   }
 }
 
-/** Returns when the disk refuses a batch. The source keeps it as long as it can. */
+/** Returns when the disk refuses a batch. The source keeps the batch as long as it can. */
 async function store({ folder, gaps, sinks }: CollectorParts, source: string, stream: WireStream) {
   const unacknowledged = new Map<Lane, number>();
   let run: number | undefined;
@@ -49,7 +49,7 @@ async function store({ folder, gaps, sinks }: CollectorParts, source: string, st
       for (const sink of Object.values(sinks)) sink.opened?.(source, run);
       continue;
     }
-    // The source has a certificate of the cluster, and is the same version or one that is compatible.
+    // The head is not validated: the source is an authenticated component of a compatible version.
     const { lane, last, dropped, fromMs, toMs }: JournalHead = Object(head);
     const cursor = { source, run, last };
     const isStored = await folder.attempt(async () => {

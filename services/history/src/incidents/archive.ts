@@ -15,7 +15,9 @@ export interface Entry {
   readonly marks: readonly string[];
 }
 
-/** Incidents in a file each, `ID.incident`. They outlive the steps from which they were assembled. */
+/**
+ * Stores each incident in its own file, `ID.incident`. They outlive the steps from which they were assembled.
+ */
 export class Archive implements Part {
   readonly #world: World;
   readonly #directory: string;
@@ -78,7 +80,7 @@ export class Archive implements Part {
   /** Rejects with DiskError. */
   async remove(id: number): Promise<void> {
     this.#entries.delete(id);
-    // An empty file keeps the highest number from being given again.
+    // Leave an empty file, so that the highest id is not reused.
     if (id === this.#lastId) await this.#world.disk.writeFileAtomic(this.#pathOf(id), '');
     else await this.#world.disk.remove(this.#pathOf(id));
   }

@@ -5,7 +5,7 @@ import { Outages } from './outages.js';
 import { problemsEndedBy, problemsGoneWith, problemsOf, removedBy } from './problems.js';
 import { Story } from './story.js';
 
-/** These begin an incident, unless they have a cause that belongs to one. */
+/** Steps of these kinds begin an incident, unless they have a cause that belongs to one. */
 const failures: ReadonlySet<StepKind> = new Set([
   'command.given',
   'fault.injected',
@@ -29,14 +29,14 @@ const symptoms: ReadonlySet<StepKind> = new Set([
   'node.lost',
 ] as const);
 
-/** A component that has just started finds what the cluster's last stop has left, which is no failure. */
+/** Symptoms are ignored this long after a component's start. They are left over from the last shutdown. */
 const startingMs = 30_000;
-/** Elections are usual while this many components have started within the second time. */
+/** Elections are normal, and no incident, if `crowd` components have started within `crowdMs`. */
 const crowd = 4;
 const crowdMs = 8_000;
-/** Components that stop this close to history-0 stop with the whole cluster. */
+/** A component that stops within this time of history-0 counts as part of a cluster shutdown. */
 const shutdownMs = 10_000;
-/** Failures form one incident if they are this close, or the second time if they are on one machine. */
+/** Failures within `togetherMs` form one incident. On the same machine, the window is `sameMachineMs`. */
 const togetherMs = 500;
 const sameMachineMs = 3_000;
 /** Crashes of one workload form one incident if they are this close. */
@@ -55,7 +55,7 @@ export function assembleStories(records: readonly StepRecord[], components: read
     if (shutdowns.has(step))
       for (const story of assembly.stories.filter(({ isOpen }) => isOpen)) story.mention(step);
     else assembly.take(step);
-  // A component that ends with the cluster may not get to report its stop request.
+  // In a cluster shutdown, a component may exit before it has reported its stop request.
   const isShutdown = ({ record: { kind }, timeMs }: LinkedStep) => {
     const isEnd = kind === 'component.ended' || kind === 'component.exited' || symptoms.has(kind);
     const limitMs = kind === 'component.stopping' ? shutdownMs : isEnd ? togetherMs : 0;
@@ -64,7 +64,7 @@ export function assembleStories(records: readonly StepRecord[], components: read
   return assembly.stories.filter(({ roots: [first] }) => first !== undefined && !isShutdown(first));
 }
 
-/** Returns the stops of history-0, except those after which it found that the cluster had run on. */
+/** Returns the stops of history-0, except those after which it found that the cluster had kept running. */
 function shutdownsIn(steps: readonly LinkedStep[]): Set<LinkedStep> {
   const marks = steps.filter(({ record }) => record.kind.startsWith('history.'));
   const isShutdown = ({ record }: LinkedStep, at: number) =>
@@ -80,7 +80,10 @@ class Assembly {
   readonly #waiting = new Map<string, Set<Story>>();
   readonly #byGroup = new Map<string, Story>();
   readonly #startedMs = new Map<string, number>();
-  /** The keys of the problems of removed components. Nobody waits for these, so they do not begin. */
+  /**
+   * The keys of the problems of removed components. They are never opened, because they could never be
+   * resolved.
+   */
   readonly #moot = new Set<string>();
 
   constructor(outages: Outages) {
@@ -92,7 +95,7 @@ class Assembly {
     const { record } = step;
     if (record.kind === 'component.started') {
       this.#startedMs.set(record.instance, step.timeMs);
-      // This is a new component, which only has the name of a removed one.
+      // A new component that reuses the name of a removed one is not part of that one's story.
       if (this.#moot.has(record.subject)) step.causes = [];
       for (const key of problemsOf(record.instance)) this.#moot.delete(key);
     }
@@ -130,7 +133,9 @@ class Assembly {
     });
   }
 
-  /** Returns the story for a step that has no cause in any, or undefined if it begins none. */
+  /**
+   * Returns the story for a step whose causes are in no story, or undefined if the step begins no incident.
+   */
   #homeOf(step: LinkedStep): Story | undefined {
     const { record, timeMs } = step;
     if (!beginsIncident(record)) return undefined;

@@ -2,7 +2,7 @@ import type { StepCause, StepKind, StepRecord } from '@kubelab/telemetry';
 
 /** The clocks of two processes on one machine differ by a few milliseconds. */
 const clockErrorMs = 20;
-/** history-0 may notice an end or a silence this much later than others do. */
+/** history-0 may notice an exit or a silence this much later than other components do. */
 const noticeMs = 2_000;
 /** A component may notice a failure this long after it is over, for example because it was paused itself. */
 const aftermathMs = 5_000;
@@ -30,9 +30,9 @@ const failureKinds = [
   'component.silent',
   'component.exited',
 ] as const;
-/** These are observed from outside, possibly after others have reacted. */
+/** Steps of these kinds are observed from outside, possibly after other components have reacted. */
 const lateKinds: ReadonlySet<string> = new Set(['component.ended', 'component.silent', 'component.exited']);
-/** A step of such a kind explains nothing that comes after its sequel. */
+/** Maps a kind of step to the kind that supersedes it. A superseded step is not the cause of later steps. */
 const sequels: Readonly<Partial<Record<StepKind, StepKind>>> = {
   'command.given': 'component.started',
   'command.mended': 'component.started',
@@ -49,7 +49,7 @@ export function linkSteps(records: readonly StepRecord[]): LinkedStep[] {
     .sort((a, b) => a.timeMs - b.timeMs);
   const index = new StepIndex(steps);
   for (const step of steps) step.causes = index.causesOf(step);
-  // A process had ended by the time when the first one noticed it.
+  // Date an exit back to its earliest effect, because the process must have exited before anybody noticed.
   for (const { causes, timeMs } of steps)
     for (const { step: cause } of causes)
       if (isNoticedLate(cause)) cause.timeMs = Math.min(cause.timeMs, timeMs);
@@ -61,8 +61,8 @@ function isNoticedLate({ record: { kind } }: LinkedStep): boolean {
 }
 
 /**
- * A kubelet that has started again reports the crashes that it finds once more. Each of the verdict's clients
- * reports the loss of a member.
+ * Removes duplicates: a restarted kubelet reports old crashes again, and every client of the verdict reports
+ * the loss of a member.
  */
 function withoutRepeats(records: readonly StepRecord[]): StepRecord[] {
   const lastMs = new Map<string, number>();
@@ -88,7 +88,7 @@ function inCausalOrder(steps: readonly LinkedStep[]): LinkedStep[] {
         path.push(next.step);
         continue;
       }
-      // A cause that is not done is on the path, and would close a circle.
+      // Drop causes that are still on the search path, because they would form a cycle.
       step.causes = step.causes.filter((cause) => done.has(cause.step));
       step.timeMs = Math.max(step.timeMs, ...step.causes.map((cause) => cause.step.timeMs));
       done.add(step);
@@ -137,11 +137,14 @@ class StepIndex {
       : { step, inferred: inferred === true };
   }
 
-  /** The component's own failure comes first, then faults, then a failure of the one that misses it. */
+  /**
+   * Finds out why a component was missed. Prefers its own failure, then commands and faults, then a failure
+   * of the observer.
+   */
   #failure({ subject, inferred }: StepCause, effect: LinkedStep): Link | undefined {
     const observer = `component/${effect.record.instance}`;
     const own = this.#ownFailure(subject, effect);
-    // Only one who saw a connection close knows that the process has ended.
+    // The link is certain only if the observer saw the connection close.
     if (own !== undefined)
       return { step: own, inferred: inferred === true || own.record.kind === 'component.silent' };
     const step =
@@ -151,7 +154,9 @@ class StepIndex {
     return step && { step, inferred: true };
   }
 
-  /** A component that is cut off or was paused takes others for silent. */
+  /**
+   * Finds a failure of the observer itself. To a partitioned or paused component, the others appear silent.
+   */
   #troubleOf(observer: string, effect: LinkedStep): LinkedStep | undefined {
     const command = this.#command(observer, effect);
     const pause = command?.record.subject === 'command/pause' ? command : undefined;
@@ -164,16 +169,17 @@ class StepIndex {
     const found = failureKinds.flatMap((kind) => {
       const aheadMs = lateKinds.has(kind) ? noticeMs : 0;
       const step = this.#latest(kind, subject, effect, aheadMs);
-      // A component is not hindered by the end of an earlier run.
+      // Ignore failures from before the component's own latest start.
       if (step === undefined || step.timeMs < ownStartMs || !this.#lasts(step, step.record.subject, effect))
         return [];
       if (step.timeMs <= effect.timeMs) return [step];
-      // A component does not notice its own end, and others see it stop before it ends.
+      // An exit that was recorded later is not the cause if it is the observer's own, or followed an orderly
+      // stop.
       const isOwnEnd = isSelf && effect.record.kind !== 'component.started';
       return isOwnEnd || this.#wasStopping(step, effect) ? [] : [step];
     });
     found.sort((a, b) => b.timeMs - a.timeMs);
-    // The supervisor's report only stands in for an end that history-0 has missed.
+    // Use the supervisor's report of an exit only if history-0 did not observe the exit itself.
     const isEcho = ({ record, timeMs }: LinkedStep) =>
       record.kind === 'component.exited' &&
       found.some((other) => other.record.kind !== record.kind && Math.abs(other.timeMs - timeMs) < noticeMs);
@@ -186,7 +192,7 @@ class StepIndex {
     return effect.record.kind !== 'component.exited' && this.#named(cause.kind, cause, effect) !== undefined;
   }
 
-  /** A short pause is only known from its command. */
+  /** Finds the command that hit the subject. A short pause leaves no other record. */
   #command(subject: string, effect: LinkedStep): LinkedStep | undefined {
     const step = this.#latest('command.given', subject, effect);
     return step !== undefined && this.#lasts(step, subject, effect) ? step : undefined;
@@ -202,7 +208,7 @@ class StepIndex {
   }
 
   #lasts(failure: LinkedStep, subject: string, effect: LinkedStep): boolean {
-    // Starts, exits and commands are no late reactions.
+    // Starts, exits and commands are never delayed reactions, so they get no grace period.
     const graceMs = /^(component|command)\./.test(effect.record.kind) ? 0 : aftermathMs;
     return !this.#isOver(failure, subject, effect.timeMs - graceMs);
   }

@@ -10,15 +10,15 @@ import { type Story, undecidedMs } from './story.js';
 
 /** Without a reader, incidents are assembled and saved this long after a new step. */
 const saveAfterMs = 10_000;
-/** An incident gets no more steps once it is resolved and its last step is this much older than them. */
+/** A resolved incident accepts no step that is more than this much later than its last one. */
 const quietMs = 900_000;
-/** Steps before an incident show which components had only just started. */
+/** Steps are read from this long before an incident, to find the components that had only just started. */
 const leadMs = 60_000;
-/** After an assembly, readers cause no other one for this many times its duration. */
+/** After an assembly, queries trigger no new one for this multiple of its duration. */
 const restFactor = 5;
 /** Without readers the pause is longer still, so that an incident that stays open costs little. */
 const saveFactor = 200;
-/** history-0's own steps that wait for a full disk. */
+/** Limit of history-0's own steps that are kept in memory while the disk is full. */
 const unsavedMax = 1_000;
 
 interface Parts {
@@ -46,7 +46,7 @@ export class Chronicle {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    // The previous run may have ended between its last steps and the archive.
+    // The previous process may have exited after storing steps, but before updating the archive.
     this.#changedMs = parts.steps.segments().at(-1)?.toMs;
   }
 
@@ -86,7 +86,8 @@ export class Chronicle {
         this.#timer = undefined;
         void this.#inTurn(async () => {
           await this.#assemble();
-          // After a power cut the steps have to be as new as the archive, which is assembled from them.
+          // Sync the steps first, so that after a power cut the archive is not newer than the steps it is
+          // built from.
           await folder.attempt(() => steps.tidy().then(() => archive.save()));
         });
       },
@@ -128,7 +129,7 @@ export class Chronicle {
     const stories = assembleStories([...records, ...this.#unsaved], this.#parts.components());
     this.#tookMs = world.clock.monotonicMs() - startedMs;
     this.#restUntilMs = world.clock.monotonicMs() + restFactor * this.#tookMs;
-    // The beginnings of older incidents have been removed, so their files are all that is known of them.
+    // Leave older incidents alone: their first steps have expired, so they cannot be assembled again.
     await this.#file(stories, Math.max(fromMs, steps.status().oldestMs ?? 0) - 1, nowMs);
   }
 
@@ -151,7 +152,7 @@ export class Chronicle {
       const lost = summary.startMs < fromMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
       if (lost !== undefined) archive.put({ ...lost, state: 'unknown' }, marks);
     }
-    // Later steps have shown that these are part of another incident, or of the cluster's stop.
+    // Later steps have shown that these incidents are part of another incident, or of the cluster's stop.
     for (const { summary } of outdated) await folder.attempt(() => archive.remove(summary.id));
   }
 

@@ -10,7 +10,7 @@ import { watchSources } from './watcher.js';
 
 const stepsShare = 0.016;
 const incidentsShare = 0.04;
-/** All steps may be in memory at once, so their size does not grow with that of the history. */
+/** A fixed limit, whatever the history's size, because all steps may be in memory at once. */
 const stepsBytesMax = 16 * 2 ** 20;
 
 export async function keepIncidents(context: KeeperContext): Promise<Keeper> {

@@ -38,7 +38,7 @@ export class Outages {
     return { begun: this.#remaining(description.kind).every(isGone) ? [problem] : [], ended: [] };
   }
 
-  /** A cluster whose last instance of a kind was removed does not wait for one. */
+  /** Removing the last instance of a kind ends its outage, because no instance is expected back. */
   #remove(name: string): string[] {
     this.#removed.add(name);
     const kind = instanceNamed(name)?.description.kind;

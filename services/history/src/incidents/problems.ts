@@ -5,7 +5,10 @@ import { instanceNamed } from '@kubelab/topology';
 export interface Problem {
   readonly key: string;
   readonly text: string;
-  /** The cluster has not recovered while it lasts. Other problems only wait for a repair. */
+  /**
+   * If true, the cluster does not count as recovered while the problem lasts. Otherwise it only awaits a
+   * repair.
+   */
   readonly blocks: boolean;
 }
 

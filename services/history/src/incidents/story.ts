@@ -6,7 +6,7 @@ import { titleOf } from './title.js';
 
 /** A longer story keeps its beginning, its end and its main chain. */
 const stepsMax = 500;
-/** Others notice an end within the first time, and a silence or a fault within the second. */
+/** The time within which other components notice an exit (below: a silence or a fault). */
 const endNoticedMs = 1_500;
 const silenceNoticedMs = 60_000;
 /** The state of an incident can change without a step until this long after its last one. */
@@ -20,7 +20,7 @@ const successionMs = 5_000;
 interface Effects {
   /** The keys of the problems that end with a step. */
   readonly ended: readonly string[];
-  /** Problems that begin with it because of earlier failures. */
+  /** Problems that begin with the step because of earlier failures. */
   readonly outages: readonly Problem[];
   /** The keys of problems that do not begin, because their component has been removed. */
   readonly moot: ReadonlySet<string>;
@@ -33,11 +33,11 @@ export class Story {
   /** The steps without a cause. */
   readonly roots: LinkedStep[] = [];
   readonly #open = new Map<string, Problem & { readonly since: LinkedStep }>();
-  /** Components whose own troubles do not hinder the cluster, because they have failed. */
+  /** The components that have failed. Their own problems do not block the cluster's recovery. */
   readonly #victims = new Set<string>();
   #recovery: LinkedStep | undefined;
   #repair: LinkedStep | undefined;
-  /** Until then, others may still notice the failure. */
+  /** Until this time, other components may still notice the failure. */
   #noticedByMs = 0;
   #committedMs = 0;
   lastMs = 0;
@@ -46,7 +46,7 @@ export class Story {
     return this.#open.size > 0;
   }
 
-  /** Returns the step with which a problem began, if it lasts. */
+  /** Returns the step with which a problem began, if the problem is still open. */
   since(key: string): LinkedStep | undefined {
     return this.#open.get(key)?.since;
   }
@@ -132,7 +132,10 @@ export class Story {
     return undefined;
   }
 
-  /** A ready pod only serves once the proxies know it. */
+  /**
+   * Whether the step delays the time of recovery. A ready pod gets traffic only after the proxies are
+   * updated.
+   */
   #extendsRecovery({ record: { kind }, timeMs }: LinkedStep): boolean {
     const isRoute = kind === 'endpoint.added' || kind === 'proxy.added';
     return isRoute && !this.#isBlocked() && timeMs < (this.#recovery?.timeMs ?? 0) + lastRoutesMs;

@@ -38,7 +38,7 @@ export function titleOf({ roots, steps }: Steps): Pick<IncidentSummary, 'title' 
   if (root === undefined) return { title: '', subjects };
   if (root.kind === 'fault.injected') return { title: root.text.replace(/^injects /, ''), subjects };
   const names = [...new Set(first.flatMap(subjectsOf))].map((subject) => nameWithRole(subject, records));
-  // The node names a machine best.
+  // Put the node first, because users know a machine by its node's name.
   names.sort((a, b) => Number(b.startsWith('node-')) - Number(a.startsWith('node-')));
   const command = commands[root.subject];
   if (command !== undefined)

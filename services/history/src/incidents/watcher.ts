@@ -3,11 +3,14 @@ import { limits } from '@kubelab/wire';
 import { aborted, type Timer } from '@kubelab/world';
 import type { KeeperContext, Source } from '../keeper.js';
 
-/** A command or a fault that is older than this is not taken as the reason for an end or a silence. */
+/** A command or a fault that is older than this is not taken as the reason for an exit or a silence. */
 const commandMs = 3_000;
 /** Silence is recorded after this time, in which history-0 finds out whether it is cut off itself. */
 const confirmMs = 2_000;
-/** A component that is still missing this long after the start of history-0 failed before it. */
+/**
+ * A component that is still missing this long after the start of history-0 is taken to have failed before
+ * that start.
+ */
 const missingMs = 60_000;
 /** A component leaves the list of peers within this time after the command that removes it. */
 const removalMs = 60_000;
@@ -30,7 +33,7 @@ interface Watcher {
 type RecordStep = (instance: string, step: Step) => Promise<void>;
 
 /**
- * Records that a component ended or fell silent, which it cannot report itself. history-0 sees both on its
+ * Records that a component exited or fell silent, which it cannot report itself. history-0 sees both on its
  * connections, whatever the cause.
  */
 export async function watchSources(
@@ -94,7 +97,7 @@ function guess(kind: StepCause['kind'], subject: string, withinMs?: number): Ste
   return { kind, subject, withinMs, inferred: true, otherwise: true };
 }
 
-/** Returns the commands and faults that may have ended or paused a process. */
+/** Returns the commands and faults that may have killed or paused a process. */
 function signalsTo(name: string, withinMs?: number): StepCause[] {
   return [
     guess('command.given', `component/${name}`, withinMs),
@@ -175,7 +178,7 @@ class SourceWatch {
       kind: 'component.silent',
       text: 'stops answering: it is paused, cut off or overloaded',
       causes: signalsTo(this.name, commandMs),
-      // The ping that got no answer was sent then.
+      // The time when the unanswered ping was sent.
       timeMs: this.#lostMs - limits.silenceMaxMs,
       inferred: true,
     });

@@ -3,9 +3,9 @@ import { RE2JS } from 're2js';
 import { newline } from './lines.js';
 import type { Pace } from './pace.js';
 
-/** With more states than this the table starts anew. */
+/** With more states than this the table is cleared. */
 const statesMax = 512;
-/** Entries of the table that are no states. */
+/** Special table entries that are not states. */
 const unknown = 0;
 const matches = -1;
 const endsWithoutMatch = -2;
@@ -44,7 +44,7 @@ export class Automaton {
     this.#reset();
   }
 
-  /** A Matcher. */
+  /** Implements Matcher (matcher.ts). */
   async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
     const scan: Scan = { body, starts: [], lineStart: from, at: from + linePrefixBytes, state: first };
     for (;;) {
@@ -55,7 +55,7 @@ export class Automaton {
     }
   }
 
-  /** Takes a transition that the table lacks. Only those of ASCII are added to it. */
+  /** Takes a transition that the table lacks. Only transitions for ASCII are added to the table. */
   #step(scan: Scan): void {
     const dfa = this.#dfa;
     const byte = scan.body[scan.at] ?? newline;
@@ -127,7 +127,7 @@ function endLine(scan: Scan, isMatch: boolean): void {
   scan.state = first;
 }
 
-/** Decodes a character of several bytes. A byte that begins none is U+FFFD. */
+/** Decodes a character of several bytes. An invalid byte becomes U+FFFD. */
 function runeAt(body: Buffer, at: number): { readonly rune: number; readonly width: number } {
   const invalid = { rune: 0xfffd, width: 1 };
   const lead = body[at] ?? 0;

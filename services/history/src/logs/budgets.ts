@@ -8,14 +8,14 @@ export interface Allowance {
 
 /**
  * Classifies pods by how much they write, with a token bucket per pod and allowance. Bytes beyond an
- * allowance are charged too, up to a debt of one burst. So a flood gets one burst of it and then nothing
- * until it has ended, however long it lasts.
+ * allowance are charged too, up to a debt of one burst. So a flood gets one burst, and then stays over the
+ * allowance for as long as it lasts.
  */
 export class Budgets {
   readonly #allowances: readonly Allowance[];
   readonly #pods = new Map<string, { readonly timeMs: number; readonly balances: readonly number[] }>();
 
-  /** The smallest allowance is the first. */
+  /** `allowances` are in ascending order. */
   constructor(allowances: readonly Allowance[]) {
     this.#allowances = allowances;
   }

@@ -12,7 +12,7 @@ import type { LogStore } from './store.js';
 const reconnectMs = 100;
 const retryMs = 5_000;
 
-/** Stores the logs of a kubelet's containers until it is `over`. */
+/** Stores the logs of a kubelet's containers until its signal `over` aborts. */
 export async function collectContainers(context: KeeperContext, store: LogStore, kubelet: Source) {
   const { world } = context;
   const { over } = kubelet;
@@ -34,7 +34,7 @@ export async function collectContainers(context: KeeperContext, store: LogStore,
 async function receive({ folder, gaps }: KeeperContext, store: LogStore, node: string, stream: WireStream) {
   const answer = (head: HistoryMessage) => stream.send({ head, payload: noBytes });
   for await (const { head, payload } of stream) {
-    // The kubelet has a certificate of the cluster, and is the same version or one that is compatible.
+    // The head is not validated: the sender is an authenticated kubelet of a compatible version.
     const message: KubeletMessage = Object(head);
     const { id } = message;
     if (message.type === 'ask') answer({ type: 'resume', id, cursor: store.cursor(id) ?? null });

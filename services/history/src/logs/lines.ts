@@ -36,7 +36,7 @@ export function timeAt(body: Buffer, start: number): number {
   return timeMs;
 }
 
-/** Bytes that are no UTF-8 become U+FFFD. */
+/** Invalid UTF-8 becomes U+FFFD. */
 export function textAt(body: Buffer, start: number): string {
   return body.toString('utf8', start + linePrefixBytes, body.indexOf(newline, start));
 }

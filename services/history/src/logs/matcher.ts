@@ -9,7 +9,7 @@ import type { Pace } from './pace.js';
 /** Returns the starts of the matching lines of a block's body, in order. `from` is the start of a line. */
 export type Matcher = (body: Buffer, from: number, pace: Pace) => number[] | Promise<number[]>;
 
-/** Compiling cannot pause, and takes about 7 µs for each instruction. */
+/** Limit of a pattern's size. Compiling blocks the event loop, and takes about 7 µs for each instruction. */
 const programSizeMax = 5_000;
 /** A pattern without operators: ordinary characters and escaped punctuation. */
 const literalPattern = /^(?:[^\\.+*?()|[\]{}^$\n\p{Cs}\uFFFD]|\\[ -/:-@[-`{-~])*$/u;

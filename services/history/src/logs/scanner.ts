@@ -3,7 +3,7 @@ import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
 import type { Pace } from './pace.js';
 import type { Selection } from './selection.js';
 
-/** The verdicts are forgotten when their origins have this many characters. */
+/** The cache of verdicts is cleared when its keys have this many characters in total. */
 const verdictsLengthMax = 2 ** 20;
 
 export interface Hits {
@@ -12,7 +12,7 @@ export interface Hits {
   readonly starts: readonly number[];
 }
 
-/** Finds the lines of blocks that a selection has. */
+/** Finds the lines of blocks that match a selection. */
 export class Scanner {
   readonly selection: Selection;
   readonly #pace: Pace;

@@ -11,7 +11,7 @@ const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector']
 
 /** A LogFilter together with the permissions of its reader. */
 export interface Selection {
-  /** Undefined: both. */
+  /** Whether to search the logs of pods or of components. Undefined: both. */
   readonly of: LogPart['of'] | undefined;
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -102,7 +102,7 @@ function textMatcher(grep = '', traceId: string | undefined): Matcher {
   };
 }
 
-/** The widest permission is asked first, because its verdict serves for many pods. */
+/** The widest permission is checked first, because its result applies to many pods. */
 async function mayRead(reader: Reader, origin: Origin): Promise<boolean> {
   if ('component' in origin) return reader.isOperator;
   const { namespace, pod: name } = origin;

@@ -8,7 +8,7 @@ import { Budgets } from './budgets.js';
 import type { LinesHead, Origin } from './lines.js';
 
 const componentsShare = 0.07;
-/** A pod's lines go to the first part whose allowance it keeps, and to the last one if it keeps none. */
+/** A pod's lines go to the first part whose allowance it stays within, or else to the last part. */
 const podParts = [
   { name: 'logs-quiet', share: 0.15, bytesPerSecond: 1024 },
   { name: 'logs-busy', share: 0.1, bytesPerSecond: 32 * 1024 },
@@ -26,7 +26,7 @@ export interface LogPart {
   readonly log: SegmentLog<LinesHead>;
 }
 
-/** A place in a part: the block at `block` in a segment, of whose body `line` bytes are done. */
+/** A place in a part: the block at `block` in a segment, and the byte offset `line` in its body. */
 export interface Place {
   readonly segment: number;
   readonly block: number;
@@ -117,7 +117,7 @@ export class LogStore {
   }
 
   async #append(log: SegmentLog<LinesHead>, head: BlockHead, body: Uint8Array): Promise<void> {
-    // The clock keeps the order across restarts.
+    // The number is based on the clock, so that it keeps increasing across restarts.
     this.#order = Math.max(this.#order + 1, Math.floor(this.#clock.nowMs()) * 1000);
     await log.append({ order: this.#order, ...head }, body);
     this.#appended();

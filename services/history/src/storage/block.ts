@@ -11,14 +11,14 @@ export interface BlockHead {
   /** The earliest and the latest time in the block. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** It is written together with the data, so after a crash nothing is stored twice or skipped. */
+  /** The cursor is written together with the data, so after a crash nothing is stored twice or skipped. */
   readonly cursor?: Cursor | undefined;
 }
 
 export interface Block<Head extends BlockHead> {
   readonly head: Head;
   readonly body: Buffer;
-  /** Its position in its segment, and that of the next block. */
+  /** The block's offset in its segment. `end` is the offset of the next block. */
   readonly start: number;
   readonly end: number;
 }

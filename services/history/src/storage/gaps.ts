@@ -7,7 +7,7 @@ import type { Period, SegmentLog } from './segment-log.js';
 const share = 0.001;
 const answerMax = 200;
 
-/** Counts what sources had to drop. */
+/** Counts the records that sources had to drop. */
 export class Gaps {
   readonly #log: SegmentLog;
   readonly #dropped: Counter;

@@ -4,11 +4,11 @@ import { type Block, type BlockHead, type Cursor, decodeBlocks, encodeBlock } fr
 import { takingTurns } from './turns.js';
 
 const segmentBytesMax = 4 * 2 ** 20;
-/** A small log has smaller segments, so that the removal of one takes only a part of it. */
+/** A log is split into at least this many segments, so that removing one drops only a small part of it. */
 const segmentsMin = 8;
 /** Segments are removed as a whole, so this is also how much longer than its limit a record may stay. */
 const segmentAgeMaxMs = 3_600_000;
-/** No segment begins unless this much is free. The store may be on the same disk, and needs it more. */
+/** A new segment requires this much free disk space. The store may be on the same disk, and needs it more. */
 const reserveBytes = 256 * 2 ** 20;
 /** The cursors of the sources that wrote least recently are forgotten beyond this. */
 const cursorsMax = 10_000;
@@ -45,7 +45,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   #file: DiskFile | undefined;
   #nextNumber = 1;
   #openedMs = 0;
-  /** Changes of the folder happen one after the other. */
+  /** Serializes changes of the folder. */
   readonly #inTurn = takingTurns();
 
   private constructor(world: Pick<World, 'disk' | 'clock'>, directory: string, limits: LogLimits) {
@@ -122,7 +122,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     };
   }
 
-  /** Applies the limit of age, and makes the blocks so far survive a power cut. Call it now and then. */
+  /** Applies the limit of age, and makes the blocks so far survive a power cut. Call it periodically. */
   tidy(): Promise<void> {
     return this.#inTurn(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedMs;

@@ -1,4 +1,4 @@
-/** Returns a function that runs works one after the other. A failure only reaches the work's own caller. */
+/** Returns a function that runs tasks one after the other. A failure only reaches the task's own caller. */
 export function takingTurns(): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {

@@ -13,13 +13,16 @@ const layout = [
   { name: 'usage-1m', stepMs: 60_000, share: 0.055 },
   { name: 'usage-10m', stepMs: 600_000, share: 0.015 },
 ] as const;
-/** The source in the cursors of summaries. `run` is a segment of the finer tier, and `last` a position. */
+/**
+ * The source name in the cursors of summaries. There, `run` is a segment of the finer tier, and `last` an
+ * offset in it.
+ */
 const finer = 'finer';
 
 interface Tier {
   readonly stepMs: number;
   readonly log: SegmentLog<UsageHead>;
-  /** The step of time in which it last took over the finer tier's blocks. */
+  /** The time step in which this tier last summarized the finer tier's blocks. */
   updatedIn: number;
 }
 
@@ -131,8 +134,8 @@ export class UsageStore implements LaneSink {
   }
 
   /**
-   * Moves back a cursor that points beyond the end of the finer tier. That happens if a power cut took the
-   * end, or if all segments have expired and their numbers begin again.
+   * Moves back a cursor that points beyond the end of the finer tier. That happens if a power cut truncated
+   * that tier, or if all segments have expired and their numbers begin again.
    */
   async #rewind(): Promise<void> {
     for (const [source, { log }] of this.#pairs()) {

@@ -24,7 +24,7 @@ export interface Table extends UsageSample {
 }
 
 export interface UsageHead extends BlockHead {
-  /** The lengths of the body's parts, one for each scope. A question unpacks only the part that it needs. */
+  /** The lengths of the body's parts, one for each scope. A query unpacks only the part that it needs. */
   readonly parts: readonly number[];
 }
 

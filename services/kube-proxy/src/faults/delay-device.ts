@@ -4,9 +4,9 @@ import { networkCommand } from '../nftables/command.js';
 import { delayMark, type RelayPorts } from './fault-tables.js';
 import { relayAddress } from './packet-relay.adapter.js';
 
-/** Before the rules of VPN programs and the main table. */
+/** The routing rule must come before those of VPN programs, and before the main table. */
 const rulePriority = 100;
-/** More than that of any pod. */
+/** Larger than the MTU of any pod. */
 const mtu = 9_000;
 
 /** The VXLAN device and the routes that lead a node's marked packets to the relay. */

@@ -20,7 +20,7 @@ export interface RelayPorts {
 
 export interface FaultTableInput {
   readonly partitions: readonly ActivePodFault[];
-  /** By their slots. */
+  /** The delay faults, by slot. */
   readonly delays: ReadonlyMap<number, ActivePodFault>;
   /** Undefined without delays. */
   readonly ports: RelayPorts | undefined;
@@ -38,7 +38,7 @@ export function chainOf({ id }: ActivePodFault): string {
 
 /**
  * Returns the table (family inet) that drops the packets of partitions and marks those of delays. Its chains
- * run between the translations of a Service's address, so they see two pods in both directions. Pure.
+ * run between DNAT and SNAT, so they see pod addresses in both directions. Pure.
  */
 export function faultTable(input: FaultTableInput): NftTable {
   const { partitions, delays, ports, localPods, interfaces } = input;
@@ -104,7 +104,8 @@ function partitionRules(active: ActivePodFault, family: Family, podCidrs: readon
     (side) =>
       `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainOf(active)}${side}${version} drop`,
   );
-  // If nodes share a network, this table also sees pods of other nodes that reach themselves.
+  // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
+  // too.
   const local = ['saddr', 'daddr'].map((end) => `${ip} ${end} != ${podCidr}`).join(' ');
   return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
 }

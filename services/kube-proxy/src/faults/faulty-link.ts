@@ -32,7 +32,7 @@ export class FaultyLink implements Link {
   readonly #openedMs: number;
   readonly #hitBy = new WeakSet<ActivePodFault>();
   #clientAddress: string | undefined;
-  /** The time for which the connection had to wait for its client's pod at the last look. */
+  /** The latest result of #unknownForMs(). */
   #unknownMs = 0;
 
   constructor(parts: LinkParts, connection: ProxiedConnection) {
@@ -67,7 +67,7 @@ export class FaultyLink implements Link {
       cancel();
       then();
     };
-    // The end of the wait for an unknown client is no change of the faults, so it needs a timer.
+    // Waiters are woken only when faults change, so the wait for an unknown client needs a timer.
     const limitMs = this.#unknownMs > 0 ? Math.min(waitMs, this.#unknownMs) : waitMs;
     const timer = Number.isFinite(limitMs) ? world.timers.setTimeout(wake, Math.ceil(limitMs)) : undefined;
     waiters.add(wake);

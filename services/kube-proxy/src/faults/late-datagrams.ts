@@ -30,7 +30,7 @@ export class LateDatagrams {
     this.#bytes += bytes;
   }
 
-  /** Sends those of a healed fault at once. */
+  /** Sends the delayed packets of a healed fault at once. */
   release(fault: ActivePodFault): void {
     for (const waiting of this.#waiting) if (waiting.fault === fault) this.#send(waiting);
   }

@@ -27,9 +27,9 @@ export class PacketFaults {
   readonly #device: DelayDevice;
   readonly #table: TableWriter;
   readonly #delivery: TableWriter;
-  /** By the slots in their packets' marks. */
+  /** The delay faults, by the slot number in their packets' marks. */
   readonly #delays = new Map<number, ActivePodFault>();
-  /** The kernel's counters at the last look. */
+  /** The kernel's drop counters as last read. */
   readonly #dropped = new WeakMap<ActivePodFault, number>();
   #relay: PacketRelay | undefined;
   /** True at first, because a kube-proxy that was killed leaves its device. */
@@ -113,7 +113,7 @@ export class PacketFaults {
         (sum, [, count]) => sum + Number(count),
         0,
       );
-      // The counters begin anew when the table is written as a whole.
+      // The counters are reset when the whole table is rewritten.
       active.hits += Math.max(0, dropped - (this.#dropped.get(active) ?? 0));
       this.#dropped.set(active, dropped);
     }

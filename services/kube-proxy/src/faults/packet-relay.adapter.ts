@@ -40,7 +40,7 @@ export async function openPacketRelay(
     if (address !== loopback || data.byteLength <= sourceMacEnd) return;
     const slot = data.readUInt16BE(markOffset) & slotMask;
     data.writeUInt32BE(plainFlags);
-    // The device drops frames from its own address.
+    // Change the source MAC address, because the device drops frames that come from its own.
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
     hold({ slot, bytes: data.byteLength }, () => isClosed || socket.send(data, device, loopback));
   });

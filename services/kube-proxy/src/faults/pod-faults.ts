@@ -49,7 +49,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   readonly #links: LinkParts;
   /** The longest delay comes first. */
   #faults: readonly ActivePodFault[] = [];
-  /** The faults that set() manages. Those of add() have their handles. */
+  /** The faults that set() manages. Faults from add() are managed through their handles. */
   #desired: readonly ActivePodFault[] = [];
   #pods: PodSource | undefined;
   #addresses: ReadonlySet<string> = new Set();
@@ -165,7 +165,10 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     }, syncDelayMs);
   }
 
-  /** Selects the pods anew. The proxy's connections follow at once, and the kernel when this resolves. */
+  /**
+   * Selects the pods again. The change applies to proxied connections at once, and in the kernel when this
+   * resolves.
+   */
   #sync(): Promise<void> {
     const pods = this.#pods?.list().filter((pod) => !isOver(pod)) ?? [];
     const separate = pods.filter(hasOwnNetwork);

@@ -69,7 +69,7 @@ export class ActivePodFault {
     return this.fault.kind === 'podDelay' ? this.fault.delayMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Whether the fault affects the way between two addresses in this direction. */
+  /** Whether the fault affects traffic between two addresses in this direction. */
   affects({ source, target }: { readonly source: string; readonly target: string }): boolean {
     if (source === target) return false;
     if (this.from.addresses.has(source) && this.to.addresses.has(target)) return true;

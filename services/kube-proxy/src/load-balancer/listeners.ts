@@ -10,7 +10,10 @@ export interface TargetNode {
   readonly host: string;
 }
 
-/** Returns the nodes that may get connections. Their health is checked, so their conditions do not count. */
+/**
+ * Returns the nodes that may get connections. Node conditions are ignored, because the balancer has its own
+ * health checks.
+ */
 export function targetNodes(nodes: readonly Node[], names: readonly string[]): TargetNode[] {
   return nodes.flatMap(({ metadata: { name, labels }, status }) => {
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;

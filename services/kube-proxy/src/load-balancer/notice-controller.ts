@@ -3,7 +3,7 @@ import { type ControllerBase, type ControllerOf, type ControllerRun, keyOf } fro
 import { noticeOf, publishedAnnotation } from './notice.js';
 import type { PublishedPorts } from './published-ports.js';
 
-/** Keeps the annotation of each Service. When it changes, ports that are not published get an Event. */
+/** Maintains the annotation of each Service. When it changes, ports that are not published get an Event. */
 export function noticeController(published: PublishedPorts): ControllerOf<ControllerBase & ControllerRun> {
   return {
     name: 'published-ports',
@@ -18,7 +18,7 @@ export function noticeController(published: PublishedPorts): ControllerOf<Contro
         const { namespace, name, resourceVersion, annotations } = service.metadata;
         const { annotation, warnings } = noticeOf(service, published);
         if (annotation === annotations?.[publishedAnnotation]) return undefined;
-        // Through the status, so that this component needs no right to change a spec.
+        // Patch the status subresource, so that this component needs no permission to change a spec.
         const target = { namespace, name, subresource: 'status' };
         const metadata = { resourceVersion, annotations: { [publishedAnnotation]: annotation ?? null } };
         await client.for<Service>(serviceKind).patch(target, 'merge', { metadata }, call);

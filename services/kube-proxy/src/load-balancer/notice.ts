@@ -1,7 +1,7 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import type { PublishedPorts } from './published-ports.js';
 
-/** Tells where a Service is on the user's machine: `80/TCP=127.0.0.1:30081, 53/UDP=none`. */
+/** Lists a Service's addresses on the user's machine: `80/TCP=127.0.0.1:30081, 53/UDP=none`. */
 export const publishedAnnotation = 'kubelab.dev/published';
 
 export interface Notice {

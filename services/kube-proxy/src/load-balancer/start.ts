@@ -27,7 +27,7 @@ export interface LoadBalancerConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly published: PublishedPorts;
   readonly nodeNames: MayChange<readonly string[]>;
-  /** The address at which it listens for the published ports. */
+  /** The address at which the load balancer listens for the published ports. */
   readonly host: string;
   readonly healthPorts: HealthPorts;
 }
@@ -67,7 +67,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   };
 }
 
-/** Calls `apply` with the objects that decide about listeners, whenever they change. */
+/** Calls `apply` with the objects that determine the listeners, whenever they change. */
 function listenerController(
   nodeNames: MayChange<readonly string[]>,
   apply: (known: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,

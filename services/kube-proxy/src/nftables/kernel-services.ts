@@ -8,13 +8,13 @@ import { staleFlows } from './udp-flows.js';
 
 const retryMs = 1_000;
 const commandTimeoutMs = 20_000;
-/** More of the connection table is not read. An entry has about 150 bytes. */
+/** Limit of the conntrack output that is read. An entry has about 150 bytes. */
 const entriesBytesMax = 32 * 2 ** 20;
 
 export interface KernelServicesOptions {
   readonly world: World;
   readonly log: Logger;
-  /** With the family: `ip kube-proxy`. */
+  /** The table's family and name: `ip kube-proxy`. */
   readonly table: string;
   /** Absent: rules that another program removes are not written again until the next change. */
   readonly watch?: TableWatch | undefined;
@@ -31,7 +31,7 @@ export class KernelServices {
   readonly #table: TableWriter;
   /** The latest input. */
   #latest: ServiceTableInput | undefined;
-  /** The same, until the kernel has it. */
+  /** The latest input, or undefined once the kernel has it. */
   #wanted: ServiceTableInput | undefined;
   #work: Promise<void> | undefined;
   #retry: Timer | undefined;
@@ -62,7 +62,7 @@ export class KernelServices {
     return this.#work;
   }
 
-  /** Lets a change finish that has begun. */
+  /** Waits for a change that is in progress. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#retry?.cancel();

@@ -10,7 +10,7 @@ import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';
 import { TableWriter } from './table-writer.js';
 
-/** Endpoints that a message names. */
+/** Limit of endpoints that a message lists. */
 const namesMax = 3;
 
 export interface NodeServicesOptions {
@@ -48,7 +48,7 @@ export class NodeServices {
     );
   }
 
-  /** Returns the listeners that a process has to serve all the same. */
+  /** Returns the listeners that the kernel cannot serve, and that are left to the userspace proxy. */
   remaining(listeners: readonly DesiredListener[]): DesiredListener[] {
     const versions = [...this.#kernels.keys()].map(isIP);
     return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
@@ -101,7 +101,9 @@ export class NodeServices {
     );
   }
 
-  /** Connections are invisible here. `kubelab trace --follow` shows where they go from now on. */
+  /**
+   * Records the new backends for `kubelab trace --follow`, because this process does not see the connections.
+   */
   #record({ host, port, service, backends }: DesiredListener): void {
     const { world, telemetry } = this.#options;
     const names = backends.slice(0, namesMax).map(({ name }) => name);
@@ -136,7 +138,7 @@ export async function removeServiceTable(options: NodeServicesOptions): Promise<
   }
 }
 
-/** Returns the ranges of the node's pods. Any other text would make nft refuse the whole table. */
+/** Returns the node's valid pod CIDRs. An invalid one would make nft refuse the whole table. */
 function cidrsOf({ spec: { podCIDR = '', podCIDRs = [] } = {} }: Node): string[] {
   return [...new Set([podCIDR, ...podCIDRs])].filter((text) => parseCidr(text) !== undefined);
 }

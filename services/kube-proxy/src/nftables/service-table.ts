@@ -5,7 +5,7 @@ import { hashOf, type NftSet, type NftTable } from './table.js';
 
 /** All addresses are of one IP family, which is that of `nodeIp`. A node with both has two tables. */
 export interface ServiceTableInput {
-  /** Those that isInKernel() selects. Of several with the same key, the first one counts. */
+  /** The listeners that isInKernel() selects. Of several with the same key, the first one counts. */
   readonly listeners: readonly DesiredListener[];
   readonly nodeName: string;
   readonly nodeIp: string;
@@ -42,10 +42,10 @@ const hooks = new Map([
   ['nat-prerouting', 'type nat hook prerouting priority -100; policy accept;'],
   ['nat-output', 'type nat hook output priority -100; policy accept;'],
   ['nat-postrouting', 'type nat hook postrouting priority 100; policy accept;'],
-  // Before the translation, because it is about the Service's address.
+  // Runs before DNAT, because its rules match the Service's address.
   ['firewall-prerouting', 'type filter hook prerouting priority -110; policy accept;'],
   ['firewall-output', 'type filter hook output priority -110; policy accept;'],
-  // After the translation, so that all tables of a machine had their turn.
+  // Runs after DNAT, so that the tables of all nodes on this machine could translate the packet first.
   ['filter-input', 'type filter hook input priority 0; policy accept;'],
   ['filter-forward', 'type filter hook forward priority 0; policy accept;'],
   ['filter-output', 'type filter hook output priority 0; policy accept;'],
@@ -71,7 +71,7 @@ const baseChains = (nodeIp: string): [string, readonly string[]][] => {
         `meta mark and ${masqueradeMark} == 0 return`,
         `${ip} daddr @other-pods return`,
         `meta mark set meta mark xor ${masqueradeMark}`,
-        // The machine's end of a pod's interface has no address that answers could be sent to.
+        // SNAT instead of masquerade: the host end of a pod's veth pair has no address to reply to.
         `${ip} daddr @own-pods snat to ${nodeIp} fully-random`,
         `fib daddr type local snat to ${nodeIp} fully-random`,
         'masquerade fully-random',
@@ -99,7 +99,10 @@ export function isInKernel({ host, backends, serving = backends }: DesiredListen
   return isRoutable(host) && serving.every((backend) => isRoutable(backend.host));
 }
 
-/** The API accepts any text as an address in the status of Services and pods. nft would run it. */
+/**
+ * The API accepts any text as an address in the status of Services and pods. Unchecked text could inject nft
+ * commands.
+ */
 const isRoutable = (host: string) => {
   const ip = parseIp(host);
   return ip !== undefined && (ip.version === 6 ? ip.bits !== 1n : !host.startsWith('127.'));
@@ -172,7 +175,7 @@ function serviceChain(parts: Parts, listener: DesiredListener): string | undefin
   const inside = bySource.flatMap((group) => {
     if (group.backends.length === 0) return [];
     const chain = choiceChain(parts, listener, group.backends);
-    // The node's own processes may connect from the address that they connect to.
+    // Match local sources too: the node's own processes may use the Service's address as their source.
     return [
       'fib saddr type local',
       ...group.sources.flatMap((source) => sourceMatch(source, parts.family)),
@@ -220,7 +223,10 @@ function endpointChain(
   return { chain, affinity };
 }
 
-/** Returns matches for the clients to which the endpoint could not answer by way of this node. */
+/**
+ * Returns matches for the clients that need masquerading, because the endpoint's replies would bypass this
+ * node.
+ */
 function marked({ input: { nodeName, neighbours }, family: { ip } }: Parts, backend: Backend): string[] {
   if (backend.nodeName === undefined) return [''];
   if (backend.nodeName === nodeName || neighbours.has(backend.nodeName))

@@ -4,13 +4,15 @@ import { networkCommand } from './command.js';
 import type { NftTable } from './table.js';
 import { filterChange } from './table-change.js';
 
-/** Tells the owner of a table that somebody else has removed it. The next write() writes it as a whole. */
+/**
+ * Notifies the owner of a table when another program has removed it. The next write() writes it as a whole.
+ */
 export interface LossNotice {
   readonly watch: TableWatch | undefined;
   readonly lost: () => void;
 }
 
-/** Keeps one table of the kernel as its owner wants it. Calls must not overlap. */
+/** Keeps one nftables table in the desired state. Calls must not overlap. */
 export class TableWriter {
   readonly #world: World;
   readonly #table: string;

@@ -6,7 +6,7 @@ export interface UdpFlows {
   /** The address and port to which the clients send. */
   readonly host: string;
   readonly port: number;
-  /** The address that the datagrams get instead. The same as `host`: they are not translated. */
+  /** The destination after DNAT. It equals `host` if the datagrams are not translated. */
   readonly endpoint: string;
 }
 

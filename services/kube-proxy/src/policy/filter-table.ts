@@ -20,10 +20,10 @@ export interface FilterInput {
   readonly podCidr: string;
   /** The addresses of all nodes. Those of the other family are ignored. */
   readonly nodes: readonly string[];
-  /** Tells whether a pod runs on this node. */
+  /** Returns whether a pod runs on this node. */
   readonly isLocal: (pod: Pod) => boolean;
   /**
-   * Also check connections to pods of other nodes. Their nodes cannot do it where this one has replaced the
+   * Also check connections to pods of other nodes. Their nodes cannot do it if this node has masqueraded the
    * client's address (services/kube-proxy/README.md, "Tables"). Default: false.
    */
   readonly checksOtherNodes?: boolean | undefined;
@@ -40,7 +40,7 @@ const baseChain = 'forward';
 const ownChain = 'own-connections';
 const hooks = new Map([
   [baseChain, 'type filter hook forward priority filter; policy accept;'],
-  // After the source was replaced (100), because policies know the node by its address.
+  // Runs after SNAT (priority 100), because policies identify the node by its address.
   [ownChain, 'type filter hook postrouting priority 110; policy accept;'],
 ]);
 
@@ -61,8 +61,8 @@ const baseRules = (podCidr: string, { ip }: Family): readonly string[] => [
 ];
 
 /**
- * The chain for connections of the node's own processes to Services with pods on other nodes. Packets of
- * others have an interface on which they came in (`iif`).
+ * The chain for connections of the node's own processes to Services with pods on other nodes. Forwarded
+ * packets are recognized by their input interface (`iif`).
  */
 const ownRules = ({ ip }: Family): readonly string[] => [
   `iif 0 ct state new ct status dnat ${ip} daddr != @pods ${ip} daddr vmap @ingress`,
@@ -131,8 +131,8 @@ function ruleLines(input: RuleInput): string[] {
 }
 
 /**
- * Returns a match for each protocol. The names of ports are those of the target,
- * which only ingress knows here.
+ * Returns a match for each protocol. Named ports belong to the target pod, so they are resolved here only for
+ * ingress.
  */
 function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFacts): string[] {
   const ranges = new Map<string, Set<string>>();
@@ -201,7 +201,8 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   const { ports, peers } = rule;
   if (ports === undefined && peers === undefined) return [];
   const named = (ports ?? []).flatMap((entry) => ('name' in entry ? [entry] : []));
-  // Without ports, a rule allows the address of a DNS server. The ingress controller shares that of a node.
+  // A rule without ports already allows DNS servers by address. The ingress controller shares a node's
+  // address, so it always needs its ports listed.
   const servers = [...(ports === undefined ? [] : index.dnsServers), ...index.ingressServers];
   if (named.length === 0 && servers.length === 0) return [];
   const set = `n${hashOf(name)}`;

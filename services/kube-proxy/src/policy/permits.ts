@@ -12,14 +12,14 @@ export interface ProxiedConnection {
 }
 
 /**
- * Decides whether the proxy may pass a connection on. Calls back for the connection only if there are
- * policies, because its addresses cost system calls.
+ * Decides whether the proxy may pass a connection on. It calls `connection` only if there are policies,
+ * because reading the addresses costs system calls.
  */
 export type Permits = (connection: () => ProxiedConnection) => boolean;
 
 /** The processes that connect from the machine's own addresses. */
 export interface LocalClients {
-  /** Finds those that belong to a pod. */
+  /** Finds the pod to which such a process belongs. */
   readonly owners?: Pick<SocketOwners, 'podAddress'>;
   /**
    * The addresses of this node, if its pods are in networks of their own and other nodes on other machines:
@@ -28,14 +28,14 @@ export interface LocalClients {
   readonly nodeIps?: readonly string[] | undefined;
 }
 
-/** A local client has the address that it connects to, unless it chose one. */
+/** A local client's source address equals its destination, unless the client bound another one. */
 export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'client' | 'service'>): boolean {
   return client.address === service.address || client.address.startsWith('127.') || client.address === '::1';
 }
 
 /**
- * Applies the NetworkPolicies to a proxied connection. The endpoint only sees the proxy's address, so
- * nobody else can check it. A node always reaches its own pods.
+ * Applies the NetworkPolicies to a proxied connection. The endpoint only sees the proxy's address, so only
+ * the proxy can check the connection. A node always reaches its own pods.
  */
 export function isPermitted(
   index: PolicyIndex,
@@ -48,7 +48,7 @@ export function isPermitted(
     return allowed(index, { from, ...target }).allowed;
   const nodeIp = nodeIps?.find((address) => isIP(address) === isIP(backend.host));
   if (nodeIp !== undefined) return allowed(index, { from: { address: nodeIp }, ...target }).allowed;
-  // Search only if the answer can matter.
+  // Look up the client's process only if the result can change the verdict.
   const isIsolated = 'pod' in target.to && index.selecting(target.to.pod, 'ingress').length > 0;
   if (!isIsolated && !index.isolatesEgress) return true;
   const address = owners?.podAddress({ client, service, protocol });

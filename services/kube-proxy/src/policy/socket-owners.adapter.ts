@@ -14,8 +14,8 @@ export interface SocketEnds {
 }
 
 /**
- * A search reads the links of many processes, which takes some milliseconds. Further
- * ones in a second find nothing.
+ * A search reads the links of many processes, which takes some milliseconds. Searches beyond this rate are
+ * skipped.
  */
 const searchesPerSecondMax = 50;
 /** Processes that opened connections before are looked at first. */
@@ -66,13 +66,13 @@ export class SocketOwners {
   }
 }
 
-/** Programs with IPv6 sockets have such addresses in the tables of IPv6. */
+/** The prefix of IPv4-mapped addresses. IPv6 sockets with IPv4 peers appear with it in the IPv6 tables. */
 const mapped = '0000000000000000FFFF0000';
 
 /**
- * Looks the client's socket up in the kernel's tables (proc(5)). Each line has both addresses, then
- * state, queues, timer, retransmissions, user, timeout and inode. UDP sockets often have no address
- * of their own, and no other end.
+ * Looks the client's socket up in the kernel's tables (proc(5)). Each line has both addresses, then state,
+ * queues, timer, retransmissions, user, timeout and inode. UDP sockets often have no address of their own,
+ * and no peer.
  */
 function inodeOf({ client, service, protocol }: SocketEnds): string | undefined {
   const [from, to] = [hexOf(client), hexOf(service)];

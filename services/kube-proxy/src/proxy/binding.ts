@@ -4,7 +4,7 @@ import type { Neighbours } from './neighbours.js';
 
 /** The retry interval if there are no neighbours that report when an address becomes free. */
 const retryMs = 250;
-/** With neighbours, the interval doubles from the first to the second of these. */
+/** With neighbours, the interval doubles from `firstRetryMs` to `lastRetryMs`. */
 const firstRetryMs = 10;
 const lastRetryMs = 10_000;
 
@@ -16,8 +16,8 @@ export interface BindingOptions {
   readonly address: string;
   readonly service: string;
   /**
-   * Starts to listen. Rejects with the system's error, and leaves nothing open then. EAGAIN is no
-   * error, but asks for another try.
+   * Starts to listen. Rejects with the system's error, and leaves nothing open then. EAGAIN only requests a
+   * retry.
    */
   readonly listen: () => Promise<void>;
   readonly neighbours?: Neighbours | undefined;

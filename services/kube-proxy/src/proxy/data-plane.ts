@@ -42,7 +42,7 @@ export class DataPlane {
     this.#health = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
 
-  /** Exactly one of the kube-proxies that share addresses reports what concerns all of them. */
+  /** True for exactly one of the kube-proxies that share addresses. It reports the problems common to all. */
   get reportsShared(): boolean {
     return this.#neighbours?.isFirst ?? true;
   }

@@ -1,7 +1,7 @@
 import type { Link, Way } from './link.js';
 import type { StreamReader, TcpStream } from './tcp-stream.js';
 
-/** If more waits, the line stops reading, like a full window of TCP. */
+/** Above this many queued bytes the line stops reading, like a full TCP window. */
 const waitingBytesMax = 256 * 1024;
 const waitingChunksMax = 1_024;
 
@@ -12,10 +12,10 @@ export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'>
   readonly to: TcpStream;
 }
 
-/** One direction of a TCP connection under faults. Bytes, the end and a reset arrive late, but in order. */
+/** One direction of a TCP connection under faults. Data, FIN and RST arrive late, but in order. */
 export class DelayLine implements StreamReader {
   readonly #options: DelayLineOptions;
-  /** An entry without bytes is the end. */
+  /** An entry without bytes marks the end of the stream. */
   readonly #waiting: { readonly arrivedMs: number; readonly bytes: Uint8Array | undefined }[] = [];
   #waitingBytes = 0;
   #brokenAtMs: number | undefined;

@@ -98,7 +98,7 @@ export class HandleStream implements TcpStream {
       return this.#isClosed;
     }
     if (state[lastWriteWasAsync] === 0) {
-      // Node.js has not used the request.
+      // The write completed synchronously, so the request object can be reused.
       freeWriteRequest = request;
       return true;
     }
@@ -111,7 +111,10 @@ export class HandleStream implements TcpStream {
     return false;
   }
 
-  /** A server that refuses an upload answers and resets the connection. The answer may not be read yet. */
+  /**
+   * Defers the error. A server may reject an upload with a response and a reset, and the response must still
+   * be read.
+   */
   #writeFailed(error: number): void {
     if (resetErrors.has(error) && !this.#isPaused && !this.#isOver) this.#isReset = true;
     else this.#reader.broken();
@@ -130,12 +133,12 @@ export class HandleStream implements TcpStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#handle.close();
-    // While the stream is paused, another one may still write from its buffer.
+    // While the stream is paused, the opposite stream may still be writing from this buffer.
     this.#buffer?.release({ isInUse: this.#isPaused });
   }
 
   reset(): void {
-    // The system refuses to reset a connection while the end is being sent.
+    // The system refuses to reset a connection while a shutdown is pending.
     if (!this.#isClosed && !this.#isEnding) this.#handle.reset();
     this.close();
   }

@@ -14,8 +14,9 @@ interface HealthListener {
 }
 
 /**
- * Answers load balancers at the healthCheckNodePort of Services: 200 if this node has ready endpoints, else
- * 503. Header and body are those of Kubernetes (pkg/proxy/healthcheck/service_health.go).
+ * Answers the health checks of load balancers at the healthCheckNodePort of Services: 200 if this node has
+ * ready endpoints, otherwise 503. Header and body are those of Kubernetes
+ * (pkg/proxy/healthcheck/service_health.go).
  */
 export class HealthCheckServer {
   readonly #options: { readonly world: World; readonly log: Logger; readonly host: string };

@@ -14,7 +14,7 @@ export interface Link {
 }
 
 /**
- * Returns undefined while there are no faults. Calls back for the connection only if there are some, because
- * its addresses cost system calls.
+ * Returns undefined while there are no faults. It calls `connection` only if there are faults, because
+ * reading the addresses costs system calls.
  */
 export type OpenLink = (connection: () => ProxiedConnection) => Link | undefined;

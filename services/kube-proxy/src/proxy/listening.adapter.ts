@@ -6,8 +6,8 @@ import type { DesiredListener } from '../rules/rules.js';
 const states = { TCP: '0A', UDP: '07' } as const;
 
 /**
- * Rejects with the code EAGAIN while nobody listens at the listener's first backend, if it has to wait for
- * that. Asks the system (Linux), because a connection would be one that the program did not expect.
+ * With `afterBackend`, rejects with EAGAIN while nothing listens at the first backend. It reads /proc/net
+ * (Linux), because the program would not expect a test connection.
  */
 export async function backendListens({
   afterBackend,
@@ -25,7 +25,9 @@ export async function backendListens({
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }
 
-/** Pods with a network of their own have addresses that no interface of this one has. IPv4 only. */
+/**
+ * Pods with a network of their own have addresses that no interface of this network namespace has. IPv4 only.
+ */
 function isOfThisMachine(host: string): boolean {
   if (host.startsWith('127.')) return true;
   const interfaces = Object.values(networkInterfaces());

@@ -9,15 +9,17 @@ const neighboursMax = 1_024;
 const signal = Buffer.from('.');
 
 /**
- * The kube-proxy that listens at the meeting address is connected to all others. When one of them ends, the
+ * The kube-proxy that listens at the meeting address is connected to all others. When one of them exits, the
  * system closes its connection at once. The connections carry only signals that an address is free, which the
- * listening kube-proxy passes on. When it ends itself, another one takes its place.
+ * listening kube-proxy passes on. When it exits itself, another one takes its place.
  */
 export class LocalNeighbours implements Neighbours {
   readonly #world: World;
   readonly #address: Address;
   readonly #watchers = new Set<() => void>();
-  /** All others if this kube-proxy listens, else only the one that does. */
+  /**
+   * The connections to all other kube-proxies if this one listens, otherwise the connection to the listener.
+   */
   readonly #peers = new Set<Socket>();
   #server: Server | undefined;
   #pending: Timer | undefined;

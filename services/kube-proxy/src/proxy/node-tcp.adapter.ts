@@ -1,6 +1,6 @@
 /**
- * The part of Node.js below `net.Socket`, as lib/net.js and lib/internal/stream_base_commons.js use it. A
- * connection costs half the processor time there.
+ * The part of Node.js below `net.Socket`, as lib/net.js and lib/internal/stream_base_commons.js use it. Using
+ * it directly halves the CPU time per connection.
  */
 export interface NodeTcp {
   readonly Tcp: new (type: number) => TcpHandle;
@@ -68,7 +68,7 @@ const handleMethods = [
   'reset',
 ];
 
-/** Undefined if this version of Node.js is different inside, or does not permit the access. */
+/** Undefined if this version of Node.js has other internals, or does not permit the access. */
 export const nodeTcp: NodeTcp | undefined = find();
 
 function find(): NodeTcp | undefined {

@@ -5,10 +5,10 @@ const largeBytes = 65_536;
 const freeSmallMax = 1_024;
 const freeLargeMax = 64;
 const free = { small: [] as Buffer[], large: [] as Buffer[] };
-/** Buffers in use. Without any, `free` is empty too. */
+/** The number of buffers in use. When it drops to 0, the pools in `free` are emptied. */
 let used = 0;
 
-/** The memory into which a stream reads again and again: little, or more while much data arrives. */
+/** A stream's reusable read buffer. It is small by default, and large while much data arrives. */
 export class ReadBuffer {
   bytes: Buffer = take(free.small, smallBytes);
 

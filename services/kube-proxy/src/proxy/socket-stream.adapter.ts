@@ -58,7 +58,7 @@ export class SocketStream implements TcpStream {
     if (socket.destroyed) return true;
     socket.write(bytes);
     if (socket.writableLength === 0) return true;
-    // Its callback follows when the write before it is complete.
+    // The callback of an empty write runs when the previous write is complete.
     socket.write(nothing, (error) => {
       if (error === undefined || error === null) written();
     });

@@ -29,7 +29,7 @@ export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedC
 
 /**
  * A client's connection, and the one to its backend. The end of one direction is forwarded, and the other
- * direction stays open. If one of both breaks, the other one is reset.
+ * direction stays open. If either connection breaks, the other one is reset.
  */
 export class TcpConnection {
   readonly #options: TcpConnectionOptions;

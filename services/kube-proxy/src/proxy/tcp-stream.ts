@@ -10,12 +10,11 @@ export interface TcpStream {
   pause(): void;
   resume(): void;
   /**
-   * Returns true if the system has taken all bytes. If not, it calls `written` when it has, and nothing else
-   * may be written before. An error is reported to the reader, as `broken`,
-   * after the bytes that have arrived.
+   * Returns true if the system has taken all bytes. Otherwise the caller must not write again until `written`
+   * is called. An error is reported to the reader, as `broken`, after the bytes that have arrived.
    */
   write(bytes: Uint8Array, written: () => void): boolean;
-  /** Ends the direction to the other side, which can still send. */
+  /** Half-closes the connection. The peer can still send. */
   end(): void;
   close(): void;
   /** Closes the connection in a way that the other side sees as an error. */

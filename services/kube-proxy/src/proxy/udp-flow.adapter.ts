@@ -8,7 +8,7 @@ import type { Link, Way } from './link.js';
  */
 const unansweredIdleMs = 30_000;
 const streamIdleMs = 120_000;
-/** A question with its answer, as of DNS: the client will probably use another port next time. */
+/** For a single request and reply, as in DNS. The client will probably use another port next time. */
 const answeredIdleMs = 10_000;
 /** A flow is a stream if its client still sends after this time. */
 const streamAfterMs = 2_000;
@@ -112,7 +112,7 @@ export class UdpFlow {
     const isIpv6 = backend.host.includes(':');
     const socket = createSocket({
       type: isIpv6 ? 'udp6' : 'udp4',
-      // Backends are addresses, so there is nothing to ask a resolver.
+      // Skip the resolver, because backends are always IP addresses.
       lookup: (host, _options, callback) => callback(null, host, isIpv6 ? 6 : 4),
     });
     this.#socket = socket;
@@ -120,7 +120,7 @@ export class UdpFlow {
     socket.on('error', () => this.#refuse(socket));
     socket.on('message', (data) => {
       this.#lastMs = this.#options.clock.monotonicMs();
-      // Clients may ask twice at once: a resolver asks for IPv4 and IPv6 addresses.
+      // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
       this.#kept.shift();
       this.#refused = [];
       this.#pass('toClient', data, () => {
@@ -171,7 +171,8 @@ export class UdpFlow {
   }
 
   #keep(data: Uint8Array, atMs: number): void {
-    // Datagrams that arrive before the socket is connected are sent from here, so these may be longer.
+    // No size limit applies before the socket is connected, because the kept datagrams have not been sent
+    // yet.
     if (this.#connected && data.byteLength > keptBytesMax) return;
     if (this.#kept.length >= keptMax) this.#kept.shift();
     this.#kept.push({ data, atMs });

@@ -3,7 +3,10 @@ import type { Timer, World } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
 import { type Client, UdpFlow, type UdpFlowOptions } from './udp-flow.adapter.js';
 
-/** Limit of flows per server, each of which has a socket. The one that was silent for longest is closed. */
+/**
+ * Limit of flows per server, each of which has a socket. At the limit, the flow that has been idle longest is
+ * closed.
+ */
 const flowsMaxDefault = 2_048;
 const sweepMs = 5_000;
 
@@ -25,7 +28,7 @@ export interface UdpServerOptions {
 export class UdpServer {
   readonly #socket: Socket;
   readonly #options: UdpServerOptions;
-  /** By the client's address and port. The one with the latest datagram of its client is the last. */
+  /** By the client's address and port. Ordered by the client's latest datagram, oldest first. */
   readonly #flows = new Map<string, UdpFlow>();
   #sweep: Timer | undefined;
   #closed = false;
@@ -42,7 +45,10 @@ export class UdpServer {
     return this.#flows.size;
   }
 
-  /** Flows of other backends end, or go on to another one if their latest datagrams have no answer. */
+  /**
+   * Closes the flows of backends that no longer serve. Flows with unanswered datagrams move to another
+   * backend.
+   */
   keepBackends(isServing: (backend: Backend) => boolean): void {
     for (const flow of this.#flows.values()) {
       const isKept = flow.backend !== undefined && isServing(flow.backend);
@@ -79,7 +85,7 @@ export class UdpServer {
       choose: (refused) => choose(client, refused),
       answer: (data, { answered, backend }) => {
         if (!answered && backend !== undefined) first?.(backend);
-        // Nobody can be answered at port 0, and send() would throw. A client that has gone away is no error.
+        // send() would throw for port 0. Errors from a client that has gone away are ignored.
         if (client.port !== 0 && !this.#closed)
           this.#socket.send(data, client.port, client.address, () => undefined);
       },

@@ -4,7 +4,7 @@ import { type Endpoint, type EndpointSlice, type ServicePort, standardIp } from 
 export interface Backend {
   readonly host: string;
   readonly port: number;
-  /** A name for people: the pod's name, or the address. */
+  /** A display name: the pod's name, or the address. */
   readonly name: string;
   /** The node of the pod. Undefined if the EndpointSlice names none. */
   readonly nodeName?: string | undefined;

@@ -15,7 +15,7 @@ export function placeOf(node: Node): ClientPlace {
   return { nodeName: name, zone: labels?.[zoneLabel], sources };
 }
 
-/** At an address that all nodes share, the endpoints of such Services depend on the client's node. */
+/** Whether internalTrafficPolicy is Local. The endpoints then depend on the client's node. */
 export function isLocal({ spec }: Service): boolean {
   return spec?.internalTrafficPolicy === 'Local';
 }

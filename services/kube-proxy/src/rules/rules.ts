@@ -24,7 +24,7 @@ export interface SourceBackends {
 
 export type Protocol = 'TCP' | 'UDP';
 
-/** A listening address with its backends. Listeners with the same `key` are the same one over time. */
+/** A listening address with its backends. `key` identifies a listener across updates. */
 export interface DesiredListener {
   /** `host:port` for TCP, `host:port/UDP` for UDP. */
   readonly key: string;
@@ -76,10 +76,10 @@ export interface RulesInput extends NodePlace {
   readonly ownHosts?: readonly string[] | undefined;
   /**
    * All nodes, for the addresses that they share: there, the endpoints depend on the node of the client's
-   * pod. Other clients are on all nodes at once.
+   * pod. Clients that are not pods count as local to every node.
    */
   readonly places?: readonly ClientPlace[] | undefined;
-  /** Tells which externalIPs this node serves. Default: all. */
+  /** Selects which externalIPs this node serves. Default: all. */
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
   readonly insideSources?: readonly Cidr[];

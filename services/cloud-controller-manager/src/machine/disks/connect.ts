@@ -5,14 +5,14 @@ import type { Disks } from '../../provider.js';
 import { diskController } from './controller-plugin.js';
 import { DiskFolder } from './folder.adapter.js';
 
-/** A clone is copied within its call. */
+/** The timeout is long, because CreateVolume copies all data of a clone before it returns. */
 const callTimeoutMs = 3_600_000;
 
 export interface DiskOptions {
   readonly world: World;
   /** The folder that all nodes share. An absolute path. */
   readonly directory: string;
-  /** The name of this process. Each has a socket of its own, because two leaders can overlap. */
+  /** The name of this process. Each process has a socket of its own, because two leaders can overlap. */
   readonly instance: string;
 }
 

@@ -6,7 +6,7 @@ import { ignoring, type World, writeToPipe } from '@kubelab/world';
 
 const copyTimeoutMs = 3_600_000;
 const guardPollMs = 25;
-/** A guard that has not ended its pod after this time is frozen with its node. */
+/** If a guard has not killed its pod after this time, its node is considered frozen. */
 const guardWaitMs = 10_000;
 
 export interface DiskRecord {
@@ -47,7 +47,7 @@ export class DiskFolder {
     await this.#world.disk.writeFileAtomic(record, JSON.stringify(content));
   }
 
-  /** The data appears whole or not at all. All users of a pod may write to a new disk. */
+  /** Creates the disk atomically. All users of a pod may write to a new disk. */
   async create(id: string, record: DiskRecord): Promise<void> {
     const { data, state } = diskPaths(this.#root, id);
     await this.save(id, record);
@@ -89,8 +89,8 @@ export class DiskFolder {
   }
 
   /**
-   * Returns false if another node has the disk. A folder can only be renamed to one that is absent or empty,
-   * so two leaders that overlap cannot both succeed.
+   * Returns false if another node has the disk. A folder can only be renamed onto a target that is absent or
+   * empty, so two leaders that overlap cannot both succeed.
    */
   async attach(id: string, node: string): Promise<boolean> {
     const { data, state, attached, device } = diskPaths(this.#root, id);
@@ -106,7 +106,10 @@ export class DiskFolder {
     return true;
   }
 
-  /** Takes the disk from the node, and has the pods ended that still use it. Returns false if some remain. */
+  /**
+   * Detaches the disk from the node, and makes the guards kill the pods that still use it. Returns false if
+   * pods remain.
+   */
   async detach(id: string, node: string): Promise<boolean> {
     const { clock, timers } = this.#world;
     const { attachment, device } = diskPaths(this.#root, id);

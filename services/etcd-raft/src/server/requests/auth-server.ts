@@ -25,7 +25,7 @@ export function createAuthServer(parts: ServerParts, hasher: PasswordHasher): Au
     },
     userChangePassword: async (user, password, caller) => {
       await authorizeAdmin(parts, caller);
-      // A user without a password is identified by its certificate only, and stays so.
+      // A user without a password is identified by its certificate only, and cannot be given a password.
       const hasNone = parts.state.auth.user(user)?.passwordHash === '';
       const passwordHash = hasNone ? '' : await hashOf(password);
       return change({ type: 'userChangePassword', user, passwordHash }, caller);
@@ -53,7 +53,7 @@ function reads(
   parts: ServerParts,
 ): Pick<AuthServer, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'> {
   const { auth } = parts.state;
-  /** `own`: whether this user may read it about itself. */
+  /** `own` returns true if the user asks for their own data, which needs no admin rights. */
   const authorize = async (caller: Caller, own: (user: string) => boolean = () => false) => {
     await readBarrier(parts);
     const origin = originOf(parts, caller);

@@ -6,7 +6,7 @@ export interface Encoding {
   readonly contentType: 'application/json' | 'application/x-protobuf';
   /** Returns an ExportLogsServiceRequest. */
   request(resourceLogs: readonly ResourceLogs[]): string | Uint8Array;
-  /** Returns the number of rejected lines in an ExportLogsServiceResponse, or 0 if the answer is none. */
+  /** Returns the number of rejected lines in an ExportLogsServiceResponse, or 0 if it cannot be parsed. */
   rejected(answer: Uint8Array): number;
 }
 

@@ -40,7 +40,7 @@ export async function startExport(
   const settings = exportSettings(otel, log);
   const hasPosition = await world.disk.exists(path);
   if (settings === undefined) {
-    // A later export begins with the lines of its own time.
+    // Forget the position, so that enabling the export later does not send old lines.
     if (hasPosition) await folder.attempt(() => world.disk.remove(path));
     return undefined;
   }

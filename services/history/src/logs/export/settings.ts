@@ -11,10 +11,10 @@ export interface ExportSettings {
 }
 
 /**
- * Reads OpenTelemetry's variables (https://opentelemetry.io/docs/specs/otel/protocol/exporter/), of which an
- * empty one counts as absent. Returns undefined if logs are not to be exported.
+ * Reads OpenTelemetry's variables (https://opentelemetry.io/docs/specs/otel/protocol/exporter/). An empty
+ * variable counts as absent. Returns undefined if logs are not to be exported.
  *
- * In an SDK, OTEL_LOGS_EXPORTER is `otlp` by default. Here it is so only with an endpoint for logs, because
+ * In an SDK, OTEL_LOGS_EXPORTER is `otlp` by default. Here that default needs an endpoint for logs, because
  * the general endpoint is often a store that takes only traces, such as Jaeger.
  */
 export function exportSettings(otel: KeeperContext['otel'], log: Logger): ExportSettings | undefined {

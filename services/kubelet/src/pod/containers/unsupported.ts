@@ -46,10 +46,7 @@ export function withPodLimits({ spec }: Pod, container: Container): Container {
   return { ...container, resources: { ...resources, limits: { ...limits, ...resources?.limits } } };
 }
 
-/**
- * Whether the containers' own limits do not keep the pod within its limit. Runtimes only limit single
- * containers.
- */
+/** Whether the containers' limits add up to more than the pod's limit, which runtimes cannot enforce. */
 function needsCommonLimit(pod: Pod, resource: string): boolean {
   const limit = pod.spec?.resources?.limits?.[resource];
   if (limit === undefined) return false;

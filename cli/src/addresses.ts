@@ -55,7 +55,7 @@ function bridgedAddresses(port: number) {
     podRange: `10.${64 + subnet}.0.0/16`,
     serviceCidr: `10.${96 + subnet}.0.0/16`,
     kubernetesService: `10.${96 + subnet}.0.1`,
-    // On this machine, so that people can open them.
+    // Load balancers get addresses of this machine, so that users can reach them.
     loadBalancerCidr: addressesInSubnet(subnet).loadBalancerCidr,
     dnsService: `10.${96 + subnet}.0.10`,
     proxyMeeting: proxyMeetingAddress(subnet),
@@ -68,7 +68,8 @@ export function dnsAddress(subnet: number, index: number): Address {
 }
 
 /**
- * The kube-proxies meet here, because they share the addresses of Services (services/kube-proxy/README.md).
+ * The kube-proxies coordinate at this address, because they share the addresses of Services
+ * (services/kube-proxy/README.md).
  */
 function proxyMeetingAddress(subnet: number): Address {
   return { host: `127.32.${subnet}.255`, port: 29_998 };
@@ -88,7 +89,7 @@ export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runt
 
 type Ipv6Addresses = ReturnType<typeof ipv6Addresses>;
 
-/** Returns an address or range, and the one of IPv6 behind it if the cluster has both families. */
+/** Returns an address or range, followed by its IPv6 counterpart if the cluster has both families. */
 export function ofFamilies(
   { port, ipFamilies }: ClusterOptions,
   ipv4: string,

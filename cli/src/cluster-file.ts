@@ -28,7 +28,7 @@ export function clusterPaths(dataDirectory: string) {
     kubeconfig: `${dataDirectory}/kubeconfig`,
     pki: `${dataDirectory}/pki`,
     logs: `${dataDirectory}/logs`,
-    /** Has a cluster.json, pki and kubeconfig of its own, for the cluster of docker compose. */
+    /** This folder has the cluster.json, pki and kubeconfig of the cluster of docker compose. */
     compose: `${dataDirectory}/compose`,
     supervisorPid: `${dataDirectory}/supervisor.pid`,
     supervisorLog: `${dataDirectory}/logs/supervisor.log`,

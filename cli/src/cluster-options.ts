@@ -30,7 +30,10 @@ export interface ClusterOptions {
   readonly containerRuntimeEndpoint?: string | undefined;
   /** The program that runs containers in this start. Default: the kubelets choose. */
   readonly ociRuntime?: OciRuntimeName | undefined;
-  /** The place of a cluster with containers, which later starts keep. Read it with placementOf(). */
+  /**
+   * The namespaces in which a cluster with containers runs. Later starts keep this choice. Read it with
+   * placementOf().
+   */
   readonly placement?: Placement | undefined;
   /** Default: `ipv4`. Both families need the runtime `namespace`. */
   readonly ipFamilies?: IpFamilies;
@@ -56,11 +59,11 @@ export interface ClusterOptions {
    * (rootless/contract.ts). Not stored.
    */
   readonly egressSocket?: string | undefined;
-  /** The control group for those of pods (rootless/control-groups.adapter.ts). Not stored. */
+  /** The control group that contains the pods' groups (rootless/control-groups.adapter.ts). Not stored. */
   readonly cgroupRoot?: string | undefined;
   /** Whether this is the cluster of docker-compose.yml. */
   readonly containers?: boolean;
-  /** It has no supervisor: the user starts each component (by-hand/contract.ts). */
+  /** The cluster has no supervisor: the user starts each component (by-hand/contract.ts). */
   readonly byHand?: true;
   /** In a browser tab: the components that it has, and `supervisor`. It is never stored. */
   readonly simulatedAddresses?: ReadonlyMap<string, Address>;
@@ -70,7 +73,7 @@ export interface ClusterOptions {
   readonly published?: Published | undefined;
   /** Commands run on the machine, so they reach the containers through their published ports. */
   readonly fromMachine?: boolean;
-  /** When it was last started, in milliseconds since the epoch. */
+  /** When the cluster was last started, in milliseconds since the epoch. */
   readonly startedAtMs?: number;
 }
 
@@ -119,7 +122,7 @@ export function shapeOf(
     apiservers: 2,
     standbys: 2,
     nodes: options.nodes,
-    // Only pods ask for names.
+    // Only pods need DNS.
     dnsServers: options.nodes > 0 ? 2 : 0,
     hollowKubelets: (options.hollowNodes ?? 0) > 0 ? 1 : 0,
     containers: options.containers === true,

@@ -106,7 +106,7 @@ export async function knownCluster(world: World, directory: string): Promise<Kno
   return cluster && tls && { cluster, tls };
 }
 
-/** Reports whether the cluster's supervisor listens. Only its own has a certificate that fits. */
+/** Whether this cluster's supervisor is listening. Another cluster's supervisor fails the TLS handshake. */
 export async function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
   return (await connectFailure(world, supervisorAddress(cluster), tls)) === undefined;
 }
@@ -121,8 +121,9 @@ export async function runningInCompose(
 }
 
 /**
- * Returns the cluster that commands act on. A data directory can have one of processes and one of docker
- * compose. The one that runs is taken, that of processes if both run, and the last started if none runs.
+ * Returns the cluster that commands act on. A data directory can hold both a process cluster and a docker
+ * compose cluster. The running cluster is chosen. If both run, it is the process cluster; if neither runs,
+ * the one started last.
  */
 export async function chosenCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
   const processes = await knownCluster(world, dataDirectory);

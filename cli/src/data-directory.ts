@@ -85,8 +85,8 @@ export function withWrapper(line: string, wrapper: string | undefined): string {
 
 /**
  * Moves `--data DIR` and `--name NAME` to the beginning, so that they work at every place of the command
- * line. The arguments of the command `kubectl` and those after `--` belong to other programs. The
- * `--name` of `image load` stays if its value is an image's name that no cluster can have, such as `web:2`.
+ * line. The arguments of the command `kubectl` and those after `--` belong to other programs. `image load`
+ * keeps its own `--name` if the value cannot be a cluster's name, such as `web:2`.
  */
 export function clusterOptionsFirst(args: readonly string[]): string[] {
   const first: string[] = [];

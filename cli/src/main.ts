@@ -103,7 +103,10 @@ function resolvePath(given: string): string {
   return path;
 }
 
-/** The wrappers mount the checkout, whose examples the user can edit. Elsewhere, those of the image serve. */
+/**
+ * The wrappers mount the checkout, whose examples the user can edit. Elsewhere, the image's examples are
+ * used.
+ */
 function example(name: string): string {
   const { KUBELAB_SHARED_DIRECTORY: shared, KUBELAB_HOST_DIRECTORY: checkout } = process.env;
   const isMounted = shared !== undefined && shared === checkout?.replaceAll('\\', '/');

@@ -146,7 +146,7 @@ function chosenDirectory(host: CommandHost, { data, name }: ClusterChoice): stri
   return namedDataDirectory(host.dataDirectory, name);
 }
 
-/** Gives an error the commands that help. It may be about a wrong choice of the cluster. */
+/** Adds helpful commands to an error, for example if the user may have selected the wrong cluster. */
 async function explained(host: CommandHost, choice: ClusterChoice, cause: unknown): Promise<unknown> {
   const isValid = choice.name === undefined || (choice.data === undefined && isClusterName(choice.name));
   const directory = isValid ? chosenDirectory(host, choice) : host.dataDirectory;

@@ -20,7 +20,7 @@ export interface SharedDirectory {
  * mounted.
  */
 export function sharedPath({ shared, workingDirectory }: SharedDirectory, given: string): string {
-  // The service's entry point names it, also if the user works in /.
+  // The Compose service's entry point passes /state, which must stay even if the user works in /.
   if (given === '/state') return given;
   const isWindows = /^[a-z]:/i.test(shared);
   // Git Bash writes C:\Users as /c/Users.

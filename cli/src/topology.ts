@@ -79,7 +79,7 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
     : machineAddress(options, instance, port);
 }
 
-/** Returns the endpoint's address, or that of an apiserver while a cluster by hand has no endpoint. */
+/** Returns the endpoint's address, or that of an apiserver while a by-hand cluster has no endpoint. */
 export function kubectlAddress(options: ClusterOptions): Address {
   const all = instancesOf(shapeOf(options));
   const first = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);

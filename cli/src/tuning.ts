@@ -51,7 +51,10 @@ function timingsName(text: string): TimingsName {
   return name;
 }
 
-/** It holds the text of an audit Policy, because the apiservers' containers see no files of the user. */
+/**
+ * This variable holds the text of an audit Policy, because the apiservers' containers see no files of the
+ * user.
+ */
 const auditVariable = 'KUBELAB_AUDIT_POLICY';
 
 type Tuning = Pick<ClusterOptions, (typeof tunings)[number]['setting']>;

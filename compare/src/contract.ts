@@ -15,7 +15,9 @@ export interface Scenario {
    * nodes, and also sees all new cluster-wide objects and their Events.
    */
   readonly alone?: boolean;
-  /** It waits for timers of 20 s or more, or sends thousands of requests. `--brief` leaves it out. */
+  /**
+   * The scenario waits for timers of 20 s or more, or sends thousands of requests. `--brief` leaves it out.
+   */
   readonly slow?: boolean;
   /** The scenario differs on purpose. The text is the first cell of its row in docs/divergence.md. */
   readonly divergence?: string;

@@ -10,7 +10,9 @@ import { type Transcript, timedOut } from './transcript/differences.js';
 import { Mask } from './transcript/mask.js';
 import { snapshotOf } from './transcript/snapshot.js';
 
-/** Silence must outlast the second for which Kubernetes collects changes of Jobs and EndpointSlices. */
+/**
+ * The quiet period must exceed the second for which Kubernetes batches changes of Jobs and EndpointSlices.
+ */
 const quietRounds = 6;
 const roundMs = 200;
 const settleRoundsMax = 150;
@@ -68,7 +70,7 @@ export class RecordingSession implements Session {
 
   auditEvents(): Record<string, unknown>[] {
     const lines = readFileSync(this.#place.auditLog, 'utf8').split('\n').slice(0, -1);
-    // Kubernetes adds its times to requests that took more than half a second.
+    // Kubernetes adds latency annotations to requests that took more than half a second.
     return lines.map((line) =>
       JSON.parse(line, (key, value) => (key.includes('.latency.') ? undefined : value)),
     );
@@ -156,7 +158,10 @@ export class RecordingSession implements Session {
     this.#records.push({ label, masked: () => snapshotOf(objects, this.#mask, random) });
   }
 
-  /** The body of a success depends on how far the controllers are. The next snapshot has the object. */
+  /**
+   * A successful response is not recorded, because it races with controllers. The next snapshot has the
+   * object.
+   */
   async #write(request: Request): Promise<void> {
     await this.request({
       ...request,

@@ -167,7 +167,7 @@ export class SimulatedStore {
     return whole.length > voters.length / 2;
   }
 
-  /** Marks a member whose log is about to be damaged, so that no other member is taken away. */
+  /** Marks a member whose log is about to be damaged, so that no other member is removed. */
   condemn(name: string): void {
     const member = this.#members.get(name);
     if (member !== undefined) member.rotten = true;

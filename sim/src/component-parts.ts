@@ -7,7 +7,7 @@ import type { SimulationRecorder } from './recording.js';
 export interface Observation {
   /** Adds the components' logs to the story. */
   readonly withLogs: boolean;
-  /** Components keep journals and record their lives, for a history-0. */
+  /** Components keep journals and record their starts and stops, for a history-0. */
   readonly withHistory?: boolean | undefined;
   readonly recorder?: SimulationRecorder | undefined;
   readonly note: (what: string) => void;

@@ -11,7 +11,7 @@ import { runSeeds } from './seeds.adapter.js';
 import { shrinkSchedule } from './shrink.js';
 
 const nightlySeeds = 10_000;
-/** Limit for each planted bug; docs/proof.md promises that it is caught before. */
+/** Each planted bug must be caught within this many seeds, as docs/proof.md promises. */
 const plantedSeedsMax = 2_000;
 const bugWidth = 26;
 

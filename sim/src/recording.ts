@@ -80,7 +80,7 @@ export class SimulationRecorder {
 
   /** Records a host that starts, ends, or changes its role. */
   status(name: string, now: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
-    // Makes the first status after its return a new record.
+    // Forget the last status, so that the first status after a restart is recorded.
     if (!now.up) this.#raft.delete(name);
     const before = this.#status.get(name);
     const state = !now.up ? 'stopped' : now.ready ? 'running' : 'starting';

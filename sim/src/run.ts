@@ -34,8 +34,8 @@ const deadlineMs = 3_000;
 const impatientMs = 150;
 const leaseTtlSeconds = 1;
 /**
- * Limits for the end of a lease. An election restarts a lease's time, then the leader must notice its end and
- * replicate the revocation. Without faults that takes at most this long.
+ * Bounds for a lease's expiry. An election restarts a lease's time, then the leader must notice the expiry
+ * and replicate the revocation. Without faults that takes at most this long.
  */
 const leaseBounds = { lateMs: 4_000, earlyMs: 5 };
 
@@ -175,8 +175,8 @@ class Run {
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
     const general: ClientKind = (name) =>
       runClient({ name, ...this.#store.client(name), recorder, workload, stop });
-    // Clients of a single member ask a leader that was cut off and its successor at the same
-    // time, so their deadlines are short.
+    // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
+    // its successor also gets requests.
     const impatient: Workload = { ...workload, deadlineMs: impatientMs };
     const reading: Workload = {
       ...impatient,

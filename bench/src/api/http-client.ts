@@ -32,7 +32,7 @@ export class HttpClient {
   readonly #tls: SecureContext;
   #idle: Connection[] = [];
   readonly #all = new Set<Connection>();
-  /** Makes the next connection cheaper for both sides. */
+  /** A TLS session to resume, which makes the next connection cheaper for both sides. */
   #session: Buffer | undefined;
 
   constructor(port: number, tls: SecureContextOptions) {

@@ -31,7 +31,7 @@ interface Result extends ApiFigure {
 interface CpuFigures {
   readonly store: number;
   readonly apiserver: number;
-  /** This process, with the pings. */
+  /** The benchmark's own process, including its pings. */
   readonly client: number;
 }
 

@@ -89,8 +89,8 @@ export function kubelabPrograms(options: {
 
 /**
  * Kubernetes' own apiserver and the installed etcd. Like kubeadm, it uses TLS between them, the authorizers
- * Node and RBAC, and NodeRestriction. The other two programs lie beside the apiserver, and get rate limits
- * that they never reach.
+ * Node and RBAC, and NodeRestriction. The scheduler and the controller-manager come from the apiserver's
+ * folder, and get rate limits that they never reach.
  */
 export function kubernetesPrograms(options: {
   readonly directory: string;

@@ -222,7 +222,7 @@ function installation(bundle: Bundle, id: string, command: readonly string[]): A
       const startedMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
       const elapsedMs = performance.now() - startedMs;
-      // The definitions are served, and their caches loaded, after kubectl has ended.
+      // The apiserver is still loading the definitions' caches after kubectl has exited.
       await sleep(1_000);
       const size = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
       return figure([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);

@@ -205,7 +205,7 @@ export class ApiCluster {
     this.#processes.push(child);
   }
 
-  /** The ends of all logs. */
+  /** The last lines of all logs. */
   #logs(): string {
     const { directory } = this.#options;
     return readdirSync(directory)

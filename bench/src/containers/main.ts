@@ -45,7 +45,7 @@ export async function benchContainers({ root, directory = root, json }: Containe
     const imageBytes = Number(docker('image', 'inspect', '--format', '{{.Size}}', image));
     const processSeconds: number[] = [];
     const composeSeconds: number[] = [];
-    // They take turns, because the speed of the machine changes.
+    // Processes and containers alternate, because the machine's speed varies over time.
     for (let round = 0; round < starts; round += 1) {
       down();
       processSeconds.push(await startAsProcesses(directory));
@@ -120,7 +120,7 @@ interface Figures {
   readonly commit: string;
   readonly imageBytes: number;
   readonly buildSeconds: number;
-  /** The start of a new cluster, in each round. */
+  /** The start time of a new cluster of processes, for each round. */
   readonly processSeconds: readonly number[];
   readonly composeSeconds: readonly number[];
   readonly containersPercent: number;

@@ -18,7 +18,7 @@ export interface HistoryBenchOptions {
   readonly json: boolean;
 }
 
-/** Only the first one can stop early. */
+/** Only the first search can stop early. */
 const searches: readonly (readonly [name: string, query: LogQuery])[] = [
   ['newest 1,000 lines', {}],
   ['literal', { grep: 'Connection refused' }],
@@ -29,7 +29,9 @@ const searches: readonly (readonly [name: string, query: LogQuery])[] = [
   ['histogram of all lines', { buckets: 120 }],
   ['histogram, regular expression', { buckets: 120, grep: 'bytes=\\d*[02468]$' }],
 ];
-/** A line with its part of a block, with a margin, divided by the share of the part that gets these lines. */
+/**
+ * The history size to allow per line: at most 160 bytes on disk, in a part that gets a tenth of the total.
+ */
 const historyBytesPerLine = 160 / 0.1;
 
 interface SearchFigures {
@@ -37,7 +39,7 @@ interface SearchFigures {
   /** The lines that the histogram counts. */
   readonly found: number;
   readonly searches: readonly { readonly name: string; readonly ms: number; readonly cpuMs: number }[];
-  /** Of a history-0 that was started before the searches. */
+  /** Peak memory of a history-0 that was freshly started before the searches. */
   readonly peakResidentMiB: number;
 }
 

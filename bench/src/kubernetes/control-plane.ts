@@ -65,7 +65,7 @@ async function timed(cluster: ApiCluster, name: string, work: () => Promise<void
   return since(startedMs, name);
 }
 
-/** Events and statuses of one row are still written after its end, and must not slow down the next. */
+/** Waits for the Events and status updates that trail a row, so that they do not slow down the next row. */
 async function untilIdle(cluster: ApiCluster): Promise<void> {
   const isIdle = async () => {
     const beforeMs = cluster.processorMs();

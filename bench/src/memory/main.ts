@@ -6,7 +6,7 @@ import { machine } from '../machine.js';
 import { processFigures } from '../workloads/process-figures.js';
 import { churnDefinitions, churnTitle } from './churn.js';
 
-/** Until the garbage of the start has been collected. */
+/** Time for the startup garbage to be collected. */
 const settleMs = 50_000;
 /** For the apiserver. Kubernetes' default of 5 minutes would make the benchmark too slow. */
 const compactionIntervalMs = 20_000;
@@ -20,7 +20,7 @@ interface Row {
   readonly when: string;
   readonly storeBytes: number;
   readonly apiserverBytes: number;
-  /** With the pages that all Node.js processes share, as `ps` shows it. */
+  /** Includes the pages that all Node.js processes share, as `ps` shows it. */
   readonly storeResidentBytes: number;
   readonly apiserverResidentBytes: number;
 }

@@ -18,7 +18,7 @@ export interface ProxyBenchOptions {
 
 const clients = 50;
 
-/** `goal`: the part of HAProxy's rate that kube-proxy should reach. */
+/** `goal`: the fraction of HAProxy's rate that kube-proxy should reach. */
 const rows = [
   { name: 'new connections', unit: '/s', path: '/', headers: ['Connection: close'], goal: 0.6 },
   { name: 'requests on kept connections', unit: '/s', path: '/', headers: [], goal: 0.8 },
@@ -30,10 +30,7 @@ type Proxies = Servers['proxies'];
 
 interface Sample {
   readonly rate: number;
-  /**
-   * The operations of the proxy in a second of its processor time. Other work on
-   * the machine hardly affects it.
-   */
+  /** Operations per second of the proxy's CPU time. Other work on the machine hardly affects it. */
   readonly perCpuSecond: number;
 }
 

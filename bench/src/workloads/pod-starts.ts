@@ -30,7 +30,7 @@ export interface PodStarts {
   readonly oneStartedMs: number;
   readonly manyPods: number;
   readonly manyReadyMs: number;
-  /** Of the pod's processes, with shared pages divided among their users. */
+  /** The memory of the pod's processes, with shared pages divided among their users. */
   readonly bytesPerPod: number;
   /** Processor time of the kubelet, containerd and all that they started, while many pods became ready. */
   readonly cpuSecondsPerPod: number;
@@ -91,7 +91,7 @@ function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
   const kubelets = cluster.components().flatMap(({ kind, pid }) => (kind === 'kubelet' ? [pid] : []));
   const all = processes();
   const every = [...all.values()];
-  // A shim leaves its parent, so only its command line shows which runtime it belongs to.
+  // A shim daemonizes, so only its command line shows which runtime it belongs to.
   const ofContainerd = every.filter(
     ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
   );

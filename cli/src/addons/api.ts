@@ -56,8 +56,8 @@ export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {
 }
 
 /**
- * Asks until the answer is true, and returns false if the time is over before. It survives the loss of an
- * apiserver, but rejects if the last question fails.
+ * Polls until the condition holds, and returns false on timeout. Errors are retried, so it survives the loss
+ * of an apiserver, but it rejects if the last attempt fails.
  */
 export async function holdsWithin(
   { world: { clock, timers } }: Pick<CommandHost, 'world'>,

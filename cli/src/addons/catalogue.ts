@@ -4,12 +4,12 @@ import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 
 interface Addon {
   readonly description: string;
-  /** The builds with which its manifest was run, in place of the official images. Absent: it never ran. */
+  /** The builds that stood in for the official images when the manifest was tested. Absent: never tested. */
   readonly ranWith?: string;
   /** ConfigMaps by name, each with its files below deploy/. */
   readonly configMaps?: Readonly<Record<string, readonly string[]>>;
   readonly usesGatewayApi?: boolean;
-  /** Printed below its URL. */
+  /** Printed below the add-on's URL. */
   readonly firstStep: string;
 }
 

@@ -1,7 +1,7 @@
 export const addonNames = ['prometheus', 'grafana', 'logs', 'traefik'] as const;
 export type AddonName = (typeof addonNames)[number];
 
-/** Its value is an add-on's name. The commands never change or delete an object without it. */
+/** This label's value is an add-on's name. The commands change or delete only objects with this label. */
 export const addonLabel = 'kubelab.dev/addon';
 export const addonNamespace = 'kube-system';
 

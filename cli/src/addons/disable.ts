@@ -30,7 +30,7 @@ export async function disable(
     const { items: definitions } = await client
       .for(definitionKind)
       .list({ labelSelector: `${addonLabel}=${name}` });
-    // The API deletes all objects of a definition with it.
+    // Deleting a CustomResourceDefinition also deletes all its objects.
     const inUse = deleteRoutes ? [] : await objectsDefinedBy(client, definitions);
     if (inUse.length === 0) await remove('the definitions', definitions);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is disabled already.`);

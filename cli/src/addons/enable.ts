@@ -20,12 +20,12 @@ import { type AddonName, addonLabel, addonNamespace, type EnableOptions } from '
 import { definitionNames, definitionsIn, downloadDefinition } from './gateway-api.js';
 import { belongsTo, stateOf, titleOf, whyNoImages } from './state.js';
 
-/** Controllers serve a definition, or give a Service its address, in a moment. */
+/** Time for controllers to establish a definition, or to assign a Service's address. */
 const controllerMs = 15_000;
-/** A reason that passes sooner is not worth a line. */
+/** A reason for waiting is printed only if it lasts this long. */
 const reportAfterMs = 2_000;
 
-/** Applies an add-on. Everything that can refuse it is checked before the first object is written. */
+/** Applies an add-on. All preconditions are checked before the first object is written. */
 export async function enable(
   host: CommandHost,
   dataDirectory: string,
@@ -55,7 +55,7 @@ export async function enable(
   });
 }
 
-/** Definitions that the cluster has stay as they are: another controller may need that version. */
+/** Existing definitions are never replaced: another controller may need that version. */
 async function missingDefinitions(host: CommandHost, client: Client, file: string | undefined) {
   const { items } = await client.for(definitionKind).list();
   const names = definitionNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));

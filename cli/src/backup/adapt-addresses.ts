@@ -23,7 +23,7 @@ function isIn(ranges: readonly Cidr[], text: string): boolean {
   return address !== undefined && ranges.some((range) => containsIp(range, address));
 }
 
-/** Returns the address with the same last bits in the range of its family, or undefined if there is none. */
+/** Returns the address with the same host bits in the range of its family, or undefined if there is none. */
 function moved(ranges: readonly Cidr[], text: string): string | undefined {
   const address = parseIp(text);
   const range = ranges.find((known) => known.address.version === address?.version);
@@ -31,7 +31,7 @@ function moved(ranges: readonly Cidr[], text: string): string | undefined {
 }
 
 /**
- * Moves the addresses of Services into the target's ranges. They keep their last bits, so `kubernetes` and
+ * Moves the addresses of Services into the target's ranges. They keep their host bits, so `kubernetes` and
  * `kube-dns` stay at the addresses where pods expect them.
  */
 export function adaptServices(keys: Keys, { network }: Target): string[] {
@@ -43,7 +43,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
   const stays = (address: string) => isIn([...ranges, ...added], address);
   const taken = new Set<string>();
   let count = 0;
-  // The apiserver creates those of the moved addresses.
+  // The apiserver recreates the IPAddress objects for the new addresses.
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
     spec?.parentRef?.resource === 'services' && !stays(metadata.name) ? 'delete' : undefined,
   );

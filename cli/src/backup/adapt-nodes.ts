@@ -12,7 +12,10 @@ function numberOf(name: string): number | undefined {
   return instance?.description.kind === 'kubelet' ? instance.index : undefined;
 }
 
-/** Fits Nodes, their pods and their volumes to the target's nodes. `isElsewhere`: it is another cluster. */
+/**
+ * Fits Nodes, their pods and their volumes to the target's nodes. `isElsewhere`: the backup comes from
+ * another cluster.
+ */
 export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): string[] {
   const isMissing = (name: string) => numberOf(name) !== undefined && !target.nodes.includes(name);
   const missing = new Set<string>();
@@ -26,7 +29,7 @@ export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): st
       keys.delete(`/registry/coordination.k8s.io/leases/kube-node-lease/${name}`);
       return 'delete';
     }
-    // The shape is not in a backup, and a kubelet only labels a Node that it creates.
+    // Applies the target's labels and taints here, because a kubelet sets them only when it creates its Node.
     const own = target.own?.[name];
     if (own?.labels !== undefined || own?.taints !== undefined)
       Object.assign(node, mergePatch(node, givenLabelsPatch(node, own) ?? {}));
@@ -34,7 +37,7 @@ export function adaptNodes(keys: Keys, target: Target, isElsewhere: boolean): st
     if (!isElsewhere && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
     changed.add(name);
     node.spec = { ...node.spec, podCIDR: podCIDRs[0] ?? '', podCIDRs };
-    // The kubelet reports at once if its Node is not Ready.
+    // Clearing the conditions makes the kubelet report its status at once.
     node.status = { ...node.status, addresses: [], conditions: [] };
     return undefined;
   });
@@ -59,7 +62,7 @@ function isTiedToNode({ metadata }: Pod): boolean {
   );
 }
 
-/** Its old addresses may belong to a cluster that still runs, so no Service may use them. */
+/** Resets a pod's status. Its old IPs may belong to a running cluster, so no Service may route to them. */
 function startAgain(pod: Pod): void {
   const { qosClass, conditions = [] } = pod.status ?? {};
   const kept =
@@ -86,7 +89,7 @@ function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => b
   editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
     const { spec, metadata } = volume;
     if (archivePathOf(volume) === undefined || spec?.hostPath === undefined) return undefined;
-    // Otherwise this cluster would use, and in the end delete, the data of the other one.
+    // Otherwise this cluster would use, and eventually delete, the source cluster's data.
     spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
     for (const requirement of nodeRequirements(volume))
       requirement.values = (requirement.values ?? []).map((name) =>

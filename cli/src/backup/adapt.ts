@@ -18,7 +18,7 @@ export function requireOwnKeys(keys: Keys, path: string): void {
     if (record !== undefined) decodeDocument(`the store in ${path}`, record.value, keysFormat);
   } catch (error) {
     if (error instanceof NewerFormatError) throw new UsageError(error.message);
-    // Apiservers start with a damaged record, too.
+    // A damaged format record is tolerated, as it is by apiservers.
     if (!(error instanceof DamagedDocumentError)) throw error;
   }
   if (objectsIn(keys, 'core/namespaces/').length === 0)
@@ -28,12 +28,12 @@ export function requireOwnKeys(keys: Keys, path: string): void {
 }
 
 /**
- * Changes what ties the objects of a backup to the processes and the cluster from which it was taken. Returns
- * the differences that the user should know. Throws UsageError if the objects cannot work in the target.
+ * Rewrites the parts of a backup's objects that are specific to the source cluster. Returns the differences
+ * that the user should know. Throws UsageError if the objects cannot work in the target.
  */
 export function adapt(keys: Keys, target: Target): string[] {
   deleteKeys(keys, '/kubelab/apiservers/');
-  // Their holders are restarted, and would wait for a Lease to expire that nobody renews.
+  // Deletes the leader Leases, so that restarted components need not wait for them to expire.
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
   const isElsewhere = adaptAuthority(keys, target);
   return [
@@ -56,7 +56,7 @@ function adaptAuthority(keys: Keys, { caPem }: Target): boolean {
   });
   if (!isElsewhere) return false;
   editObjects<Secret>(keys, 'core/secrets/', ({ type, data }) => {
-    // The controller fills it in again.
+    // The token controller issues a new token.
     if (type === 'kubernetes.io/service-account-token') delete data?.token;
     return undefined;
   });

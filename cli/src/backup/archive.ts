@@ -104,7 +104,7 @@ export async function* chunksOf(file: OpenFile, { from, to }: Span): AsyncGenera
   }
 }
 
-/** Comes before the checksum, which a newer format may compute in another way. */
+/** The manifest is read before verifying the checksum, which a newer format may compute in another way. */
 async function readManifest(file: OpenFile): Promise<Manifest> {
   const parts: Buffer[] = [];
   let sizeBytes: number | undefined;

@@ -48,7 +48,7 @@ export async function backup(
   await requireRunning(world, known);
   const calls = new Calls(host.wireContext('kubelab'), known);
   const source = { host, known, calls };
-  // The open call then fails, and the unfinished file is removed.
+  // After Ctrl-C the pending call fails, and the unfinished file is removed.
   let isInterrupted = false;
   host.onInterrupt(() => {
     isInterrupted = true;

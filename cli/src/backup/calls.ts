@@ -79,7 +79,7 @@ export class Calls {
     return (await this.#connected(name)).openStream(method, { head, payload: noBytes }, options);
   }
 
-  /** A call that may take long must not wait that long for a component which is gone. */
+  /** Connects with a short timeout first, so that a slow call fails fast if its component is down. */
   async #connected(name: string): Promise<WireClient> {
     const client = this.#client(name);
     const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
@@ -107,7 +107,7 @@ function failure(name: string, error: unknown): unknown {
   return new CallFailed(`${name}: ${error.message}${advice}`);
 }
 
-/** Like Promise.all, but nothing is still at work when it rejects. */
+/** Like Promise.all, but waits for all work to settle before it rejects. */
 export async function onEach<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
   for (const result of await Promise.allSettled(items.map(work)))
     if (result.status === 'rejected') throw result.reason;

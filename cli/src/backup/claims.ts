@@ -30,7 +30,7 @@ export function nodeRequirements({ spec }: PersistentVolume): { values?: string[
 export const nodeOf = (volume: PersistentVolume): string | undefined =>
   nodeRequirements(volume)[0]?.values?.[0];
 
-/** Decodes a value of the store. Returns undefined for one that is no object, which apiservers skip too. */
+/** Decodes a value of the store. Returns undefined if it is not an object, which apiservers skip too. */
 export function objectIn<T>(value: Uint8Array): T | undefined {
   try {
     const object = JSON.parse(new TextDecoder().decode(value));

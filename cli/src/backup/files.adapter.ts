@@ -48,8 +48,8 @@ export async function openFile(path: string): Promise<OpenFile> {
 }
 
 /**
- * Writes a file that only its owner can read. It gets its name when it is complete and on the disk. Returns
- * its size.
+ * Writes a file that only its owner can read. The file is renamed into place once it is complete and synced.
+ * Returns its size.
  */
 export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
   const path = await realpath(given).catch(() => given);
@@ -68,7 +68,7 @@ export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array
       await withHandle(await open(dirname(path), 'r'), (folder) => folder.sync());
     return bytes;
   } catch (error) {
-    // The first error matters more than a part that cannot be removed.
+    // Ignores a failure to remove the partial file, so that the original error is reported.
     await rm(part, { force: true }).catch(() => undefined);
     return failing(`write ${given}`)(error);
   }

@@ -65,7 +65,7 @@ async function restoreInto(
   };
   const site = runs ? new RunningSite(host, known, facts) : stoppedSite(host, cluster);
   try {
-    // A first start that was killed may have left its backup, which the next one would restore over this.
+    // Removes a backup left by an interrupted first start. The next start would restore it over this one.
     if (!runs)
       for (const path of Object.values(waitingPaths(cluster.dataDirectory))) await world.disk.remove(path);
     await carryOut(world, site, plan, terminal.progress);

@@ -117,7 +117,7 @@ export class RunningSite implements Site {
         state !== 'stopped' && state !== 'paused' && needsDocker === undefined && certificateExpired === null,
     );
     const apiservers = working.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
-    // They remember writes that they wait to see, such as the pods that a ReplicaSet has created.
+    // Elected components cache expectations of the old state, such as pods that a ReplicaSet has created.
     const elected = working.filter(({ kind }) => descriptionOf(kind).elected).map(({ name }) => name);
     // An apiserver creates the built-in objects of its version, such as roles, at its start.
     const restarted = this.#backup.isOfThisVersion ? elected : [...apiservers, ...elected];
@@ -162,11 +162,11 @@ export class RunningSite implements Site {
     if (!this.#hasContainers) return;
     await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });
     const answers = async (name: string) => (await this.#calls.ask(name, 'debug.ready')) !== undefined;
-    // If one stays silent, its status has the remedy.
+    // A timeout is ignored here: the member's status will show the remedy.
     await onEach(names, (name) => this.#holdsWithin(admitMs, () => answers(name)));
   }
 
-  /** Afterwards the kubelets run, but start no pod, because they cannot list any without a store. */
+  /** Kills all pods. The kubelets then run again, but cannot start any pod while the store is down. */
   async #endPods(): Promise<void> {
     const nodes = this.#nodes;
     await this.#control('stop', nodes, {

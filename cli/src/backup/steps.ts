@@ -17,8 +17,8 @@ export interface Site {
   /** Returns the highest revision that a member reports, or 0. */
   revision(): Promise<number>;
   /**
-   * Ends the old store, whose members are fenced, and all that remembers its state. With `endsPods`, no pod
-   * runs afterwards.
+   * Stops the fenced members of the old store, and resets all components that cache its state. With
+   * `endsPods`, no pod runs afterwards.
    */
   halt(options: { readonly endsPods: boolean }): Promise<void>;
   /** Starts the members of the new store, and resolves when the cluster uses it. */
@@ -41,14 +41,15 @@ export interface Plan {
 }
 
 const epochMs = Date.UTC(2026, 0, 1);
-/** More than a store can make. */
+/** An upper bound for the store's write rate. */
 const revisionsPerSecond = 100_000;
-/** For the writes between the question for the revision and the end of the old store. */
+/** Allows for writes between reading the revision and stopping the old store. */
 const revisionMargin = 1_000_000;
 
 /**
  * Returns a revision that the cluster has never had. A fixed bump would repeat revisions when one backup is
- * restored twice, and members that have lost their disks cannot tell. So the clock sets a lower bound.
+ * restored twice, and members that have lost their disks cannot report their last revision. So the clock sets
+ * a lower bound.
  */
 export function nextRevision(highestKnown: number, nowMs: number): number {
   return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);

@@ -43,7 +43,7 @@ async function create(host: CommandHost, cluster: ClusterOptions): Promise<Clust
   const { dataDirectory, port } = cluster;
   if (host.platform !== 'linux' || !(await hasNodeAddresses()))
     throw new UsageError('a cluster by hand needs Linux; "Only Docker" in docs/by-hand.md works everywhere');
-  // `down --wipe` deletes the whole folder. A refused attempt has left `logs`.
+  // Requires an empty folder, because `down --wipe` deletes all of it. A failed attempt may have left `logs`.
   const present = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
   if (present.some((name) => name !== 'logs'))
     throw new UsageError(`${dataDirectory} has other files; choose a new folder with --name or --data`);

@@ -10,7 +10,7 @@ import type { ComponentKind } from '../topology.js';
 export interface Facts {
   /** All components that the cluster can have, in the order of their kinds. */
   readonly components: readonly ComponentFacts[];
-  /** A defect of the CA or of the certificate of `admin`, with which no component can be asked. */
+  /** A defect of the CA or of the `admin` certificate, which prevents connecting to any component. */
   readonly operatorDefect?: string | undefined;
   /** Undefined if no apiserver answers. */
   readonly objects?: ObjectFacts | undefined;

@@ -8,7 +8,7 @@ import { writePeerFiles } from '../peer-files.js';
 import type { ClusterOptions } from '../topology.js';
 import { deploymentOf } from './plan.js';
 
-/** Returns the folder's cluster by hand, if it has one. Throws UsageError if the folder is for another. */
+/** Returns the folder's by-hand cluster, if any. Throws UsageError if it has another type of cluster. */
 export async function clusterByHand(
   host: CommandHost,
   directory: string,

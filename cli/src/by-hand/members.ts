@@ -27,7 +27,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
     withRunningStore(withPhase(withInstance(cluster, member), name, 'joining'));
   const added = components(joining(before)).filter((spec) => spec.name === name);
   await changeMembers(host, before, async (members) => {
-    // The list has the URL of a member that cluster.json does not have yet.
+    // A member that is not in cluster.json yet is listed by its URL instead of its name.
     const present = (await members.list()).map((known) => known.name);
     for (const spec of added)
       if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))

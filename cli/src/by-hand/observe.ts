@@ -17,7 +17,7 @@ import { completeCluster, isAdded, manifestPath, possibleInstances, requireInsta
 import { missingKind, problemsOf } from './problems.js';
 import { componentProcesses } from './processes.adapter.js';
 
-/** Also the time that a process which has just been started has to open its port. */
+/** The timeout for a component's answer. A process that has just started must open its port within it. */
 const answerMs = 5_000;
 
 export const tlsOf = ({ world }: CommandHost, { dataDirectory }: ClusterOptions): Promise<TlsMaterial> =>

@@ -34,7 +34,7 @@ export const addedInstances = (cluster: ClusterOptions): Instance[] => instances
 export const isAdded = (cluster: ClusterOptions, name: string): boolean =>
   addedInstances(cluster).some((instance) => instance.name === name);
 
-/** Throws UsageError if a cluster by hand cannot have a component of that name. */
+/** Throws UsageError if a by-hand cluster cannot have a component of that name. */
 export function requireInstance(cluster: ClusterOptions, name: string): Instance {
   const all = possibleInstances(cluster);
   const found = all.find((instance) => instance.name === name);

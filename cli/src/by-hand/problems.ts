@@ -13,7 +13,7 @@ export function factsOf({ components }: Facts, name: string): ComponentFacts {
   return found;
 }
 
-/** Returns all that is wrong, causes before their consequences. Each sentence ends with the remedy. */
+/** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
 export function problemsOf(facts: Facts): string[] {
   if (facts.operatorDefect !== undefined) return [certificateProblem(facts.operatorDefect)];
   const { next, skipped } = progressOf(facts);
@@ -59,7 +59,7 @@ export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]
     return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
   if (!facts.components.some((component) => component.name === firstNode && runs(component)))
     return `static pods need a kubelet, and ${firstNode} does not run: '${startCommand(firstNode)}'`;
-  // They will run when the kubelet has read their manifests.
+  // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((known) => (chosen.includes(known) ? { ...known, pid: 0 } : known));
   const obstacles = chosen.map((component) => obstacleOf({ ...facts, components }, component));
   return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
@@ -104,7 +104,7 @@ function processProblem(facts: Facts, component: ComponentFacts): string | undef
     return facts.components.some((other) => other.name === firstNode && runs(other))
       ? `${name} does not run. ${firstNode} restarts it, later after each failure; its last lines: '${logCommand(component)}'`
       : `the kubelet of the static pods does not run: '${startCommand(firstNode)}'`;
-  // The start of a new learner is the next step.
+  // A new learner that is not running yet is no problem: starting it is the guide's next step.
   if (pid === undefined && isLearner && lastError === undefined) return undefined;
   if (pid === undefined)
     return `${name} does not run${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;

@@ -42,7 +42,7 @@ async function componentOf(
   const certificate = words.includes('--cert-file') ? words[words.indexOf('--cert-file') + 1] : undefined;
   const instance = instanceNamed(basename(certificate ?? '', '.crt'));
   if (certificate === undefined || instance === undefined) return undefined;
-  // The shim of a pod has the same words, but behind its own script.
+  // Checks the first argument to skip a pod's shim, whose command line also contains the program.
   const program = words.find((word) => !word.startsWith('-'));
   if (program?.endsWith(programOf(instance.description.kind)) !== true) return undefined;
   const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificate));

@@ -78,7 +78,7 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
   void child.exited.then(() => {
     hasEnded = true;
   });
-  // The learner has seen the flags of a component that is started again.
+  // Flags are explained only at a component's first start.
   if (!isAdded || isLearner) {
     terminal.print(styled(terminal, 'bold', `${name}: ${description.about}`));
     for (const line of explainedLines(terminal, instance, flags, await flagMeanings(host, instance)))

@@ -30,7 +30,7 @@ export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   const deployment = deploymentOf(cluster);
   const data = description.container.keepsData ? { data: deployment.dataDirectory(instance) } : {};
   const folders = Object.entries({ pki: deployment.pki, ...data });
-  // `$(NAME)` in an argument would refer to a variable.
+  // Escapes `$`, because the kubelet would expand `$(NAME)` in an argument.
   const args = flagsOf(deployment, instance).map((flag) => flagWord(flag).split('$').join('$$'));
   const volumeMounts = folders.map(([volume, mountPath]) => ({ name: volume, mountPath }));
   return {

@@ -43,7 +43,7 @@ function staticPodsDue({ components }: Facts): string | undefined {
 }
 
 export const steps: readonly Step[] = [
-  // Without them there are no facts.
+  // Always done: the facts can only be collected once the certificates exist.
   { title: 'Certificates', due: () => undefined },
   { title: 'The store', due: starts('etcd-raft-0'), without: 'no object can be stored' },
   { title: 'An apiserver', due: starts('apiserver-0'), without: 'there is no API' },
@@ -87,7 +87,7 @@ export interface OpenStep extends Step {
   readonly command: string;
 }
 
-/** Returns the step after the last one that is done, and the needed ones before it that are not. */
+/** Returns the step after the last completed one, and any required earlier steps that were skipped. */
 export function progressOf(facts: Facts): {
   readonly next: OpenStep | undefined;
   readonly skipped: OpenStep[];

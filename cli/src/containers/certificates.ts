@@ -43,7 +43,7 @@ export async function addContainerCertificates(
 ): Promise<void> {
   const { pki } = clusterPaths(cluster.dataDirectory);
   const present = await world.disk.list(pki);
-  // To check all others would keep the supervisor from answering on a busy machine.
+  // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
   const isNew = ({ name }: CertificateRequest) =>
     cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
   const requests = certificatesInCompose(cluster, net).filter(isNew);
@@ -53,7 +53,7 @@ export async function addContainerCertificates(
 async function ensureWithExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
   const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
   await ensurePki(world, pki, requests);
-  // Components do not have the key of the authority, so faults of certificates need prepared ones.
+  // Components lack the CA key, so the expired certificates for certificate faults are issued in advance.
   for (const request of requests) {
     const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
     await reissueCertificate(world, pki, { ...request, name }, { expired: true });
@@ -87,7 +87,7 @@ function containerCertificates(
     throw new UsageError(`--address must be an IPv4 address of this machine, not '${address}'`, 2);
   const endpoints = instancesOf(shape).filter(({ description }) => description.kind === 'endpoint');
   const addressesOf = (name: string) => {
-    // The supervisor serves with the operator's certificate, as that of processes does.
+    // The supervisor serves with the operator's certificate, as it does in a cluster of processes.
     if (name === adminName) return [supervisorContainer.host];
     const instance = instanceNamed(name);
     if (instance === undefined) return [];

@@ -38,7 +38,7 @@ export class CheckoutFiles {
     const present = await disk.list(this.#checkout);
     const addition = envAddition(await this.#read('.env'), await this.#separator(), present);
     if (addition === '') return;
-    // To append keeps the owner and the mode of the user's file, and a link to it.
+    // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });
     try {
       await file.write(await file.size(), [new TextEncoder().encode(addition)]);

@@ -113,7 +113,7 @@ function ownNetwork(shape: Shape, name: string, ip: string, components: readonly
 /**
  * Components wait for each other by themselves, and no service depends on one: `docker compose start NAME`
  * also starts the dependencies of NAME, which would undo other faults. Compose starts containers one by one,
- * so those that nobody waits for queue up behind the supervisor, and leave the first places to the others.
+ * so components that nothing waits for depend on the supervisor, which lets the others start first.
  */
 function dependencies(instance: Instance): Record<string, string> {
   const machine = machineOf(instance);

@@ -47,10 +47,10 @@ export function envAddition(text: string, separator: string, present: readonly s
   const setting = settingIn(text, 'COMPOSE_FILE');
   const found = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
   const extended = (files: string) => withShapeFile(files, separator, shapeFileExpression);
-  // An override file may be newer than the line.
+  // The user may have added an override file after the COMPOSE_FILE line was written.
   const isDefault = setting === undefined || ['', extended(found[0] ?? '')].includes(setting.value);
   const value = extended(isDefault ? found.join(separator) : setting.value);
-  // A line only sees the variables above it.
+  // A line in .env can only refer to variables that are defined above it.
   const prefixLine = settingIn(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
   if (setting?.value === value && setting.line > prefixLine) return '';
   const comment = '# Makes Compose follow `./kubelab add` and `remove` (docs/compose.md).';

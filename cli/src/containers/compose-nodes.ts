@@ -42,7 +42,7 @@ export function machineService(node: number, network: Service['fields']): Servic
       '<<': '*component',
       entrypoint: [`${scripts}/machine.sh`, lockOf(node)],
       stop_grace_period: '0s',
-      // With another runtime, Compose creates the machine anew, without the addresses of earlier pods.
+      // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
       volumes: [nodesVolume],
       sysctls: { 'net.ipv4.ip_forward': '1' },
@@ -64,12 +64,13 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
       ...(usersOfDisks.includes(description.kind) ? ['disks:/disks'] : []),
     ],
     network_mode: `service:${machineName(node)}`,
-    // These variables make Compose create the machine anew. Version 1.29 would not do the same with this
-    // container unless its own settings change, and it could never start again.
+    // A change of these variables recreates the machine. The label makes Compose 1.29 recreate this container
+    // too. Otherwise it would refer to the old machine's network and could never start again.
     labels: { 'kubelab.machine': `${runtimeExpression},\${KUBELAB_PORT_PREFIX:-}` },
   };
   if (description.kind !== 'kubelet') return shared;
-  // kubelet.sh gives them their names. An empty HTTPS_PROXY here would replace that of ~/.docker/config.json.
+  // The variables get a prefix, which kubelet.sh removes. An empty HTTPS_PROXY here would override the proxy
+  // in ~/.docker/config.json.
   const names = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
   const proxies = names.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
   return {
@@ -87,7 +88,7 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
       ...Object.fromEntries(proxies),
     },
     extends: { file: `${scripts}/rights.yml`, service: `\${KUBELAB_RUNTIME:-namespace}` },
-    // Replaces those of all components by those of the file above.
+    // Clears the default options of all components, so that those in rights.yml apply.
     security_opt: [],
   };
 }

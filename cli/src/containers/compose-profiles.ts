@@ -3,7 +3,7 @@ import type { Service } from './yaml-text.js';
 
 const published = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
 
-/** Programs of others, which only start with their profile. */
+/** Third-party programs, which start only with their Compose profile. */
 export const profileServices: readonly Service[] = [
   {
     name: 'jaeger',
@@ -29,7 +29,7 @@ export const profileServices: readonly Service[] = [
       image: `\${PROMETHEUS_IMAGE:-prom/prometheus:v3.1.0}`,
       profiles: ['monitoring'],
       restart: 'unless-stopped',
-      // Its key belongs to root.
+      // Prometheus' private key belongs to root.
       user: 'root',
       // The image's folder for data belongs to another user.
       cap_add: ['DAC_OVERRIDE'],

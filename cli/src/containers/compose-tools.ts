@@ -105,7 +105,7 @@ function supervisor(shape: Shape, variables: Variables): Service {
       ],
       // Docker asks other servers for the names of stopped containers, which must not delay other lookups.
       dns_opt: ['timeout:1', 'attempts:1'],
-      // It reads cluster.json once, so another shape has to make Compose create it anew.
+      // The supervisor reads cluster.json only at its start, so a new shape must make Compose recreate it.
       environment: { '<<': '*environment', UV_THREADPOOL_SIZE: '32', ...variables },
       hostname: name,
       networks: ['cluster'],

@@ -25,7 +25,7 @@ export function joiningServices({ own = {} }: Instances): string[] {
   });
 }
 
-/** Reports whether a service is about to go, by itself or with its node. */
+/** Whether a service is being removed, by itself or with its node. */
 export function isLeaving({ own = {} }: Instances, service: string): boolean {
   const instance = instanceNamed(service);
   const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
@@ -35,8 +35,8 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
 }
 
 /**
- * Returns the wrapper's steps for a note: arguments for `docker`. `project` begins the names of the volumes.
- * If it is not known they stay, and are emptied when an instance gets the same name.
+ * Returns the wrapper's steps for a note: arguments for `docker`. `project` is the prefix of the volumes'
+ * names. If it is unknown, volumes are kept, and are emptied when an instance gets the same name.
  */
 export function dockerCommands({ start, remove }: DockerNote, project: string | undefined): string[] {
   const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);

@@ -30,7 +30,10 @@ function withSettings(instances: Instances, change: (own: OwnSettings) => OwnSet
   return { ...instancesIn(instances), own: own.length === 0 ? undefined : Object.fromEntries(own) };
 }
 
-/** Returns the same instances for a new cluster. A node joins, if the supervisor has to label it. */
+/**
+ * Returns the same instances for a new cluster. A node with labels gets the phase `joining`, so that the
+ * supervisor labels it.
+ */
 export function asFounders(instances: Instances): Instances {
   return withSettings(instances, ({ phase: _phase, joins: _joins, ...own }) =>
     own.labels === undefined ? own : { ...own, phase: 'joining' },

@@ -4,7 +4,7 @@
  * reads:
  * - `NAME.peers.json`: the instance belongs to the cluster. It is written last and removed first.
  * - `held`: it must not start.
- * - `erase`: its data is deleted before its next start, once for each content. That is the time of the
+ * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
  *   request.
  */
 import { instanceNamed, instancesOf, peersFileOf, type Shape } from '@kubelab/topology';

@@ -62,7 +62,7 @@ async function sendFile(stream: WireStream, file: ImageFile, within: string): Pr
   try {
     for await (const chunk of file.read(within))
       for (let at = 0; at < chunk.length; at += pieceBytesMax) {
-        // The kubelet may have its result before the file's end.
+        // The kubelet may answer and close the stream before the whole file is sent.
         if (!stream.send({ head: {}, payload: chunk.subarray(at, at + pieceBytesMax) })) return;
         await stream.writable();
       }

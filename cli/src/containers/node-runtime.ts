@@ -13,9 +13,9 @@ export interface NodeOptions {
 }
 
 /**
- * Returns the runtime of a cluster in containers: the user's choice, or else the one that its volumes have
- * had. Volumes without a record of it have had processes. Throws UsageError if the proxy mode does not go
- * with it, because the other containers wait for set-up and would only fail later.
+ * Returns the runtime of a cluster in containers: the user's choice, or else the runtime recorded in its
+ * volumes. Volumes without a record used processes. Throws UsageError if the proxy mode is incompatible,
+ * because the other containers wait for set-up and would only fail later.
  */
 export async function chooseRuntime(
   { world, terminal }: CommandHost,

@@ -43,7 +43,7 @@ export function publishedPorts(instance: Instance, shape: Shape): string[] {
     const port = portExpression(localPort(instance, name, defaultPort), variable);
     return `${forOthers ? addressExpression : '127.0.0.1'}:${port}:${container}`;
   });
-  // Services may ask for no password, so KUBELAB_ADDRESS does not open them to a network.
+  // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.
   const ranges = (instance.description.container.publishes?.(shape) ?? []).map(
     (range) => `127.0.0.1:${rangeText(range, portExpression)}:${rangeText(range)}`,
   );

@@ -15,14 +15,17 @@ import {
 
 const markOf = (dataDirectory: string) => `${dataDirectory}/reshaped`;
 
-/** From then on cluster.json says which instances the cluster has, and the compose file does not. */
+/** Records that cluster.json, and no longer the compose file, defines the cluster's instances. */
 export const markReshaped = ({ disk }: World, dataDirectory: string): Promise<void> =>
   disk.writeFileAtomic(markOf(dataDirectory), '');
 
 export const isReshaped = ({ disk }: World, dataDirectory: string): Promise<boolean> =>
   disk.exists(markOf(dataDirectory));
 
-/** Has the shape of the compose file that started the cluster last. It is empty for a file of version 0.8. */
+/**
+ * This file has the shape of the compose file that started the cluster last. It is empty for a file of
+ * version 0.8.
+ */
 export const fileShapeRecord = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
 
 /**

@@ -22,7 +22,7 @@ export const emptyShapeFile = `${head}services: {}\n`;
 /** The services of components and machines that a shape file names. */
 export interface ShapeServices {
   readonly active: readonly string[];
-  /** Compose still knows them, so that it can remove their containers and volumes. */
+  /** Removed services stay in the file, so that Compose can remove their containers and volumes. */
   readonly removed: readonly string[];
 }
 

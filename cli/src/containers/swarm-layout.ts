@@ -6,7 +6,7 @@ const machines = 3;
 
 /** Returns the shape that a cluster in containers has in Swarm. */
 export function inSwarm(shape: Shape): Shape {
-  // Swarm publishes a port on all networks, and Services may ask for no password.
+  // No NodePorts: Swarm would publish them on all networks, and Services may have no authentication.
   return { ...shape, machines, nodePorts: undefined };
 }
 
@@ -29,7 +29,7 @@ export interface SwarmContainer {
   readonly name: string;
   /** The label `kubelab` of the machine that runs it. */
   readonly machine: number;
-  /** The container ends when the first one ends. */
+  /** The container exits when the first component exits. */
   readonly components: readonly [Instance, ...Instance[]];
 }
 

@@ -118,7 +118,7 @@ async function readCertificate(world: World, flags: Flags): Promise<ApiserverSet
   return { certPem, keyPem };
 }
 
-/** Unlike kubelab's own flags, these allow several key files, and an issuer that is no URL. */
+/** Unlike kubelab's own flags, these allow several key files, and an issuer that is not a URL. */
 async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
   const tokenFile = flags.text('token-auth-file');
   const defaults = await readTokenFlags(world, {

@@ -56,7 +56,9 @@ function cacheDirectory({ env, version }: CommandHost, content: string): string 
   return join(cache, 'kubelab', 'envtest', `${version}-${hash}`);
 }
 
-/** envtest asks for the help before each start. The shell answers, which saves a start of Node.js. */
+/**
+ * envtest runs `--help` before each start. The shell script answers that itself, without starting Node.js.
+ */
 function answerHelp({ version }: CommandHost, name: string, flags: Readonly<Record<string, Flag>>): string {
   const title = `${name} of kubelab ${version}, for envtest`;
   const rows = Object.entries(flags).map(([flag, { description }]) => [`  --${flag}`, description]);
@@ -74,7 +76,7 @@ function execute(command: readonly string[]): string {
   return `exec ${command.map(shellQuote).join(' ')} "$@"\n`;
 }
 
-/** Skips these scripts, because users may have put their folder on PATH. */
+/** Finds kubectl on PATH. Skips our own generated scripts, whose folder users may have added to PATH. */
 async function installedKubectl(host: CommandHost): Promise<string | undefined> {
   for (const folder of (host.env.PATH ?? '').split(':').filter(isAbsolute)) {
     const path = join(folder, 'kubectl');

@@ -20,7 +20,7 @@ export interface Server {
 
 export interface Flag {
   readonly description: string;
-  /** It takes a value only after `=`. */
+  /** A boolean flag takes a value only after `=`. */
   readonly isBoolean?: true;
 }
 

@@ -57,7 +57,7 @@ export async function openExercise(
   terminal.progress("'kubelab exercise check' shows the goals, and 'kubelab exercise hint' gives a hint.");
 }
 
-/** A single word is the name of an exercise. One in a file is called like the file. */
+/** A single word names a built-in exercise. An exercise from a file is named after that file. */
 async function readSource(host: CommandHost, given: string): Promise<ExerciseSource> {
   if (!/[./\\]/.test(given)) return { name: given };
   try {

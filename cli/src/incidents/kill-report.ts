@@ -15,7 +15,7 @@ import { backText } from './recovery.js';
 /** Only this many of the latest incidents are searched for a kill. */
 const searchedMax = 20;
 
-/** A kill by `kubelab kill` is no fault, so the verdict measures nothing for it. */
+/** `kubelab kill` is not a chaos fault, so the verdict has no measurements for it. */
 export interface KillReport extends Omit<FailoverReport, 'faultId'> {
   readonly faultId: null;
 }

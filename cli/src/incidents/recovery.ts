@@ -23,7 +23,9 @@ export interface Recovery {
 
 export type Look = () => Promise<Recovery>;
 
-/** Returns the time of the component's latest end, or 0. The cluster's clock may differ from this one. */
+/**
+ * Returns the time of the component's latest exit, or 0. The cluster's clock may differ from this machine's.
+ */
 export async function lastEndMs(ask: AskHistory, victim: string): Promise<number> {
   const incident = await incidentAbout(ask, `component/${victim}`);
   return (incident && endsOf(incident, victim).at(-1)?.timeMs) ?? 0;
@@ -33,7 +35,7 @@ export function backText(victim: string, after: string): string {
   return `${victim} was started again and is ready after ${after}`;
 }
 
-/** Reads the incident of the victim's first end after `earlierMs`. Throws NoHistoryError if none appears. */
+/** Reads the incident of the victim's first exit after `earlierMs`. Throws NoHistoryError if none appears. */
 export function lookAtIncident(
   ask: AskHistory,
   kill: { readonly victim: string; readonly earlierMs: number; readonly elapsedMs: () => number },
@@ -55,9 +57,7 @@ export function lookAtIncident(
   };
 }
 
-/**
- * Without history-0, the supervisor's states give only the latest time at which something can have happened.
- */
+/** The fallback without history-0: polls the supervisor, which gives only upper bounds for the times. */
 export function lookAtStatus(
   supervisor: { status(): Promise<{ readonly components: readonly ComponentStatus[] }> },
   victim: ComponentStatus,

@@ -117,7 +117,9 @@ export function stepLines(
   ];
 }
 
-/** Returns the outcome and where to look next. `command` puts the user's way to call kubelab before words. */
+/**
+ * Returns the outcome and where to look next. `command` prefixes arguments with the user's kubelab command.
+ */
 export function closingLines(
   terminal: Terminal,
   incident: Incident,

@@ -122,7 +122,7 @@ async function prepare(client: Client, site: JoinSite, caPem: string): Promise<v
 }
 
 function newToken({ random, clock }: World, lifetimeMs: number): BootstrapToken {
-  // 32 bits for each letter make all of them equally likely.
+  // Drawing 32 bits per letter makes the modulo bias negligible.
   const letter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
   const word = (length: number) => Array.from({ length }, letter).join('');
   return { id: word(6), secret: word(16), expiresMs: clock.nowMs() + lifetimeMs };
@@ -154,7 +154,7 @@ function joinSteps(
   };
 }
 
-/** Only the line of kubeadm is the result, so that scripts can pass it on. */
+/** Only the kubeadm command goes to stdout, so that scripts can capture it. */
 function printSteps(terminal: Terminal, { network, join, kubeProxy }: JoinSteps): void {
   terminal.progress(
     '# As root on the new node, with a container runtime as in docs/real-kubelet.md. Its network:',

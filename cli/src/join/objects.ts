@@ -103,7 +103,7 @@ function rights(): KubeObject[] {
       ['kubeadm:node-autoapprove-certificate-rotation', `${certificateRoles}:selfnodeclient`, groups.nodes],
       // A kubelet asks the API whether its caller may read logs or run commands.
       ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
-      // So kube-proxy can run with the kubeconfig of its kubelet.
+      // Lets kube-proxy run with its kubelet's kubeconfig.
       ['kubelab:node-proxier', 'system:node-proxier', groups.nodes],
     ].map(([name = '', role = '', members = '']) => ({
       apiVersion: `${rbac}/v1`,

@@ -7,9 +7,12 @@ import { containerRanges } from '../containers/deployment.js';
 export interface JoinSite {
   /** HOST:PORT of the API. */
   readonly endpoint: string;
-  /** The pods of all nodes: a /16. */
+  /** The pod CIDR of the whole cluster: a /16. */
   readonly podRange: string;
-  /** Its upper half, from which joined nodes get their pod CIDRs. kubelab's nodes have low numbers. */
+  /**
+   * The upper half of `podRange`, from which joined nodes get their pod CIDRs. kubelab's nodes have low
+   * numbers.
+   */
   readonly joinedRange: string;
   readonly serviceCidr: string;
   readonly dnsService: string;
@@ -39,7 +42,7 @@ export function networkCommands({ podRange, gateway }: JoinSite, nodes: readonly
   const routes = nodes.flatMap((node) => {
     const cidr = node.spec?.podCIDR ?? '';
     const via = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
-    // Nodes report these values themselves, and root runs the commands.
+    // Validate these values: nodes report them, and they end up in commands that root runs.
     const isValid = isPartOf(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
     return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
   });

@@ -19,7 +19,7 @@ export async function changeKubeconfig(
   { change, backup }: { readonly change: (text: string) => string | undefined; readonly backup: boolean },
 ): Promise<{ readonly isPublic: boolean }> {
   const target = await realpath(path).catch(() => path);
-  // Beside a symbolic link, not beside its target, as kubectl does.
+  // The lock is next to a symbolic link rather than its target, which matches kubectl.
   const lock = `${path}.lock`;
   await takeLock(lock, timers);
   try {
@@ -36,7 +36,7 @@ export async function changeKubeconfig(
     if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
     return { isPublic };
   } finally {
-    // The user may have removed it, as the message below advises.
+    // The user may have removed the lock already, as the error message below advises.
     await rm(lock, { force: true });
   }
 }

@@ -36,7 +36,7 @@ export async function mergeKubeconfig(
   const { dataDirectory } = cluster;
   const { kubeconfig } = clusterPaths(dataDirectory);
   const path = await userKubeconfig(host, kubeconfig);
-  // A killed cluster left its context there, perhaps in another file.
+  // A killed cluster may have left its context behind, perhaps in another file.
   await unmergeKubeconfig(host, dataDirectory);
   await disk.makeDirectory(dirname(path));
   const usual = contextOf(host, cluster);

@@ -28,7 +28,7 @@ async function run(context: KubectlContext, raw: readonly string[], errors: Kube
   const verb = verbs.findLast(({ name }) =>
     name.split(' ').every((spellings, at) => spellings.split('|').includes(words[at] ?? '')),
   );
-  // `create token` is an unknown command, and no argument of `create`.
+  // Reports `create token` as an unknown command instead of treating `token` as an argument.
   const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknown) {
     const isGroup = words.length === 1 && verbs.some(({ name }) => name.startsWith(`${words[0]} `));

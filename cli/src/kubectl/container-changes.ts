@@ -28,7 +28,7 @@ export async function changeContainers<Field extends keyof Container>(
   const operations = chosenContainers(session, found).flatMap(({ container, pointer }) => {
     const value = change(container[field]);
     if (deepEqual(value, container[field])) return [];
-    // The test fails if somebody else has changed the container meanwhile.
+    // The patch's `test` operation fails if somebody else has changed the container meanwhile.
     return [
       { op: 'test', path: pointer, value: container },
       { op: value === undefined ? 'remove' : 'add', path: `${pointer}/${field}`, value },

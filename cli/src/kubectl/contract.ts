@@ -5,7 +5,7 @@ import type { Terminal } from '../output.js';
 
 /** Everything that the built-in kubectl uses of its surroundings. Nothing here depends on Node.js. */
 export interface KubectlContext {
-  /** Returns the way to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
+  /** Returns a connection to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
   reach(server: string | undefined): ServerLink;
   /** kubelab's version. */
   readonly version: string;

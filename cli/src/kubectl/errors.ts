@@ -20,7 +20,7 @@ export function refusal(code: number, body: Uint8Array): ApiError {
   );
 }
 
-/** Words an error as kubectl does. `during` precedes the server's message. Throws unexpected errors again. */
+/** Formats an error as kubectl does. `during` precedes the server's message. Rethrows unexpected errors. */
 export function worded(error: unknown, during = ''): KubectlError {
   if (error instanceof KubectlError) return error;
   if (!(error instanceof ApiError)) throw error;

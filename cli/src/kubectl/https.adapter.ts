@@ -23,7 +23,7 @@ export interface Stdio {
   readonly stderr: Writable;
 }
 
-/** Reaches the cluster on the way that kubectl takes: HTTPS, and WebSocket for `exec` and `attach`. */
+/** Connects to the cluster as kubectl does: HTTPS, and WebSocket for `exec` and `attach`. */
 export function overHttps(server: Server, stdio: Stdio = process): ServerLink {
   const transport = httpsTransport({
     url: server.url,

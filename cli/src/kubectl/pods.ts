@@ -27,7 +27,7 @@ export function selectorOf({ kind, spec }: KubeObject): SelectorLike | undefined
   };
 }
 
-/** Returns the containers of a pod or of a workload's template, and the way to them in the object. */
+/** Returns the containers of a pod or of a workload's template, and their path in the object. */
 export function podSpecOf({ kind, object }: Found) {
   const template = ['spec', 'template', 'spec'];
   const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...template] }[kind.kind] ?? template;

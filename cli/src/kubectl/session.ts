@@ -100,7 +100,7 @@ export class Session {
     if (stream.code >= 400) throw refusal(stream.code, Uint8Array.from(failure));
   }
 
-  /** Like chunks(), but yields whole lines without their ends. */
+  /** Like chunks(), but yields whole lines without their line breaks. */
   async *lines(request: ApiRequest): AsyncGenerator<string> {
     const pieces = new TextDecoder();
     let rest = '';
@@ -131,7 +131,7 @@ export class Session {
   /** Creates an object in the namespace of the command, and reports it. */
   async create(kind: KindInfo, object: KubeObject, outcome = 'created'): Promise<void> {
     const isLocal = this.dryRun === 'client';
-    // A printed manifest names a namespace only if the user has.
+    // A printed manifest has a namespace only if the user specified one.
     const namespace =
       kind.namespaced && (!isLocal || this.args.text('namespace')) ? this.namespace : undefined;
     const placed =

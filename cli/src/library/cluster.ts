@@ -265,7 +265,7 @@ function applyTools({ world, options }: Starting, handler: ApiHandler): ApplyToo
 /** Methods that refer to the components. stop() drops them, so that the components' memory is freed. */
 interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal'> {
   readonly faults: FaultInjector;
-  /** Resolves when no component is starting, and no fault can hit the last requests of those that stop. */
+  /** Resolves when no component is starting and no fault is active, so that shutdown is not disturbed. */
   settled(): Promise<unknown>;
 }
 

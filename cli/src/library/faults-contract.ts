@@ -23,14 +23,17 @@ export interface RequestSelection {
     | 'delete'
     | 'deletecollection'
   )[];
-  /** `pods`, `deployments.apps`, `widgets/status`. The subresource `*` matches any, and none. */
+  /**
+   * `pods`, `deployments.apps`, `widgets/status`. The subresource `*` matches the resource and all its
+   * subresources.
+   */
   readonly resource?: string;
   readonly namespace?: string;
-  /** In a creation, the name or generateName of the body. A final `*` matches any rest. */
+  /** In a creation, the name or generateName of the body. A final `*` matches any suffix. */
   readonly name?: string;
-  /** The first matches that pass unharmed. */
+  /** The number of matching requests to let through before the fault applies. */
   readonly skip?: number;
-  /** The number of matches that are hit after those. Default: all. */
+  /** The number of matching requests to affect after `skip`. Default: all. */
   readonly count?: number;
 }
 
@@ -46,10 +49,12 @@ export type RequestEffect =
   | { readonly effect: 'holdWatch'; readonly delayMs?: number }
   /** The watch reports each change later, in order. */
   | { readonly effect: 'lagWatch'; readonly delayMs: number }
-  /** Lists that allow it show the objects of this resourceVersion. Default: those at the injection. */
+  /**
+   * Lists that accept stale data show the objects of this resourceVersion. Default: those at the injection.
+   */
   | { readonly effect: 'staleList'; readonly revision?: number };
 
-/** Pods of a namespace: those with these labels, the pod with this name, or without both all of them. */
+/** Selects pods of a namespace by labels or by name. With neither, it selects all of them. */
 export interface PodSelection {
   /** Default: `default`. */
   readonly namespace?: string;

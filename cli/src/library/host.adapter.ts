@@ -14,7 +14,9 @@ import type { ClaimSubnet } from './subnets.js';
 const images = fileURLToPath(new URL('../../../../images', import.meta.url));
 const siteDirectory = fileURLToPath(new URL('../../../../services/dashboard/dist/site', import.meta.url));
 
-/** Implements startCluster(). It is apart from it, because the library's types may name no other package. */
+/**
+ * Implements startCluster(). It has its own file, because the public types must not import other packages.
+ */
 export async function startAdaptedCluster(options: StartOptions, adaptation?: Adaptation): Promise<Cluster> {
   const checked = checkStartOptions(options);
   if (checked.nodes > 0 && process.platform === 'win32')
@@ -49,7 +51,7 @@ export async function startAdaptedCluster(options: StartOptions, adaptation?: Ad
   });
 }
 
-/** The system gives the address back when the process ends, however it ends. */
+/** Claims a subnet by listening. The system releases the address however the process exits. */
 const claimSubnet: ClaimSubnet = (address) =>
   new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());

@@ -31,8 +31,7 @@ export interface NodeOptions {
 const clusterDomain = 'cluster.local';
 
 /**
- * Starts the DNS server of the nodes' pods. It takes any free port, because only
- * the Service's address is known.
+ * Starts the DNS server of the nodes' pods. Any free port will do, because pods use the Service's address.
  */
 export function startDnsServer({
   world,

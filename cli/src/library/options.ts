@@ -71,7 +71,7 @@ export interface CheckedOptions {
   readonly name: string;
   readonly nodes: number;
   readonly simulatedNodes: number;
-  /** They are checked when the simulated nodes have started. */
+  /** The rules are checked when the simulated nodes have started. */
   readonly podRules: StartOptions['podRules'];
   /** If empty, no controller-manager runs. */
   readonly controllers: readonly string[];

@@ -27,7 +27,7 @@ export interface PodRule {
   readonly exitCode?: number;
   /** The container ends with code 137 and the reason OOMKilled, by default after 1 s. */
   readonly oomKilled?: boolean;
-  /** Only this many first runs of the container fail. */
+  /** The container fails only in this number of initial runs. */
   readonly failures?: number;
   /** The time that the container needs to stop. The pod's grace period limits it. */
   readonly stopDelay?: string;

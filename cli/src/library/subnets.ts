@@ -7,7 +7,7 @@ export interface Subnet extends ReturnType<typeof addressesInSubnet> {
 
 /**
  * Listens at an address of the subnet, so that no other cluster of this machine takes it. Returns the
- * function that gives it back, or undefined if another cluster has it.
+ * function that releases it, or undefined if another cluster has it.
  */
 export type ClaimSubnet = (address: Address) => Promise<(() => void) | undefined>;
 

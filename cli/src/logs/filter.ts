@@ -63,7 +63,7 @@ function isComponent(name: string): boolean {
   );
 }
 
-/** A time of day is the latest such time that has passed. */
+/** A time of day means its most recent occurrence. */
 function timeOf(option: string, text: string, nowMs: number): number {
   const ageMs = parseDuration(text);
   if (ageMs !== undefined && ageMs >= 0) return Math.max(0, Math.round(nowMs - ageMs));

@@ -56,7 +56,7 @@ export async function printLogs(
   let printed = 0;
   let laterGaps: Gap[] = [];
   for await (const { lines, gaps, older, ...page } of storedPages(ask, filter, count)) {
-    // Gaps before the tail are left out, and those after this page wait for their own.
+    // Skips gaps before the tail. Gaps after this page are printed with a later page.
     const beginsTail = printed === 0 && (older !== undefined || count === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;

@@ -16,8 +16,8 @@ const busyLines = 100;
 /**
  * Yields the last `count` lines in pages, oldest first, and the newest page last.
  *
- * history-0 pages from new to old, so all pages are read before the first is printed. They wait compressed,
- * which takes less memory than the lines take of history-0's disk.
+ * history-0 pages from new to old, so all pages are read before the first is printed. Pages are buffered
+ * compressed, so they take less memory than they take on history-0's disk.
  */
 export async function* storedPages(
   ask: AskLogs,

@@ -45,7 +45,10 @@ export class LogPrinter {
     this.#waiting += `${this.#textOf(line)}\n`;
   }
 
-  /** The line's text must not pass `terminalLine`, which would turn its marks of styles into colours. */
+  /**
+   * The line's text must not go through `terminalLine`, which would turn any style markers in it into
+   * colours.
+   */
   #textOf(line: LogLine): string {
     if (this.#format === 'json')
       return printable(JSON.stringify({ time: new Date(line.timeMs).toISOString(), ...line }));

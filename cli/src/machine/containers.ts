@@ -64,11 +64,11 @@ export async function chooseContainers(
     const key = `${attempt.placement} ${attempt.ociRuntime}`;
     const kept = outcomes.get(key);
     if (kept === '') return undefined;
-    // A runtime that the user names gets another chance.
+    // A cached failure is retried if the user asks for that runtime explicitly.
     if (kept !== undefined && wishes.ociRuntime === undefined) return kept;
     const proof = await prove(host, folder, attempt);
     const failure = 'failure' in proof ? proof.failure : undefined;
-    // The machine may only have been busy.
+    // A timeout is not cached, because the machine may only have been busy.
     if ('timedOut' in proof) return failure;
     outcomes.set(key, failure ?? '');
     isChanged = true;

@@ -28,18 +28,18 @@ export type Facts =
 export interface ContainerFacts extends Found, NodeAbilities {
   /** The runtimes that start a container. `failures` has all others that are installed. */
   readonly working: readonly OciRuntimeName[];
-  /** The steps after which containers have more than one user id. */
+  /** Set if containers have only one user id: instructions for getting more. */
   readonly singleId: string | undefined;
-  /** The condition for a control group, as the end of a sentence. */
+  /** The requirement for CPU limits to work, phrased to complete a sentence. */
   readonly limitsUntil: string;
   /** Why the cluster's own network cannot be connected to others; '' if no program for that is installed. */
   readonly noWayOut: string | undefined;
-  /** Whether nft or iptables is installed, one of which gives packets of pods the address of the machine. */
+  /** Whether nft or iptables is installed. One of them is needed to masquerade the pods' traffic. */
   readonly translatesAddresses: boolean;
   readonly missingForIpv6: readonly string[];
 }
 
-/** Runs the checks of `kubelab up` for the data directory. It uses no kept results, and keeps none. */
+/** Runs the checks of `kubelab up` for the data directory. It neither reads nor writes the cache. */
 export async function examine(host: CommandHost, dataDirectory: string): Promise<Facts> {
   if (host.platform === 'win32') return { unsupported: onWindows };
   if (!(await hasNodeAddresses())) return { unsupported: withoutNodeAddresses };

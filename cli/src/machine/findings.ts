@@ -8,7 +8,7 @@ export interface Finding {
   readonly subject: string;
   readonly ok: boolean;
   readonly text: string;
-  /** The steps that would make it ok. */
+  /** Instructions for fixing the problem. */
   readonly advice: readonly string[];
 }
 

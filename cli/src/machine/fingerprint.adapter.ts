@@ -7,7 +7,7 @@ import { ownUnshare, systemPath } from '../rootless/contract.js';
 import { thisUser } from '../rootless/ids.adapter.js';
 
 const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidmap', 'nft', 'iptables'];
-/** The bundled programs of kubelab that take part, whose first file names the hash of their code. */
+/** kubelab's programs that are involved in starting a container. Each file contains a hash of its bundle. */
 const ownPrograms = ['dist/kubelab.mjs', 'dist/kubelet.mjs'];
 const ownScripts = ['cli/assets', 'services/kubelet/assets'];
 const settings = [
@@ -55,7 +55,7 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
-/** Packages keep the modification times of their files, so the time of the last change counts too. */
+/** Package managers preserve a file's mtime, so its ctime is included too. */
 function identityOf(path: string): number[] {
   try {
     const { size, mtimeMs, ctimeMs } = statSync(path);

@@ -8,7 +8,10 @@ import { lastLine, startInNamespaces } from '../rootless/start-in-namespaces.js'
 import type { OciRuntimeName } from '../topology.js';
 import type { Attempt } from './search.js';
 
-/** A proof takes less than a second. The limit leaves room for a machine that is very busy. */
+/**
+ * A proof (the trial start of a container) takes less than a second. The limit leaves room for a machine that
+ * is very busy.
+ */
 const timeoutMs = 45_000;
 const reasonCharactersMax = 400;
 /** How long to wait for the lock. Another command may try all runtimes in two placements. */
@@ -81,7 +84,7 @@ async function proveIn(
     await exited;
     clearTimeout(late);
     await removeGroup();
-    // Without a group for the command, root's node makes its own.
+    // If the command got no control group, a node that runs as root has created one.
     await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
   }
 }
@@ -97,7 +100,9 @@ function answerOf(child: ChildProcess): Promise<Proof> {
   });
 }
 
-/** The inside of prove(). It sends the result, and ends when the channel closes. */
+/**
+ * The part of prove() that runs in the namespaces. It sends the result, and exits when the channel closes.
+ */
 export async function proveInside(
   host: CommandHost,
   dataDirectory: string,
@@ -105,7 +110,7 @@ export async function proveInside(
 ): Promise<void> {
   if (process.send === undefined)
     throw new UsageError("'kubelab up' and 'kubelab doctor' start this command", 2);
-  // A closed channel means that the time is over, too.
+  // The parent also closes the channel on a timeout.
   process.once('disconnect', () => process.exit(0));
   process.umask(0o022); // As in the kubelet.
   const proof: Proof = await proveContainers(host.world, {

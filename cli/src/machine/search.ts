@@ -11,11 +11,11 @@ export interface Failure {
   readonly reason: string;
 }
 
-/** The questions that the search asks a machine. Lists have unmet requirements, each with its solution. */
+/** The checks that the search runs on a machine. Each list has unmet requirements with their solutions. */
 export interface MachineChecks {
   /** The runtimes to try, in the order of preference. */
   readonly ociRuntimes: readonly OciRuntimeName[];
-  /** Ends the message if all of them fail. */
+  /** Appended to the error message if all runtimes fail. */
   readonly advice: string;
   missingForNetwork(): Promise<readonly string[]>;
   /** Only asked after a failure, to explain it. */
@@ -27,7 +27,7 @@ export interface MachineChecks {
 export interface Found extends Attempt {
   /** The preferred runtimes that failed. */
   readonly failures: readonly Failure[];
-  /** The requirements that keep root's new cluster out of this machine's own network. */
+  /** Unmet requirements that prevent a new cluster of root from using this machine's own network. */
   readonly missingForMachine: readonly string[];
 }
 

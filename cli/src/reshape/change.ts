@@ -89,7 +89,7 @@ async function inSession(
   const { cluster, tls } = known;
   if (cluster.fromMachine === true) {
     const { throughWrapper } = await import('../containers/through-wrapper.js');
-    // Another cluster may have the ports, by which Docker is asked for the project.
+    // Check first: the Compose project is found by its ports, which another cluster may be using.
     await requireRunning(host.world, known);
     return throughWrapper(host, cluster, words);
   }
@@ -177,9 +177,9 @@ function logsAdvice(waitsFor: string): string {
   return name === undefined ? '' : `; if that lasts, read 'docker compose logs ${name}'`;
 }
 
-/** A component that cannot start would keep the cluster from being ready, also at its next start. */
+/** Removes a new component that cannot start. It would keep the cluster unready, even after a restart. */
 async function takeBackIfBroken(following: Following, name: string): Promise<void> {
-  // A busy supervisor may answer too late. This is asked again, and `follow` notices if it has ended.
+  // A timeout is ignored: the next poll retries, and `follow` notices if the supervisor has exited.
   const { components = [] } = (await following.client.status().catch(() => undefined)) ?? {};
   const status = components.find((component) => component.name === name);
   if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;

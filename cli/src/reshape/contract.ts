@@ -26,7 +26,7 @@ export interface ChangeProgress {
   readonly done: boolean;
 }
 
-/** The part of a change that differs between processes and containers. Each function can be repeated. */
+/** The part of a change that differs between processes and containers. Each function is idempotent. */
 export interface Machinery {
   /**
    * Stores the cluster's options, and gives each instance its certificate and its file of peers. The

@@ -121,8 +121,8 @@ export class DockerSteps {
   }
 
   /**
-   * Asks for a change, and returns the instances that it concerns. The note comes first, because this command
-   * can be killed at any moment.
+   * Asks for a change, and returns the instances that it concerns. The note for Docker is written first,
+   * because this command can be killed at any moment.
    */
   async noting(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
     const earlier = await readNote(this.#host.world, this.#places.machineCopy);
@@ -141,7 +141,7 @@ export class DockerSteps {
     }
   }
 
-  /** Repeats a call while the supervisor is only busy, or another command has Compose create it anew. */
+  /** Retries a call while the supervisor is busy, or while Compose recreates it for another command. */
   async patiently<T>(call: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       try {
@@ -161,7 +161,9 @@ export class DockerSteps {
     return this.#handOver(await this.#update(joiningServices), resume);
   }
 
-  /** The same after an interruption. Compose may since have run without the shape file, or not at all. */
+  /**
+   * Like accepted(), after an interruption. Compose may since have run without the shape file, or not at all.
+   */
   async interrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
     const { active, removed: remove } = servicesIn(this.#file, await this.#checkout.readShapeFile());
@@ -172,7 +174,7 @@ export class DockerSteps {
     return this.#handOver({ start: [supervisorContainer.host, ...added], remove }, resume);
   }
 
-  /** Call it first when the wrapper has taken the steps. */
+  /** Call this first after the wrapper has run the steps. */
   async resumed(): Promise<void> {
     await this.#writeNote(emptyNote);
     if (!(await this.#isSupervisorBack(supervisorStartMsMax))) throw new NoSupervisor(this.#known.cluster);
@@ -189,7 +191,7 @@ export class DockerSteps {
     return false;
   }
 
-  /** Brings the files of the machine up to date, and returns the work that Docker has. */
+  /** Brings the files of the machine up to date, and returns the work left for Docker. */
   async #update(toStart: (cluster: ClusterOptions) => readonly string[]): Promise<DockerNote> {
     const { world } = this.#host;
     const { machineCopy } = this.#places;
@@ -197,7 +199,7 @@ export class DockerSteps {
     const before = servicesIn(this.#file, await this.#checkout.readShapeFile());
     const now = serviceNames(shapeOfFile({ ...this.#file, ...instancesIn(cluster) }));
     const { start, remove } = (await readNote(world, machineCopy)) ?? emptyNote;
-    // A user removes an instance whose container Docker has failed to start.
+    // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const wanted = start.filter((name) => !isLeaving(cluster, name));
     const note = withDifference(
       { start: [...wanted, ...toStart(cluster)], remove },

@@ -37,7 +37,7 @@ async function withStore<T>(parts: StepParts, use: (store: Store) => Promise<T>)
   }
 }
 
-/** Returns the reason to refuse that a member joins or leaves, or undefined. */
+/** Returns the reason why a member cannot join or leave now, or undefined. */
 export async function refuseMemberChange(parts: StepParts): Promise<string | undefined> {
   try {
     return await withStore(parts, async ({ members }) => quorumProblem(members, parts.name));
@@ -74,7 +74,7 @@ export function promote(parts: StepParts): Step {
   };
 }
 
-/** A leader first hands over to another voter, so that no election time-out passes. */
+/** A leader first transfers its leadership, so that the store need not wait for an election timeout. */
 export function leaveStore(parts: StepParts): Step {
   return {
     text: `remove ${parts.name} from the members of the store`,

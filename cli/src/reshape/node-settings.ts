@@ -15,7 +15,7 @@ export interface NodeWishes {
   readonly taints?: readonly string[] | undefined;
 }
 
-/** Checks the wishes. `refuse` makes the error for a wrong field. */
+/** Validates the settings. `refuse` creates the error for an invalid field. */
 export function nodeSettingsOf(
   { cpu, memory, zone, labels = {}, taints = [] }: NodeWishes,
   refuse: (field: keyof NodeWishes, reason: string) => Error,

@@ -67,7 +67,10 @@ export function refuseNodeRemoval(parts: StepParts): Promise<string | undefined>
   });
 }
 
-/** A kubelet may not set labels such as `node-role.kubernetes.io/worker`, and sets none later on. */
+/**
+ * The supervisor labels the node, because a kubelet sets labels only at registration, and may not set labels
+ * such as `node-role.kubernetes.io/worker`.
+ */
 export function labelNode(parts: StepParts): Step {
   const { name } = parts;
   const label = async (client: Client) => {
@@ -96,7 +99,7 @@ export function drain(parts: StepParts): Step {
     const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
     if (refusal !== undefined) return `${refusal} 'kubelab remove ${name} --force' does not wait`;
-    // Finalizers may keep a pod long after it has ended. Without a kubelet, no pod is seen to end.
+    // Finalizers can keep a terminated pod for long. Without a kubelet, no pod is reported as terminated.
     const ending = pods.filter((pod) => !hasEnded(pod));
     if (ending.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
       return undefined;

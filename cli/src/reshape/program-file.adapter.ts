@@ -9,7 +9,7 @@ const formats = [
 
 export interface ProgramFile {
   readonly format: (typeof formats)[number][0] | undefined;
-  /** For the user of this process. */
+  /** Whether the user of this process may execute the file. */
   readonly isExecutable: boolean;
   isOpenToOthers(use: 'read' | 'execute'): boolean;
 }

@@ -27,7 +27,7 @@ export class Reshaper implements Reshaping {
   readonly #working = new Set<string>();
   readonly #forced = new Set<string>();
   readonly #writes = new Turns();
-  /** A step checks the quorum and then changes the members, so no other may come in between. */
+  /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
   readonly #memberSteps = new Turns();
   #isStopped = false;
 

@@ -64,7 +64,10 @@ export function withKind<T extends Shaped>(cluster: T, kind: string): T {
   return { ...cluster, numbers: unlessEmpty(others) };
 }
 
-/** Returns `count` numbers for a kind: the lowest that stay, those that leave, then the lowest free ones. */
+/**
+ * Returns `count` instance numbers for a kind. Existing instances are preferred, lowest first, then leaving
+ * instances, then the lowest free numbers.
+ */
 export function resized(cluster: Shaped, kind: string, count: number): number[] {
   const leaves = (number: number) =>
     Number(cluster.own?.[nameOf(descriptionOf(kind), number)]?.phase === 'leaving');
@@ -74,7 +77,10 @@ export function resized(cluster: Shaped, kind: string, count: number): number[] 
   return numbers;
 }
 
-/** Members derive the store's id from the list of members. Once that changes, none may found a store. */
+/**
+ * Members derive the store's id from the list of members. Once the list changes, no member may bootstrap a
+ * new store.
+ */
 export function withRunningStore<T extends Shaped>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft').reduce(
     (next, name) => withOwn(next, name, { ...next.own?.[name], joins: true }),

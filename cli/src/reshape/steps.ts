@@ -6,7 +6,7 @@ import { addLearner, leaveStore, promote, refuseMemberChange } from './member-st
 import { deleteNode, drain, labelNode, refuseNodeRemoval } from './node-steps.js';
 import type { Step, StepParts } from './step.js';
 
-/** The time in which clients read their files of peers, before a member or an apiserver leaves them. */
+/** Time for clients to reread their peers files before a member or an apiserver is stopped. */
 const noticeMs = 500;
 
 const kindOf = (name: string) => instanceNamed(name)?.description.kind;

@@ -5,7 +5,7 @@ import type { ToInside, ToOutside } from './contract.js';
 /** A socket that listens outside: for UDP one that is bound. */
 export type OutsideSocket = Server | UdpSocket;
 
-/** The inside's end of the channel to the process that started it. */
+/** The IPC channel from the process inside the namespaces to its parent outside. */
 export interface Channel {
   send(message: ToOutside): void;
   /** `socket` comes with messages of the type `port`. */

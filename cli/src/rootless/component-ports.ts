@@ -11,10 +11,10 @@ export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] 
 /** Keeps these addresses published outside while components are added and removed. */
 export class ComponentPorts {
   readonly #publish: (address: PublishedAddress) => void;
-  /** The function ends the socket. It is undefined until the outside has sent one. */
+  /** For each requested port, a function that closes its socket. Undefined until the socket arrives. */
   readonly #asked: Map<number, (() => void) | undefined>;
 
-  /** The outside publishes the addresses of the first shape without being asked. */
+  /** The outer process publishes the initial components' addresses without being asked. */
   constructor(cluster: ClusterOptions, publish: (address: PublishedAddress) => void) {
     this.#publish = publish;
     this.#asked = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));

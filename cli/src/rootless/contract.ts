@@ -29,7 +29,7 @@ export type ToInside =
   | { readonly type: 'port'; readonly address: PublishedAddress }
   /** The address cannot be published. `code` is that of listen(2), such as EADDRINUSE or EACCES. */
   | { readonly type: 'refused'; readonly address: PublishedAddress; readonly code: string }
-  /** Ends the cluster in order. */
+  /** Shuts the cluster down gracefully. */
   | { readonly type: 'shutdown' };
 
 export type ToOutside =
@@ -49,8 +49,8 @@ export const keyOf = ({ host, port, protocol }: PublishedAddress) =>
 const socketPathBytesMax = 103;
 
 /**
- * Returns the Unix socket at which the outside opens connections for kubelets and DNS servers. Undefined if
- * its path would be too long: then they use the way out that pods have, if there is one.
+ * Returns the Unix socket at which the outer process opens connections for kubelets and DNS servers.
+ * Undefined if its path would be too long: then they use the pods' route to other networks, if there is one.
  */
 export function egressSocketOf(dataDirectory: string): string | undefined {
   const path = `${dataDirectory}/egress`;

@@ -26,7 +26,7 @@ async function foldersOf(group: string): Promise<string[]> {
     : controllersOfV1.map((controller) => `${mountPoint}/${controller}${group}`);
 }
 
-/** Returns the group of a process, or undefined if it is out of sight. */
+/** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
 async function groupOf(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
   const line = (await isUnified()) ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
@@ -39,7 +39,7 @@ interface GroupOwner {
   readonly isRoot: boolean;
 }
 
-/** Returns the groups below which that of a cluster may be made, for a process in the group `own`. */
+/** Returns the possible parents of a cluster's control group, for a process in the group `own`. */
 function parentsFor(own: string, isRoot: boolean): Set<string> {
   return new Set(isRoot ? [''] : [own, own.slice(0, Math.max(0, own.lastIndexOf('/')))]);
 }
@@ -86,7 +86,7 @@ async function removeEverywhere(group: string): Promise<void> {
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }
 
-/** Inside: returns the group for those of pods, or undefined if the cluster got none. */
+/** Called inside the namespaces. Returns the parent of the pods' groups, or undefined if there is none. */
 export async function groupOfPods(): Promise<string | undefined> {
   const own = await groupOf('self');
   const end = `/${componentsGroup}`;

@@ -4,9 +4,8 @@ import type { Socket } from 'node:net';
 const lengthBytes = 2;
 
 /**
- * Passes datagrams between a connected UDP socket and a stream, in which two bytes with its length precede
- * each one, as for DNS over TCP. The end of either closes both. Datagrams that the stream cannot take are
- * dropped.
+ * Passes datagrams between a connected UDP socket and a stream, in which each has a two-byte length prefix,
+ * as for DNS over TCP. The end of either closes both. Datagrams that the stream cannot take are dropped.
  */
 export function joinDatagrams(stream: Socket, udp: UdpSocket): void {
   let rest: Buffer = Buffer.alloc(0);

@@ -45,7 +45,7 @@ export async function serveEgress(path: string): Promise<Egress> {
   server.on('request', (request, response) => void answer(request, response));
   server.on('connect', open);
   await rm(path, { force: true });
-  // Only this user may connect, from the first moment on: listen() makes the socket before it returns.
+  // The umask makes the socket private from the start, because listen() creates it synchronously.
   const mask = process.umask(0o177);
   const listening = new Promise<void>((resolve, reject) => {
     server.once('error', reject);

@@ -7,7 +7,7 @@ import { ownUnshare, systemPath } from './contract.js';
 import { availableIds, type Ids, mapIds } from './ids.adapter.js';
 
 export interface InsideOptions {
-  /** The ids of a new user namespace. Undefined: there is none, which only root can afford. */
+  /** The ids of a new user namespace. Undefined: no user namespace, which requires root. */
   readonly ids: Ids | undefined;
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export interface InsideOptions {
   readonly outputPath?: string;
   /** For a cluster, which gets a network namespace of its own (init.sh). Undefined: that of this machine. */
   readonly cluster?: { readonly dataDirectory: string; readonly ranges: readonly string[] };
-  /** The words before the program that makes the namespaces. It must replace itself with that program. */
+  /** A command prefix for the program that creates the namespaces. It must exec that program. */
   readonly launcher?: readonly string[];
   /** Called with the pid of the child before it executes the command. */
   readonly prepare?: (pid: number) => Promise<void>;
@@ -55,7 +55,7 @@ export async function enter(options: InsideOptions): Promise<ChildProcess> {
 
 function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): string[] {
   const user = ids === undefined ? [] : [existsSync(ownUnshare) ? ownUnshare : 'unshare', '--user', '--'];
-  // Until it has its ids, the shell of root could not open a file in another user's folder.
+  // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
   const start =
     cluster === undefined

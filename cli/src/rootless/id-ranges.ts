@@ -13,7 +13,7 @@ export interface User {
 
 /** A line of subuid(5): `NAME-OR-ID:START:COUNT`. */
 const rangeLine = /^([^:#]+):(\d+):(\d+)\s*$/;
-/** useradd(8) gives each user this many ids, the first user from this one on. */
+/** useradd(8)'s defaults: the first subordinate id, and the number of ids per user. */
 const firstId = 100_000;
 const idsPerUser = 65_536;
 
@@ -45,8 +45,8 @@ export function mappingsOf(subordinate: string, user: User): IdMapping[] {
 }
 
 /**
- * Returns the mapping of root's cluster, in which each id of `ownMap` (root's own uid_map) is itself. The
- * highest id is left out, because programs take a complete map for the absence of a user namespace. Pure.
+ * Returns the mapping of root's cluster, in which each id of `ownMap` (root's own uid_map) maps to itself.
+ * The highest id is left out, because programs take a complete map for the absence of a user namespace. Pure.
  */
 export function sameIds(ownMap: string): IdMapping[] {
   return [...ownMap.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)$/gm)].map(([, first, count]) => ({

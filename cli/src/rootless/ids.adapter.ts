@@ -14,7 +14,7 @@ const setIdCapabilities = (1n << 6n) | (1n << 7n);
 export interface Ids {
   readonly users: readonly IdMapping[];
   readonly groups: readonly IdMapping[];
-  /** The steps after which the user has more than one id. Undefined: the user has ranges of ids. */
+  /** Set if the user has only one id: instructions for getting subordinate ids. */
   readonly single: string | undefined;
 }
 
@@ -109,7 +109,7 @@ async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<v
     await run('newgidmap', [String(pid), ...words(groups)], { env });
     return;
   }
-  // Without the setuid programs, a user may map only the own id, and must give up setgroups(2) before.
+  // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).
   if (single !== undefined) await writeFile(`/proc/${pid}/setgroups`, 'deny');
   await writeFile(`/proc/${pid}/uid_map`, lines(users).join('\n'));
   await writeFile(`/proc/${pid}/gid_map`, lines(groups).join('\n'));

@@ -4,10 +4,10 @@ import { createServer } from 'node:net';
 import type { OutsideSocket } from './channel.adapter.js';
 import type { PublishedAddress, ToInside, ToOutside } from './contract.js';
 
-/** The outside's end of the channel. */
+/** The process inside the namespaces, as seen by its parent outside. */
 export interface InsideProcess {
   readonly pid: number;
-  /** Resolves when everything inside has ended, with true if the supervisor ended it in order. */
+  /** Resolves when all inner processes have exited, with true after a graceful shutdown. */
   readonly ended: Promise<boolean>;
   /** Resolves when the supervisor runs inside. */
   readonly started: Promise<void>;
@@ -16,13 +16,13 @@ export interface InsideProcess {
 }
 
 /**
- * Listens at `addresses` and hands the sockets to the inside as soon as it has started. Then it does the same
- * for each address that the inside asks for.
+ * Listens at `addresses` and hands the sockets to the inner process as soon as it has started. Then it does
+ * the same for each address that the inner process asks for.
  */
 export function serveInside(child: ChildProcess, addresses: readonly PublishedAddress[]): InsideProcess {
   const send = (message: ToInside, socket?: OutsideSocket) =>
     new Promise<void>((resolve) => {
-      // An error means that the inside has ended, which `ended` reports.
+      // An error means that the inner process has exited, which `ended` reports.
       if (child.connected) child.send(message, socket, () => resolve());
       else resolve();
     });
@@ -30,7 +30,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
     const socket = await (address.protocol === 'UDP' ? bind(address) : listen(address));
     if (typeof socket === 'string') return send({ type: 'refused', address, code: socket });
     await send({ type: 'port', address }, socket);
-    // The inside has its own copy. Connections must not be accepted here.
+    // The inner process has its own copy of the socket. Connections must not be accepted here.
     socket.close();
   };
   const ended = new Promise<boolean>((resolve) => void child.once('exit', (code) => resolve(code === 0)));
@@ -53,14 +53,14 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
 /** Returns the error's code if the address cannot be used. */
 function listen({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
-    // A client that connects before the inside accepts is refused, as before the start.
+    // A client that connects before the inner process accepts is refused, as before the start.
     const server = createServer((client) => client.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     server.listen({ host, port }, () => resolve(server));
   });
 }
 
-/** The same for UDP. Datagrams that arrive before the inside has the socket are lost. */
+/** The same for UDP. Datagrams that arrive before the inner process has the socket are lost. */
 function bind({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');

@@ -15,7 +15,7 @@ import { serveInside } from './outside.adapter.js';
 import { lastLine, startInNamespaces } from './start-in-namespaces.js';
 import { openWayOut } from './way-out.adapter.js';
 
-/** The inside ends within this time, or it is killed. The supervisor gives its components 4 s. */
+/** The inner process exits within this time, or it is killed. The supervisor gives its components 4 s. */
 const endMs = 15_000;
 
 /** Starts the cluster inside namespaces that belong to this user. Rejects with UsageError. */

@@ -5,10 +5,7 @@ export function ownPidNamespace(): Promise<string> {
   return readlink('/proc/self/ns/pid');
 }
 
-/**
- * Returns the pids of all processes in a pid namespace: those that they have inside, with those
- * that this machine's users see.
- */
+/** Maps the pid of each process in a pid namespace to its pid on this machine. */
 export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number, number>> {
   const found = new Map<number, number>();
   const look = async (pid: string) => {

@@ -13,7 +13,7 @@ export interface PublisherOptions {
   readonly log: Logger;
   readonly client: Client;
   readonly events: EventRecorder;
-  /** Asks the outside to listen at an address. It answers with published() or refused(). */
+  /** Asks the outer process to listen at an address. It answers with published() or refused(). */
   readonly publish: (address: PublishedAddress) => void;
 }
 
@@ -22,10 +22,7 @@ export class ServicePublisher {
   readonly #options: PublisherOptions;
   readonly #services: Informer<Service>;
   readonly #wanted = new Map<string, PublishedAddress>();
-  /**
-   * The addresses that the outside was asked for. The function ends the socket;
-   * undefined until there is an answer.
-   */
+  /** For each requested address, a function that closes its socket. Undefined until the socket arrives. */
   readonly #asked = new Map<string, (() => void) | undefined>();
   /** Refusals that an event has reported. */
   readonly #reported = new Set<string>();

@@ -5,7 +5,7 @@ import { removeInside } from './enter.adapter.js';
 
 /**
  * Deletes a folder that containers have written to. In a user namespace they may have used other ids, whose
- * files only the inside can delete. `placement` is undefined if it is not known.
+ * files can only be deleted from inside that namespace. `placement` is undefined if it is not known.
  */
 export async function removeWithAllOwners(
   { world, uid }: CommandHost,

@@ -6,9 +6,9 @@ import type { User } from './id-ranges.js';
 const run = promisify(execFile);
 
 export interface Scope {
-  /** The words before a command that let systemd start it in a scope of its own. May be empty. */
+  /** A command prefix that makes systemd run the command in its own scope. May be empty. */
   readonly launcher: readonly string[];
-  /** The condition for CPU limits, as the end of a sentence, if this user gets no control group now. */
+  /** If the user gets no control group: the requirement for CPU limits, phrased to complete a sentence. */
   readonly until: string;
 }
 

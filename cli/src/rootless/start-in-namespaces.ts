@@ -20,7 +20,7 @@ export interface NamespacesOptions {
 
 export interface InNamespaces {
   readonly child: Awaited<ReturnType<typeof enter>>;
-  /** The condition for CPU limits, as the end of a sentence, if the command got no control group. */
+  /** If the command got no control group: the requirement for CPU limits, phrased to complete a sentence. */
   readonly unlimitedUntil: string | undefined;
   /** Removes the control group. To be called after the child has ended. */
   removeGroup(): Promise<void>;

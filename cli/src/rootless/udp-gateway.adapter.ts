@@ -13,7 +13,7 @@ export function serveDatagramsOutside(world: World, socket: Socket, target: Addr
   const inside = { ...target, name: `${target.host}:${target.port}` };
   const server = new UdpServer(socket, {
     world,
-    // Nothing may listen inside yet. The flow then ends, and the client's next datagram starts another one.
+    // If nothing listens inside yet, the flow ends, and the client's next datagram starts another one.
     choose: (_client, refused) => (refused.length === 0 ? inside : undefined),
   });
   return () => server.close();

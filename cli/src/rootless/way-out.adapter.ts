@@ -4,7 +4,7 @@ import { assetPath } from '../assets.js';
 import type { Placement } from '../placement.js';
 import { systemPath } from './contract.js';
 
-/** A program that has not failed after this time works. slirp4netns reports it earlier. */
+/** A program that still runs after this time is assumed to work. slirp4netns reports readiness sooner. */
 const startMs = 2_000;
 const outputBytesMax = 2_000;
 

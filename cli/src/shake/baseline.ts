@@ -4,7 +4,7 @@ import type { Ignore } from './ignores.js';
 import { Names } from './names.js';
 import { State } from './state.js';
 
-/** Runs of the same stages without faults, as the measure for other runs. */
+/** Runs of the same stages without faults, against which other runs are compared. */
 export class Baseline {
   readonly stages: readonly Stage[];
   readonly runs: readonly Run[];
@@ -25,7 +25,7 @@ export class Baseline {
     const all = compare(this.checkpoints(step), actual);
     const isCount = (difference: Difference) =>
       difference.in === 'creations' || difference.in === 'deletions';
-    // An operator that sees the past may bring back an object of that time, if it removes it again.
+    // An operator with stale data may recreate an old object, provided that it deletes the object again.
     if (plan.kind === 'stale')
       return all.filter(
         (difference) =>

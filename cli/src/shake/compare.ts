@@ -98,7 +98,9 @@ interface Place {
   readonly path: string;
 }
 
-/** A random value, such as a password, must be in the same places as without faults, and stay as long. */
+/**
+ * A random value, such as a password, must appear in the same fields as without faults, and change no sooner.
+ */
 function compareMatches(
   references: readonly Checkpoint[],
   actual: Checkpoint,

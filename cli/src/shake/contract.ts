@@ -58,7 +58,7 @@ export type Happening =
 /** `step` names the stage. It is -1 for the objects that the cluster begins with. */
 export type Entry = Happening & { readonly step: number };
 
-/** The nth write or event of a stage that has this action and object. It names content, never a time. */
+/** The nth write or event of a stage that has this action and object. Triggers never depend on timing. */
 export interface Trigger {
   readonly action: string;
   /** `secrets/default/a-ca`, or `pods/default/web-*` for generated names. */
@@ -109,7 +109,7 @@ export interface Run {
 
 /**
  * - `notFired`: the run never reached the fault, so it shows nothing.
- * - `inconclusive`: the run differed before its fault, or the difference did not come again.
+ * - `inconclusive`: the run differed before its fault, or the difference did not recur.
  * - `notRun`: the budget was used up, or the user interrupted.
  */
 export const outcomes = ['passed', 'differs', 'notFired', 'inconclusive', 'notRun'] as const;
@@ -127,7 +127,7 @@ export interface PlanResult {
 
 /** The plans that lead to the same differences. The other fields describe the shortest of them. */
 export interface Finding {
-  /** Null if the operator never rests even without faults. */
+  /** Null if the operator never settles, even without faults. */
   readonly plan: string | null;
   readonly plans: readonly string[];
   readonly steps: readonly number[];

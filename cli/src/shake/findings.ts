@@ -19,8 +19,8 @@ const byWeight: readonly Difference['in'][] = [
 ];
 
 /**
- * Runs with the same symptom are taken to have one cause. Only the weightiest sort of difference counts,
- * because lighter ones tend to follow from it: a missing object also changes its owner's status.
+ * Runs with the same symptom are taken to have one cause. Only the most severe sort of difference counts,
+ * because less severe ones tend to follow from it: a missing object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
   const sort = byWeight.find((name) => differences.some((difference) => difference.in === name));
@@ -43,7 +43,7 @@ export function byLength(a: Failure, b: Failure): number {
   return a.steps.length - b.steps.length || planKinds.indexOf(a.plan.kind) - planKinds.indexOf(b.plan.kind);
 }
 
-/** Of more lines between two steps or faults, those in the middle are left out. */
+/** Maximum number of lines between two steps or faults. Beyond it, lines in the middle are omitted. */
 const passageLinesMax = 12;
 
 /** Returns the steps, and from the stage of the fault on also the operator's writes. */

@@ -52,7 +52,7 @@ export function ignoredOf(ignores: readonly Ignore[], target: Identity): readonl
 }
 
 export const leaseResource = 'leases.coordination.k8s.io';
-/** A longer Lease is a lock that belongs to the operator's work. */
+/** A Lease with a longer duration is treated as one of the operator's own locks, not as leader election. */
 const electionSecondsMax = 300;
 
 /** Whether the object serves a leader election or a heartbeat. */

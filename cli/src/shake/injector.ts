@@ -16,7 +16,7 @@ export interface InjectorParts {
   readonly recorder: Recorder;
   readonly operator: Operator;
   readonly names: Names;
-  /** Resources whose watch the operator must open before its silence means rest. */
+  /** Resources that the operator must be watching before it can count as settled. */
   readonly awaited: Set<string>;
 }
 

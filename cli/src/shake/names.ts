@@ -6,8 +6,8 @@ export function keyOf({ resource, namespace, name }: Omit<Identity, 'generateNam
 }
 
 /**
- * Finds the beginnings of texts with a random end: those that only one side has, and that begin like a text
- * that only the other side has. `web-1f3` and `web-1a9` give `web-`. The longest come first.
+ * Finds the fixed prefixes of names with a random suffix, by pairing names that occur in only one of the two
+ * sets: `web-1f3` and `web-1a9` give `web-`. The longest prefixes come first.
  */
 export function randomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
   const others = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));

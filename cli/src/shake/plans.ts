@@ -90,12 +90,13 @@ function plansForUndoneChanges(
           (isDeleted || baseline.isRestored(label, { step, until: later.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
-      // A deletion in between may wait for a finalizer, and the next step would then meet the old object.
+      // A deletion in between may wait for a finalizer, and the next step would then still find the old
+      // object.
       const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
       const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')
         return canBeHeld ? [{ step, kind: 'miss', trigger, until }] : [];
-      // A finalizer keeps the object until the operator has seen its deletion. But it can see that again.
+      // With a finalizer the operator cannot miss the deletion, but a stale list can show it a second time.
       const { resource } = target;
       return allowsStale(entries, resource)
         ? [{ step: until, kind: 'stale', resource, side: 'after', from: step }]

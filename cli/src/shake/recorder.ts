@@ -6,11 +6,14 @@ import { type Ignore, ignoredOf, isHeartbeat, leaseResource } from './ignores.js
 import { keyOf, type Names } from './names.js';
 import { resourceOf, type StoreChange } from './store-changes.js';
 
-/** A run with more entries ends as one that does not come to rest. */
+/** A run with more entries is reported as never settling. */
 const entriesMax = 50_000;
-/** So does a stage in which one object changes this often, plus some for each other object that changes. */
+/**
+ * A stage counts as never settling if one object changes `max` times, plus `perObject` times for each other
+ * changed object.
+ */
 const repeats = { max: 200, perObject: 10 } as const;
-/** A write without effect that is repeated sooner is a busy loop. Later, it is a periodic check. */
+/** A no-op write that repeats within this time is a busy loop. A slower one is a periodic resync. */
 const busyLoopMs = 50;
 
 export function actionOf({ verb, subresource }: ObservedRequest): string {
@@ -147,7 +150,7 @@ export class Recorder {
     );
   }
 
-  /** Describes the busiest object of a stage that does not come to rest. */
+  /** Describes the busiest object of a stage that does not settle. */
   unrest(names: Names): Difference {
     const [busiest] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
     const object = busiest === undefined ? '' : names.label(busiest.target);
@@ -174,7 +177,7 @@ export class Recorder {
     const namespace = resource === 'namespaces' ? '' : request.namespace;
     const generateName = name === '' ? request.generateName : '';
     const object = given ?? this.#objects.get(keyOf({ resource, namespace, name }));
-    // The creation of a Lease can be a part of the operator's work. Only its answer shows that.
+    // Creating a Lease may be leader election or the operator's real work. Only the response shows which.
     const isElection = resource === leaseResource && request.verb !== 'create';
     if (object === undefined ? isElection : isHeartbeat(resource, object)) return undefined;
     const target =

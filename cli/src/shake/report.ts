@@ -86,7 +86,7 @@ function xml(text: string): string {
     .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
-/** One test case for each plan. A plan that shows nothing is skipped, never passed. */
+/** One test case for each plan. A plan that proves nothing is skipped, never passed. */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
   const failure = (finding: Finding) =>
     `<failure message="${xml(finding.differences[0]?.text ?? '')}">${xml(findingLines(finding).join('\n'))}</failure>`;

@@ -27,24 +27,27 @@ export interface RunSettings {
   readonly operator: OperatorOptions;
   readonly identity: { readonly user: string; readonly groups: readonly string[] };
   readonly ignores: readonly Ignore[];
-  /** The silence that ends a stage whose state is the expected one. */
+  /** A stage in the expected state ends after this time without activity. */
   readonly quietMs: number;
-  /** The silence that ends any other stage. */
+  /** A stage in any other state ends after this time without activity. */
   readonly patienceMs: number;
-  /** The limit for the operator's first request, and for activity without rest. */
+  /** The timeout for the operator's first request, and for a stage to settle. */
   readonly timeoutMs: number;
 }
 
-/** Silence is counted in ticks, so time in which this process does not run is no silence. */
+/** Idle time is counted in ticks, so that a stall of this process does not count as idle time. */
 const tickMs = 25;
-/** A tick counts this much while the operator computes: it may be starved, or may never stop computing. */
+/**
+ * A tick counts only this much while the operator uses the CPU, because it may be starved. The value is above
+ * 0 so that an operator that spins forever still times out.
+ */
 const busyTickMs = 2;
-/** The delay doubles with each exit in a stage, like a pod's, but from a hundredth of its 10 s. */
+/** The restart delay doubles with each exit in a stage, like a pod's backoff, but starts much lower. */
 const restartDelayMs = 100;
 const exitsMax = 5;
 const scenarioUser = { name: 'kubelab:shake', groups: ['system:masters', 'system:authenticated'] };
 
-/** Ends a run. */
+/** Thrown to end a run that differs from the baseline. */
 class Differs extends Error {
   readonly differences: readonly Difference[];
   constructor(differences: readonly Difference[]) {
@@ -163,7 +166,10 @@ class ScenarioRun {
     };
   }
 
-  /** Later stages show nothing without the fault, and have no measure after a skipped state. */
+  /**
+   * Whether to stop after this stage. Later stages prove nothing if the fault never fired, and cannot be
+   * compared with the baseline if the operator skipped a state.
+   */
   #isComplete(step: number): boolean {
     if (this.#injector === undefined || step < this.#injector.plan.step) return false;
     const { plan, hasFired } = this.#injector;
@@ -211,7 +217,7 @@ class ScenarioRun {
       this.#recorder.add({ is: 'input', target });
   }
 
-  /** `expect` must hold once the operator rests. Under a fault, silence also ends a `wait`. */
+  /** `expect` must hold once the operator has settled. Under a fault, silence also ends a `wait`. */
   async #expect(step: Step & { do: 'expect' }): Promise<void> {
     const { withinMs, forMs } = step.expectation;
     const startMs = this.#nowMs();
@@ -236,7 +242,7 @@ class ScenarioRun {
     return new Differs([...(kind === 'expect' ? this.#differences() : []), failure]);
   }
 
-  /** Waits for rest. Throws Differs unless the state is the expected one then. */
+  /** Waits until the cluster settles. Throws Differs if its state is then not the expected one. */
   async #settle(): Promise<void> {
     const startMs = this.#nowMs();
     let comparedAt: number | undefined;
@@ -272,7 +278,7 @@ class ScenarioRun {
     );
   }
 
-  /** A run without faults cannot be compared yet, but it can have done as much as the first one. */
+  /** A baseline run has no expected state yet, so its activity is compared with that of the first run. */
   #isAsExpected(): boolean {
     if (this.#injector !== undefined) return this.#differences().length === 0;
     const { step, changes } = this.#recorder;

@@ -161,7 +161,7 @@ class Search {
     const [difference] = first.differences;
     if (difference === undefined) return withoutDifference(first);
     if (first.hasFired && this.#failures.has(symptomOf(first.differences))) return this.#differs(plan, first);
-    // Two runs can agree by chance in something that varies.
+    // Adds a third baseline run, because two runs can agree by chance on a value that varies.
     this.#thirdRun ??= this.#withRun(this.#baseline).then((wider) => {
       if (failedRun(wider) === undefined) this.#baseline = wider;
     });

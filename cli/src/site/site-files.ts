@@ -3,10 +3,10 @@ import { listExercises, readExerciseFile, readScenarioFile } from '@kubelab/chao
 import { type Disk, readUserFile } from '@kubelab/world';
 import { UsageError } from '../output.js';
 
-/** Every visitor loads all of them. */
+/** Limit for all labs, exercises and manifests together, because every visitor downloads them. */
 const filesBytesMax = 4 * 2 ** 20;
 
-/** It needs the disks of the cloud-controller-manager, which a tab does not have. */
+/** This lab needs the disks of the cloud-controller-manager, which a tab does not have. */
 const leftOutLab = 'moving-disk';
 
 export interface OwnFolders {

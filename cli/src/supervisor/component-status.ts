@@ -5,8 +5,8 @@ import type { ComponentStatus } from './contract.js';
 
 const answerMs = 700;
 /**
- * The first question to a component also opens the connection, to all components at the same time.
- * `kubelab status` waits for longer than this, so it also shows components that stay silent.
+ * The first status request also opens a connection, to all components at once. `kubelab status` waits for
+ * longer than this, so it also shows components that stay silent.
  */
 const firstAnswerMs = 1_500;
 

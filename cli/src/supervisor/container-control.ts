@@ -8,7 +8,7 @@ import type { WatchedContainer } from './watched-container.js';
 const pollMs = 20;
 /** On a busy machine, a component can be silent for a moment. */
 const silenceMsMax = 4_000;
-/** Together, these stay below the deadline of `supervisor.control`. */
+/** Together, these timeouts stay below the deadline of `supervisor.control`. */
 const returnMsMax = 20_000;
 const endMsMax = 5_000;
 /** To pause itself, a component first has to start a helper process. */

@@ -29,7 +29,7 @@ export function containerMachinery(parts: MachineryParts): Machinery {
   const folderOf = (name: string) => `${identities}/${name}`;
   const control = (container: WatchedContainer, action: ControlAction) =>
     controlContainers(parts, [container], action, action === 'stop' && container.spec.kind === 'kubelet');
-  /** Ends a process that has passed admit.sh before the request to erase, so that it passes again. */
+  /** Restarts a process that got past admit.sh before the erase request, so that admit.sh runs again. */
   const isCurrent = async (container: WatchedContainer) => {
     const { state, needsDocker, startTime, ready } = await container.status();
     const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));
@@ -50,7 +50,7 @@ export function containerMachinery(parts: MachineryParts): Machinery {
       const container = containers.named(name);
       if (container === undefined) return;
       const { state, needsDocker, certificateExpired } = await container.status();
-      // admit.sh holds it at its next start.
+      // Nothing to stop: admit.sh will hold the container at its next start.
       if (needsDocker !== undefined || state === 'restarting') return;
       await control(container, certificateExpired === null ? 'stop' : 'renew');
     },

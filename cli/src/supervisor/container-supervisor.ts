@@ -15,9 +15,9 @@ export interface ContainerSupervisorOptions extends ControlParts {
   readonly address: Address;
   /** See ClusterStatus. */
   readonly api: string;
-  /** Tells whether a container that runs has lost its fixed address. Default: none has. */
+  /** Whether a container that runs has lost its fixed address. Default: none has. */
   readonly hasMoved?: (name: string) => Promise<boolean>;
-  /** Tells whether Compose may have no container for a component yet. Default: it has one for each. */
+  /** Whether Compose may have no container for a component yet. Default: it has one for each. */
   readonly lacksContainer?: (name: string) => boolean;
   /** Without it, the shape cannot change. */
   readonly startReshaper?: (containers: WatchedContainers) => Promise<Reshaper | undefined>;

@@ -19,7 +19,7 @@ export interface ComponentStatus {
   readonly ready: boolean;
   readonly restarts: number;
   readonly memoryBytes: number | null;
-  /** The reason that it gave when it last ended. */
+  /** The component's error message from its last exit. */
   readonly lastError: string | null;
   /** When its certificate expired (RFC 3339). Null if it is valid. */
   readonly certificateExpired: string | null;
@@ -82,9 +82,9 @@ export const supervisorMethods = {
   /** {} -> ClusterStatus */
   status: 'supervisor.status',
   /**
-   * { ready } -> ClusterStatus as the components reported it themselves when they became ready, without their
-   * memory. Answers when their number differs from `ready`, when one has ended, or after a second. When all
-   * have reported, it asks them, as `status` does.
+   * { ready } -> ClusterStatus, built from the components' readiness notices, without memory figures. Returns
+   * when the number of ready components differs from `ready`, when one exits, or after a second. Once all
+   * have sent a notice, it queries them as `status` does.
    */
   progress: 'supervisor.progress',
   /** { name, action, wholeNode } -> { names, states }: the affected components, and their states before. */

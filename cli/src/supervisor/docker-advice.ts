@@ -59,7 +59,7 @@ export function movedAdvice(name: string, all: readonly string[]): string {
 
 function recreateCommand(name: string, all: readonly string[]): string {
   const machine = machineNameOf(name);
-  // Containers that share a network hold on to the old container.
+  // Containers that share a network stay attached to the old container's network namespace.
   const sharing = all.filter((other) => machine !== undefined && machineNameOf(other) === machine);
   return `docker compose up -d --no-deps --force-recreate ${[machine ?? name, ...sharing].join(' ')}`;
 }

@@ -167,7 +167,7 @@ export async function requireOwnPodRange(world: World, cluster: ClusterOptions):
   });
   // `7: kl-1234abcd    inet 10.64.1.1/32 scope global kl-1234abcd ...`
   const devices = new TextDecoder().decode(stdout).match(/(?<=^\d+: )kl-\w+/gm) ?? [];
-  // Those of this cluster are left if it was killed.
+  // This cluster's own interfaces remain if it was killed, and are no conflict.
   const own = Array.from(
     { length: nodesMax },
     (_, at) => nodeNames(`${cluster.dataDirectory}/node-${at + 1}`).bridge,

@@ -30,7 +30,7 @@ export function createProber(
     componentStatus: async (managed) => {
       const answer =
         managed.state === 'running' ? await ask(clientFor(managed.spec), 'debug.status') : undefined;
-      // An expired certificate is a reason for silence.
+      // An expired certificate would explain why the component does not answer.
       const expired =
         answer === undefined ? await certificateExpired(context.world, cluster, managed.spec.name) : null;
       return { ...describe(managed, answer), certificateExpired: expired };

@@ -55,7 +55,7 @@ export class Processes implements Machinery {
 
   /** New processes wait for start(). */
   async apply(cluster: ClusterOptions): Promise<void> {
-    // After a crash between these two, `up` writes the files of peers anew from cluster.json.
+    // After a crash between these two writes, `up` writes the files of peers anew from cluster.json.
     await prepareComponents(this.#host.world, cluster);
     await writeCluster(this.#host.world, cluster);
     this.#cluster = cluster;

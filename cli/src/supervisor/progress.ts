@@ -5,8 +5,9 @@ import type { ClusterStatus, ComponentStatus } from './contract.js';
 const answerMs = 1_000;
 
 /**
- * Answers `supervisor.progress`. Components report themselves, so nothing is asked while they start. When all
- * have reported, each is asked: one may have stopped being ready since, such as a store without a leader.
+ * Answers `supervisor.progress`. Components announce their readiness, so they are not polled while they
+ * start. When all have reported, each is asked: one may have stopped being ready since, such as a store
+ * without a leader.
  */
 export interface Progress {
   /** Call it when a component has become ready or has ended. */

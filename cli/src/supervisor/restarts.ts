@@ -2,7 +2,7 @@ import { failureOf, secondsText, type Tracer } from '@kubelab/telemetry';
 
 const restartDelayMinMs = 250;
 const restartDelayMaxMs = 10_000;
-/** After a process has run for this long, its next end counts as the first in a row. */
+/** After a process has run for this long, its count of consecutive exits is reset. */
 export const steadyMs = 10_000;
 
 export function restartDelayMs(exitsInARow: number): number {

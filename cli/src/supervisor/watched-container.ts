@@ -11,14 +11,14 @@ import { dockerAdvice, type Silence } from './docker-advice.js';
 
 /** A component that answers within this time needs no further connections to determine its state. */
 const promptMs = 100;
-/** Docker restarts a container within this time, unless it was told to end it. */
+/** Docker restarts a container within this time, unless it was told to stop it. */
 const restartMs = 3_000;
-/** The same for a restart that is known to come. Docker waits longer after each short life. */
+/** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
 const announcedRestartMs = 30_000;
 
 /**
- * Tells the state of a component in a container from the network alone. It keeps one connection, and does
- * nothing until that ends or the status is asked for.
+ * Determines the state of a component in a container from the network alone. It keeps one connection, and
+ * does nothing until that ends or the status is asked for.
  */
 export class WatchedContainer {
   readonly spec: ComponentSpec;
@@ -53,7 +53,7 @@ export class WatchedContainer {
     });
   }
 
-  /** Call it before the process is made to end. As with processes, only a kill counts as a restart. */
+  /** Call this before terminating the process. As with processes, only a kill counts as a restart. */
   announceRestart({ counts }: { readonly counts: boolean }): void {
     this.#announced = { atMs: this.#context.world.clock.monotonicMs(), counts };
   }

@@ -95,7 +95,7 @@ function withFlagNames(message: string): string {
     .replace(/^readyTimeoutMs .*/, '--ready-timeout must be from 1s to 10m');
 }
 
-/** Throws an error of startCluster() again, as a UsageError if the user can mend its cause. */
+/** Rethrows an error of startCluster(), as a UsageError if the user can fix its cause. */
 export function rethrowStartError(error: unknown): never {
   if (error instanceof ClusterOptionError) throw new UsageError(withFlagNames(error.message), 2);
   if (

@@ -31,7 +31,7 @@ export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
   return [...tree];
 }
 
-/** An orphan of a command is younger than this process. This process or an ancestor of it adopts it. */
+/** A command's orphans started after this process, and were adopted by this process or an ancestor. */
 function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const adopters = new Set([1, process.pid]);

@@ -19,7 +19,7 @@ const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 /**
  * Runs `kubelab test` and returns its exit code. From here on signals no longer end this process: the command
- * decides how it reacts to them, and has the cluster until it exits.
+ * decides how it reacts to them, and the cluster runs until the command exits.
  */
 export async function runTest(
   host: CommandHost,

@@ -6,7 +6,7 @@ import { type Api, patchTypes } from './api.js';
 import type { Mirror } from './mirror.js';
 import { defaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
 
-/** Like a real kubelet, it is slower than the controllers. That keeps the order of their writes stable. */
+/** The script reacts more slowly than the controllers, like a real kubelet. That keeps write order stable. */
 const reactionMs = 300;
 const leaseEveryMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
@@ -20,7 +20,7 @@ const hasEnded = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.p
 
 /** Stands in for the kubelets of one control plane. */
 export class ScriptedKubelet {
-  /** Failed requests, by the pod's namespace. They belong into the transcript. */
+  /** Failed requests, by the pod's namespace. They are added to the transcript. */
   readonly failures = new Map<string, string>();
   readonly #api: Api;
   readonly #mirror: Mirror;

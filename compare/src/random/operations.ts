@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { Random } from '@kubelab/world';
 import type { PatchType, Session } from '../contract.js';
 
-/** One step of a random sequence. It is valid in any state, so a sequence can lose any of its steps. */
+/** One step of a random sequence. It is valid in any state, so shrinking can drop any step. */
 export interface Operation {
   readonly text: string;
   run(session: Session): Promise<void>;
@@ -84,7 +84,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name: 'app' },
-      // A retry would come 10 s later, during some other step.
+      // No retries: a retry would happen 10 s later, during an unrelated step.
       spec: {
         backoffLimit: 0,
         completions: pick(1, 3),

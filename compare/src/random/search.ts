@@ -26,7 +26,7 @@ export async function searchSeed(
     return { outcome, operations: operations.slice(0, firstDifferingStep(outcome)) };
   };
   let best = await attempt(whole);
-  // Each round tries without each single step, side by side. It ends when every step is needed.
+  // Each round tries dropping each step, in parallel. Shrinking ends when every step is needed.
   for (;;) {
     const { operations } = best;
     const shorter = await Promise.all(

@@ -107,7 +107,7 @@ function hasRandomName(text: string): boolean {
   return /\*{5}|<hash \d|<uid>/.test(text.replace(/kube-api-access-\*+|"<uid>"/g, ''));
 }
 
-/** Fixed times of a scenario lie far from today, and stay. */
+/** A scenario's fixed timestamps are far from today, and are not masked. */
 function maskTime(text: string): string {
   const aheadMs = Date.parse(text) - Date.now();
   if (aheadMs < -7 * dayMs || aheadMs > 370 * dayMs) return text;

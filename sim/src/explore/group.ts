@@ -16,7 +16,7 @@ type Pending =
 
 /** One step of a group. */
 export type Action =
-  /** Nobody hears from a leader for an election timeout, and this member's timeout ends first. */
+  /** An election timeout passes without a message from a leader, and this member's timer fires first. */
   | { readonly type: 'campaign'; readonly at: number }
   | { readonly type: 'propose'; readonly at: number }
   /** The process ends, loses what was not synced, and restarts from its disk. */
@@ -41,8 +41,8 @@ export interface Bounds {
 
 const electionTicks = 4;
 /**
- * All timeouts are as long as possible. After electionTicks, a member then listens to
- * candidates without becoming one itself.
+ * All timeouts are as long as possible. After electionTicks, a member then grants votes, but does not
+ * campaign yet.
  */
 const longestTimeout = 0.99;
 const names = ['a', 'b', 'c', 'd', 'e'];
@@ -219,8 +219,8 @@ export class Group {
   }
 
   /**
-   * The leader's clock does not advance, because it learns of the others by their messages. Followers that
-   * hear from no leader listen to candidates.
+   * The leader's clock does not advance, because it learns of the others by their messages. The followers'
+   * clocks advance until they are willing to vote.
    */
   #silence(first: Member): void {
     for (const member of this.#members) {

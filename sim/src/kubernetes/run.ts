@@ -235,10 +235,7 @@ class Run {
     if (settled) await promise;
   }
 
-  /**
-   * Checks repeatedly until `holds` returns true (returns true), or until a
-   * violation or the time limit (false).
-   */
+  /** Polls `holds`. Returns true once it holds, and false after a violation or a timeout. */
   async #until(ms: number, holds: () => boolean): Promise<boolean> {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;

@@ -2,7 +2,7 @@ import type { Ingress, Service, ServicePort } from '@kubelab/api';
 import { publishedAddress } from '@kubelab/kube-proxy';
 import { publishedAddresses } from '../../rootless/published-services.js';
 
-/** A way from this machine to a port of a Service, or to a host and path of an Ingress. */
+/** A URL at which this machine reaches a port of a Service, or to a host and path of an Ingress. */
 export interface ServiceUrl {
   readonly namespace: string;
   readonly name: string;
@@ -38,7 +38,7 @@ function ofService(service: Service, inContainers: boolean): ServiceUrl[] {
   if (type !== 'NodePort' && type !== 'LoadBalancer') return [];
   const hasNodePorts = ports.some(({ nodePort }) => nodePort !== undefined);
   return ports.flatMap((port) => {
-    // The owner of the Service has chosen other ports for the way in.
+    // If only some ports have a NodePort, the others are not meant to be reached from outside.
     if (inContainers && hasNodePorts && port.nodePort === undefined) return [];
     const row = { namespace, name, type, port: `${port.port}/${port.protocol ?? 'TCP'}` };
     const urls = addressesOf(service, port, inContainers).map((address) => `${schemeOf(port)}://${address}`);

@@ -6,7 +6,7 @@ import { styled } from '../../output.js';
 import { examineContainers } from './doctor-containers.js';
 
 /**
- * Prints what this machine allows, and what to do about the rest. Returns 1 if containers do not work. A
+ * Prints what this machine allows, and how to fix what it lacks. Returns 1 if containers do not work. A
  * container cannot examine the machine, so there it examines the cluster.
  */
 export async function doctor(

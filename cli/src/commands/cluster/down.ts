@@ -52,7 +52,7 @@ export async function down(
   });
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
-    // It may have been built by hand. Such components do not end by themselves.
+    // The cluster may have been built by hand, and then its components do not exit on their own.
     if (cluster === 'damaged') await endByHand(host, dataDirectory);
     // Needed when the supervisor was killed: its components then end by themselves, but pods do not,
     // unless the kernel has ended them together with the cluster's own namespaces.

@@ -4,11 +4,11 @@ import type { ClusterStatus, ComponentStatus } from '../../supervisor/contract.j
 import type { RunningCluster } from '../../supervisor/supervisor.js';
 
 const readyDeadlineMs = 120_000;
-/** Delay before the next question if nothing has changed, or if the supervisor does not answer yet. */
+/** Delay before the next poll if nothing has changed, or if the supervisor does not answer yet. */
 const pollMs = 100;
 /** A component that has ended this many times in a row cannot start, so `up` stops waiting. */
 const exitsMax = 3;
-/** The time for dispensable components after all others are ready. */
+/** How long to wait for optional components after all others are ready. */
 const stragglerMs = 20_000;
 
 const isDone = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';

@@ -99,7 +99,7 @@ async function prepare(
     holder: `the cluster at port ${port}`,
     advice: "'kubelab status' shows that cluster, 'kubelab down' ends it. For a second one, use --name NAME",
   });
-  // Comes before the kubeconfig is written, which a cluster of docker compose at these ports still needs.
+  // Check before writing the kubeconfig, which a docker compose cluster on these ports would still need.
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
   const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = known ?? (await preparePki(world, cluster));
@@ -128,7 +128,7 @@ export async function upDetached(
   const { untilExitOf, startedMs } = options;
   const { world, terminal } = host;
   const { tls, release } = await prepare(host, cluster, options);
-  // The background process reads the components from there.
+  // The background process reads the components from cluster.json.
   await writeCluster(world, cluster);
   // The background process takes the folder and the addresses again before it writes anything.
   await release();
@@ -186,7 +186,7 @@ export async function upDetached(
     };
     await Promise.race([ended, untilReady(world, terminal, progress, startedMs)]);
   } catch (error) {
-    // The process ends by itself when it cannot start. Nothing may be left of it when this command returns.
+    // A process that cannot start exits on its own. Make sure that it is gone before this command returns.
     child.kill('SIGTERM');
     await child.exited;
     throw error;

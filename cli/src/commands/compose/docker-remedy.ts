@@ -20,7 +20,7 @@ export async function withDockerRemedy(
   const isOfCall = error instanceof ApiError || error instanceof StoreError || error instanceof WireError;
   if (!isOfCall && !(error instanceof UsageError)) return error;
   const { message } = error;
-  // Other messages name the component that failed. Those of calls may only name its address.
+  // Most errors name the component that failed, but errors of wire calls may name only its address.
   const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isOfCall || message.includes(name);
   const known = await chosenCluster(host.world, dataDirectory);
   if (known?.cluster.containers !== true || message.includes('docker compose')) return error;
@@ -29,7 +29,7 @@ export async function withDockerRemedy(
   return remedies.length === 0 ? error : new UsageError([message, ...remedies].join('; '));
 }
 
-/** Returns the commands that bring back those of the chosen components that need Docker. */
+/** Returns the Docker commands that restore the chosen components, where only Docker can do that. */
 export async function dockerRemedies(
   host: CommandHost,
   known: KnownCluster,

@@ -27,7 +27,7 @@ export interface ContainerOptions extends NodeOptions {
   /** See Published. */
   readonly portPrefix: string;
   readonly published: Readonly<Record<string, number>>;
-  /** Without it, as in Swarm, only the kubeconfig is written for the machine. */
+  /** Without this folder, as in Swarm, only the kubeconfig is written for the machine. */
   readonly folder?: string;
   readonly nodes: number;
   readonly members: number;
@@ -91,7 +91,7 @@ export async function setUpContainers(
   await handOutRuntime(host, runtime, options);
   if (options.identities !== undefined) {
     const { identities } = options;
-    // In a container they exist, as volumes.
+    // In a container, these folders already exist as volumes.
     for (const name of identityFiles(shape).keys())
       await host.world.disk.makeDirectory(`${identities}/${name}`);
     await handOut(host.world, { pki: clusterPaths(dataDirectory).pki, identities }, shape);
@@ -136,7 +136,7 @@ async function writeForMachine(
   }
   const { compose } = clusterPaths(folder);
   const paths = clusterPaths(compose);
-  // `kubelab env prometheus` names the second certificate.
+  // The config from `kubelab env prometheus` refers to Prometheus' certificate, so it is copied too.
   const identities = identityFiles(shapeOf(cluster));
   const keys = [...new Set([adminName, 'prometheus'].flatMap((name) => identities.get(name) ?? []))];
   await world.disk.makeDirectory(compose, { private: true });

@@ -77,7 +77,7 @@ export async function prepareReport(
   };
 }
 
-/** history-0 records its own end when it is back. */
+/** If history-0 itself was killed, it records that incident after its restart. */
 async function ownIncident(
   host: CommandHost,
   dataDirectory: string,
@@ -89,7 +89,7 @@ async function ownIncident(
   return incident && referenceText(incident);
 }
 
-/** The report then comes from the supervisor, and says so. */
+/** Ignores an unreachable history-0. The report then uses the supervisor's status, and says so. */
 function withoutHistory(error: unknown): undefined {
   if (!(error instanceof UsageError)) throw error;
   return undefined;

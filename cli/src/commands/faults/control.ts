@@ -115,7 +115,7 @@ export function undoOf({ action, wholeNode }: ControlRequest, names: readonly st
   return `to undo: ${commands.join(', ')}`;
 }
 
-/** Only the kill of a single component that is started again has such a report. */
+/** A report is made only for the kill of a single component that will be restarted. */
 async function reportOfKill(
   host: CommandHost,
   dataDirectory: string,

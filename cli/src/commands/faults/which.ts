@@ -6,8 +6,8 @@ import { connectSupervisor } from '../../supervisor/control.js';
 import { instancesOf } from '../../supervisor/targets.js';
 
 /**
- * Prints the names of the instances that a target stands for. If it fails, a pipe still gets a name,
- * which no service has: without one, `docker compose kill $(kubelab which leader)` would kill all containers.
+ * Prints the names of the instances that a target stands for. On failure it writes a dummy name to a pipe,
+ * because with empty output `docker compose kill $(kubelab which leader)` would kill all containers.
  */
 export async function which(host: CommandHost, dataDirectory: string, target: string): Promise<void> {
   try {

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 const key = Buffer.from('/kubelab/write-probe');
 const pauseMs = 20;
 const attemptMs = 5_000;
-/** The kill waits for the first write. */
+/** Timeout of the first write, which delays the kill. */
 const firstAttemptMs = 2_000;
 
 export interface ProbedWrites {

@@ -139,7 +139,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
     terminal.progress(`pods use the image in ${own} of this installation instead, because it comes first`);
 }
 
-/** Whether the folder has an image layout, or an image of the catalogue that is no stand-in. */
+/** Whether the folder has an image layout, or an image of the catalogue that is not a stand-in. */
 async function comesFirst({ disk }: World, folder: string): Promise<boolean> {
   if (await disk.exists(`${folder}/oci-layout`)) return true;
   if (!(await disk.exists(`${folder}/image.json`))) return false;
@@ -148,7 +148,7 @@ async function comesFirst({ disk }: World, folder: string): Promise<boolean> {
 }
 
 async function showProgress(images: ImageManager, line: LiveLine): Promise<void> {
-  // Only decoration: the command itself reports errors.
+  // Errors are ignored here, because the command itself reports them.
   const { pulls } = await images.list().catch(() => ({ pulls: [] }));
   if (pulls.length > 0)
     line.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));

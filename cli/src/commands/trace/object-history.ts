@@ -63,7 +63,10 @@ export function historyOf(
   });
 }
 
-/** Returns the span of the transaction. The store has its context; a change has that of its request. */
+/**
+ * Returns the span of the store transaction. A state from the store has that span's own context; a change
+ * from the history has the context of its parent, the request.
+ */
 export function writeOf(
   { revision, trace }: StoredState,
   spans: readonly SpanRecord[],
@@ -81,7 +84,7 @@ export function writeOf(
 
 function differences(before: StoredState, state: StoredState, hideValues: boolean): string[] {
   const change = state.change ?? before.change;
-  // A state from the store has the values that the history hides.
+  // Masks credentials in a state from the store, as the history does, so that both can be compared.
   const comparable = ({ object }: StoredState): unknown =>
     change === undefined ? object : JSON.parse(withoutCredentials(change, JSON.stringify(object)));
   const keys = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);

@@ -6,7 +6,7 @@ import type { Clock } from '@kubelab/world';
 
 /** Limit of revisions that are read from the store, starting with the latest. */
 const storedMax = 50;
-/** No further revisions are read after this time. A busy store needs long for each. */
+/** No further revisions are read after this time. Each read can be slow on a busy store. */
 const readingMsMax = 10_000;
 const deadlineMs = 5_000;
 
@@ -81,7 +81,7 @@ export interface ObjectStates {
   readonly states: readonly StoredState[];
   /** Why earlier states are missing. */
   readonly before: string | undefined;
-  /** Says that later ones are missing. */
+  /** A note that later states are missing. */
   readonly after: string | undefined;
 }
 
@@ -128,7 +128,7 @@ async function linksOf({ kept, current, store }: Sources): Promise<Link[]> {
     const previous = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
     return { revision: record.revision, previous, version, record };
   });
-  // The store has the last minutes of a Lease's renewals, which would hide its changes.
+  // The store is not read for Leases, because their many renewals would bury the real changes.
   if (store === undefined || current === undefined || kept.records[0]?.resource === 'leases') return links;
   let left = storedMax;
   /** Inserts the state and those before it, back to one that is known. */

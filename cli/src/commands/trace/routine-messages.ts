@@ -19,7 +19,7 @@ const routineKeys = new RegExp(
 const observers = /^(kubelab(-|$)|history-\d+$)/;
 const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
 const questions = /^(GET|store\.range)\b/;
-/** The reads that apiservers and members of the store make to answer a question. */
+/** The reads that apiservers and members of the store make to answer a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
 const writes = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
@@ -71,7 +71,7 @@ export class RoutineMessages {
   }
 }
 
-/** A command's changes, such as those of `trace apply`, are no observations. */
+/** Whether a kubelab command or history-0 is only reading. Writes, as by `trace apply`, do not count. */
 function isObservation({ from, to, kind }: MessageRecord): boolean {
   const observer = [from, to].find((name) => observers.test(name));
   return observer !== undefined && !(observer.startsWith('kubelab') && changingRequests.test(kind));

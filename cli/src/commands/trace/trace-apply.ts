@@ -160,7 +160,7 @@ async function applyOne({ host, client, tracer, root, untilMs }: Applying, targe
   }
 }
 
-/** Waits until all objects are ready. Returns those that are not ready when the time is over. */
+/** Waits until all objects are ready. Returns those that are not ready at the timeout. */
 async function untilServed(applying: Applying, targets: readonly Target[]): Promise<string[]> {
   const { host, untilMs } = applying;
   let left = [...targets];
@@ -189,7 +189,7 @@ async function served(
     const address =
       cluster.containers === true ? nodePortAddress(cluster, port.nodePort) : { host: ip, port: port.port };
     if (address !== undefined) return firstByte(address, alone ? firstByteMs : firstByteMs / 2);
-    // Only the nodes reach the Service's own address, so a ready endpoint has to do.
+    // Only the nodes reach the Service's own address, so a ready endpoint counts instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
     return subsets.some(({ addresses = [] }) => addresses.length > 0);
   } catch (error) {

@@ -128,7 +128,7 @@ async function storyOf(inquiry: Inquiry): Promise<Story> {
   return { ...found, place, spans: await tellingWait(host, 'the spans', spansOf(inquiry, found.states)) };
 }
 
-/** The history knows a custom kind while no apiserver answers, and after its definition was deleted. */
+/** The history can resolve a custom kind even while the API is down, or after its definition was deleted. */
 async function placeOf({ host, cluster, options, history }: Inquiry) {
   const { word, name } = parseObjectName(options.object);
   const kept = findResourceByName(word) ? undefined : await history?.ask<ChangeList>('changes', { name });

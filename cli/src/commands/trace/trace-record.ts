@@ -37,8 +37,8 @@ export interface RecordOptions {
 }
 
 /**
- * Records the cluster's messages and states until the time is over, the file is
- * full, or the user interrupts it.
+ * Records the cluster's messages and states until the duration has elapsed, the file is full, or the user
+ * interrupts it.
  */
 export async function traceRecord(
   host: CommandHost,

@@ -55,8 +55,8 @@ async function changesOf(
 }
 
 /**
- * Tells how a pod got its node. The history is asked first, because it has the authenticated user. Clients
- * choose the names in managedFields and Events themselves.
+ * Describes how a pod got its node. The history is asked first, because it has the authenticated user.
+ * Clients choose the names in managedFields and Events themselves.
  */
 export function binderText({ pod, events, changes }: BindingEvidence): string {
   const { uid, namespace, name, managedFields = [] } = pod.metadata;

@@ -80,8 +80,8 @@ export interface ConnectionReport {
 
 /**
  * Explains whether a pod can connect to another pod, a Service or an address: what the NetworkPolicies say,
- * and what else is in the way. Returns 0 if at least one endpoint can be reached, and undefined if the
- * question names no target, and is about a pod: that of a namespace called `ingress`.
+ * and what else is in the way. Returns 0 if at least one endpoint can be reached. Returns undefined if there
+ * is no target and `ingress/NAME` turns out to be a pod in a namespace called `ingress`.
  */
 export async function whyConnection(
   host: CommandHost,

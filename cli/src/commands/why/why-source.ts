@@ -29,13 +29,13 @@ export interface SourceWorld {
   readonly ingressClasses: readonly IngressClass[];
 }
 
-/** Tells whether a question is about an Ingress, which needs no target: `ingress/shop`. */
+/** Whether the query is about an Ingress, which needs no target: `ingress/shop`. */
 export function isIngress(from: string): boolean {
   const [word = '', name] = from.split('/');
   return name !== undefined && findResourceByName(word)?.kind === 'Ingress';
 }
 
-/** Tells whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */
+/** Whether NAMESPACE/NAME is a pod. A namespace can be called `ingress`, too. */
 export function isPodNamed(pods: readonly Pod[], text: string): boolean {
   return pods.some(({ metadata }) => `${metadata.namespace}/${metadata.name}` === text);
 }

@@ -136,7 +136,7 @@ function endpointDestination(
   return [{ name, address, port, protocol, problem }];
 }
 
-/** Returns an address that is asked for by number. */
+/** Returns the destination for a literal IP address. */
 export function addressDestination(
   index: PolicyIndex,
   { name: address, port, protocol }: Target,

@@ -20,7 +20,7 @@ export const describe: Verb = {
   },
 };
 
-/** If no object has the name, it stands for those whose names begin with it. */
+/** If no object has exactly this name, the name is treated as a prefix. */
 async function completed(session: Session, target: Target): Promise<Target[]> {
   const { name } = target;
   if (name === undefined || (await readObjects(session, [target], 'ignore')).length > 0) return [target];

@@ -121,7 +121,7 @@ async function watch(session: Session, [target, ...more]: readonly Target[], pri
       ? printTable(asTable(value))
       : objectsIn(value).forEach((item) => void printer(item));
   const asTables = printer === undefined;
-  // The list below would not say that the object is missing.
+  // Reports NotFound for a named object. The list below would just be empty.
   if (target.name !== undefined) await session.send(requestFor(session, target, false));
   const fieldSelector = target.name === undefined ? target.fieldSelector : `metadata.name=${target.name}`;
   const request = requestFor(session, { ...target, name: undefined, fieldSelector }, asTables);

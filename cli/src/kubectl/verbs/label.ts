@@ -46,7 +46,7 @@ export const annotate: Verb = {
     const { words, changes } = parsed(session, 'annotation');
     await session.each(await chosenObjects(session, words), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.annotations ?? {}));
-      // Each rollout gets a new cause.
+      // change-cause may be replaced without --overwrite, because each rollout sets it anew.
       const taken = overwritten(
         session,
         old,

@@ -10,7 +10,7 @@ const ports = (key: string) =>
           object, required: [${key}], properties: {name: {type: string}, port: {type: integer}}}}`;
 const tags = (type: string) =>
   `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
-/** It leaves the object open. */
+/** The object's closing brace is left to the caller, which appends more fields. */
 const apply = (manager: string, name = 'v1') =>
   `APPLY $NS.io/${name}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${name}, kind: Thing,
           metadata: {name: a}`;

@@ -3,7 +3,7 @@ import { script } from './script.js';
 
 export const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const names = 'names: {plural: things, kind: Thing}';
-/** It leaves the spec open. */
+/** The spec's closing brace is left to the caller, which appends more fields. */
 export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
 const free = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
 export const any = `schema: {openAPIV3Schema: ${free}}`;

@@ -223,7 +223,7 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.kubelet.setPod('a', 'ready');
       await untilEvent(session, 'FailedToUpdateEndpointSlices');
       session.record('slices', await session.list('endpointslices'));
-      // The pod garbage collector would remove it, at a time of its own.
+      // The pod garbage collector would otherwise delete the pod at an unpredictable time.
       await session.delete('pods/a', { gracePeriodSeconds: 0 });
       await session.snapshot('reported');
     },

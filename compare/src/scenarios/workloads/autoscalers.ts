@@ -48,7 +48,7 @@ async function decide(
   for (const [name] of cases) {
     await condition(session, `horizontalpodautoscalers/${name}`, 'ScalingActive');
     session.record(name, await session.get(`horizontalpodautoscalers/${name}`));
-    // Its next decision would come 15 s later.
+    // Deletes the autoscaler before its next decision, which is due in 15 s.
     await session.delete(`horizontalpodautoscalers/${name}`);
   }
   await session.settle();

@@ -5,7 +5,7 @@ import { condition, count, endPod, reach, setSpec } from './steps.js';
 
 const web = 'cronjobs/web';
 
-/** Makes the last first day of a month due, as if the controller had missed it. */
+/** Makes the run on the most recent first of a month due, as if the controller had missed it. */
 async function makeDue(session: Session, month: number, sinceYear = 2020): Promise<void> {
   await setSpec(session, web, { suspend: true, schedule: `0 0 1 ${month} *` });
   await session.patch(`${web}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });

@@ -207,7 +207,7 @@ async function subresourceCall(parts: HandlerParts, request: ObjectCall, verb: s
   const known = kind.subresources.find((candidate) => candidate.name === subresource);
   if (known === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
   if (known === undefined) return notServed(request.call);
-  // A proxied program decides about methods that are no verbs, such as OPTIONS.
+  // A proxied program decides about methods that map to no verb, such as OPTIONS.
   if (!known.verbs.includes(verb) && subresource !== 'proxy') throw methodNotAllowed();
   const options = connectOptions(request);
   if (options !== undefined) await parts.apiObjects.connect(request.scope, request, known, options);

@@ -85,7 +85,10 @@ export interface ApiserverConfig extends ComponentConfig {
   readonly tokens?: TokenConfig;
   /** Serves secureListen. The default is real HTTPS. Simulated worlds replace it. */
   readonly serveSecure?: typeof serveHttps;
-  /** Its store takes no writes. It creates no objects, and is no endpoint of the Service `kubernetes`. */
+  /**
+   * True for a server on a read-only store. It creates no objects, and is not an endpoint of the Service
+   * `kubernetes`.
+   */
   readonly isReader?: boolean;
 }
 

@@ -12,7 +12,7 @@ export interface Desired {
   readonly disk: DiskFault | undefined;
   readonly skewMs: number;
   readonly dns: readonly DnsFault[];
-  /** Whether it has faults of API clients or between pods (traffic.ts). */
+  /** Whether the component has faults of API clients or between pods (traffic.ts). */
   readonly traffic: boolean;
 }
 

@@ -27,7 +27,10 @@ export interface AppliedFault {
   heal(): Promise<void>;
 }
 
-/** Resolves when the fault is in effect. Rejects with WireError if it is impossible, or one too many. */
+/**
+ * Resolves when the fault is in effect. Rejects with WireError if it is impossible, or if there are too many
+ * faults.
+ */
 export type ApplyFault = (fault: TrafficFault) => Promise<AppliedFault>;
 
 /** The engine for components in this process. They never restart, so it saves and repeats nothing. */

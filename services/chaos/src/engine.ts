@@ -114,7 +114,7 @@ export class ChaosEngine {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Each fault begins after `look` has resolved, which sees the cluster as it was before. */
+  /** Registers a hook that is awaited before each fault, so that it can observe the undisturbed cluster. */
   beforeFaults(look: () => Promise<void>): void {
     this.#lookBefore = look;
   }
@@ -302,7 +302,7 @@ export class ChaosEngine {
         if (disk !== undefined) await calls.call(name, 'debug.disk.set', {});
         if (skewMs !== 0) await calls.call(name, 'debug.clock.set', { skewMs: 0 });
         if (dns !== undefined) await calls.call(name, 'debug.dns.set', { faults: [] });
-        // A component that is just starting had no fault.
+        // A component that is merely starting does not count as healed.
         const isHeld = state === 'down' || state === 'asleep';
         if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) mended.add(name);
         return [];
@@ -336,7 +336,7 @@ export class ChaosEngine {
     }
   }
 
-  /** Returns whether a fault has changed. A fault without effects is over at the next look. */
+  /** Returns whether a fault has changed. A fault without effects ends at the next check. */
   #reshape(): boolean {
     const { calls, log } = this.#parts;
     const unfinished = [...this.#entries.values()].filter(isUnfinished);
@@ -414,7 +414,8 @@ export class ChaosEngine {
   async #isBack(effect: Effect, { record: { injectedAtMs }, ending }: Entry): Promise<boolean> {
     if (effect.kind === 'pods') return true;
     const { calls, world, processes } = this.#parts;
-    // A fault of traffic is on all instances, so it must be able to end while another fault holds one down.
+    // A traffic fault applies to all instances, so its end must not wait for an instance that another fault
+    // keeps down.
     if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(notThere)) === 'down')
       return true;
     if (effect.kind === 'certificate' && (await this.#isExpired(effect.at, ending))) return false;

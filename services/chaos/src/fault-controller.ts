@@ -199,7 +199,7 @@ export class FaultController {
     }
     const { status, afterMs, inject: stillDue } = planObject(situation());
     if (refusal !== undefined && stillDue !== undefined) {
-      // The engine rejected the fault without recording it. Retry if the reason may pass.
+      // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const later = refusal.code === 'unavailable';
       await this.#tell(object, { phase: later ? 'Pending' : 'Failed', message: refusal.message });
       return later ? { requeueAfterMs: retryMs } : undefined;

@@ -15,7 +15,7 @@ export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
         kind: 'fault.injected',
         subject,
         text: `injects fault ${id}: ${text}`,
-        // Components that only apply a fault to others are not hindered by it.
+        // A traffic fault has no targets: the components that apply it are not affected themselves.
         targets: isTrafficFault(fault) ? [] : targets,
         sendsSignals,
       });

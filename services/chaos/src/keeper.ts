@@ -66,7 +66,7 @@ export class Keeper {
 
   async #keep(name: string): Promise<string | undefined> {
     if (this.#parts.calls.address(name) === undefined) {
-      // A removed component has taken its faults with it.
+      // A removed component has no faults left to heal.
       if (this.#owned.delete(name)) await this.#parts.save();
       return undefined;
     }

@@ -68,7 +68,7 @@ function situationOf(
   record: FaultRecord | undefined,
   status: FaultObjectStatus,
 ): { readonly phase: FaultPhase; readonly message: string } {
-  // An engine forgets no active fault, so the object has outlived its engine, as in a restart of envtest.
+  // The engine never drops an active fault, so the engine itself was replaced, as in a restart of envtest.
   if (record === undefined && status.phase === 'Injected')
     return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };

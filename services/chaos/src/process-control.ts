@@ -18,10 +18,10 @@ export interface ProcessControl {
   /** Sends SIGKILL. The process is then restarted by the program that had started it. */
   kill(name: string): Promise<void>;
   restart(name: string): Promise<void>;
-  /** Ends the process and keeps it down. `killed`: without time to shut down. */
+  /** Stops the process and keeps it down. `killed`: without time to shut down. */
   down(request: ProcessRequest & { readonly killed: boolean }): Promise<void>;
   asleep(request: ProcessRequest): Promise<void>;
-  /** Ends the state down or asleep. */
+  /** Starts a stopped process, or resumes a paused one. */
   running(request: ProcessRequest): Promise<void>;
   /** Restarts the process with an expired certificate. */
   expire(name: string): Promise<void>;
@@ -33,7 +33,7 @@ export interface ProcessControl {
 
 const deadlineMs = 15_000;
 
-/** Uses the supervisor of `kubelab up`, which starts and ends all processes. */
+/** Uses the supervisor of `kubelab up`, which starts and stops all processes. */
 export function supervisorControl(
   context: WireContext,
   options: { readonly address: Address; readonly tls: TlsMaterial },

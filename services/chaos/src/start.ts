@@ -23,7 +23,7 @@ export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
   readonly components: Addresses;
   readonly apiservers: MayChange<readonly Address[]>;
-  /** The supervisor, which starts and ends processes. Undefined: components do it themselves. */
+  /** The supervisor, which starts and stops processes. Undefined: components do it themselves. */
   readonly supervisor: Address | undefined;
   readonly dataDirectory: string;
   /** The folder of the failure labs (examples/labs). The folder `exercises` is beside it. */

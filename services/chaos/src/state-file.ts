@@ -18,7 +18,7 @@ export interface Owned {
   readonly links: readonly string[];
   /** Whether the disk or the clock has a fault. */
   readonly world: boolean;
-  /** Whether it has faults of API clients or between pods. */
+  /** Whether the component has faults of API clients or between pods. */
   readonly traffic?: boolean;
   /** Set if the process was stopped or paused. */
   readonly process: { readonly wholeNode: boolean } | null;

@@ -22,8 +22,9 @@ export function trafficAt(name: string, entries: readonly Entry[]): DesiredFault
 }
 
 /**
- * Gives a component exactly these faults. It is asked for its hits first, because it forgets those of a fault
- * that is removed, and because a missing fault shows that it has restarted. Rejects with WireError.
+ * Gives a component exactly these faults. The component is asked for its hits first, because it forgets those
+ * of a fault that is removed, and because a missing fault shows that it has restarted. Rejects with
+ * WireError.
  */
 export async function keepTraffic(
   calls: ComponentCalls,
@@ -42,7 +43,7 @@ export async function keepTraffic(
   await report(await call(carrier.methods.set, { faults }, setDeadlineMs));
 }
 
-/** Adds a component's report to an entry's hits and warnings. Returns undefined if it is known. Pure. */
+/** Adds a component's report to an entry's hits and warnings. Returns undefined if nothing changes. Pure. */
 export function withActivity(
   entry: Entry,
   name: string,

@@ -7,7 +7,7 @@ export { runControllers } from '@kubelab/client';
 /** The dependencies of every controller. */
 export interface ControllerContext extends ControllerBase, ControllerRun {
   readonly options: ControllerOptions;
-  /** Reports the end of other processes. Absent: nothing reports it. */
+  /** Reports the exit of other processes. Absent: nothing reports it. */
   readonly watchProcess?: WatchProcess | undefined;
 }
 
@@ -16,7 +16,9 @@ export type Controller = ControllerOf<ControllerContext>;
 export interface ControllerOptions {
   /** A node that sends no heartbeat for longer than this is unreachable. Kubernetes: 40 s. */
   readonly nodeMonitorGraceMs: number;
-  /** If a kubelet has ended and no new one starts within this time, its node is unreachable. Default: 5 s. */
+  /**
+   * If a kubelet has exited and no new one starts within this time, its node is unreachable. Default: 5 s.
+   */
   readonly nodeRestartGraceMs?: number | undefined;
   /** The folder on each node for volumes of the provisioner kubelab.dev/local. An absolute path. */
   readonly localVolumeDir: string;

@@ -8,7 +8,7 @@ import { nodeIpamController } from './controllers/nodes/node-ipam.js';
 import { externalLocalProvisioner } from './controllers/volumes/external-provisioner.js';
 import { type ControllerManagerConfig, leaseName } from './start.js';
 
-/** Their work is particular to kubelab, so they run while the program leads. */
+/** These controllers exist only in kubelab, so they run beside the external program while it leads. */
 const companions = [externalLocalProvisioner, nodeIpamController];
 
 /** Paths by the flag that names them, here and in kube-controller-manager. An empty one is left out. */
@@ -52,14 +52,14 @@ export async function startProgram(
   };
 }
 
-/** The CA that it publishes is that of its kubeconfig. */
+/** kube-controller-manager needs no flag for the root CA: it publishes the one in its kubeconfig. */
 function kubernetesFlags({ directory }: ProgramConfig, keyFiles: KeyFiles): Record<string, string> {
   return {
     ...Object.fromEntries(Object.entries(keyFiles).filter(([, path]) => path !== '')),
     'use-service-account-credentials': 'true',
-    // As kubeadm chooses them.
+    // The same controllers that kubeadm enables.
     controllers: '*,bootstrap-signer-controller,token-cleaner-controller',
-    // By default it creates this folder in /usr/libexec.
+    // By default kube-controller-manager creates this folder in /usr/libexec.
     'flex-volume-plugin-dir': `${directory}/volume-plugins`,
   };
 }

@@ -162,7 +162,7 @@ export async function startControllerManager(
     ? undefined
     : await serveWire(context, { address: config.listen, tls, services });
   const address = server?.address ?? config.listen;
-  // In another cluster, the address of a holder or a kubelet may be that of another machine's loopback.
+  // In a foreign cluster, do not watch other processes: their loopback addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).noticesEndedProcesses;
   const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
   const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };

@@ -36,7 +36,8 @@ export class Admission {
   }
 
   #isIdle({ configuredBy }: AdmissionPlugin, kind: KindInfo): boolean {
-    // Webhooks and policies check their own configurations, also the first one.
+    // The plugins for webhooks and policies also validate their configurations, so they must run for the
+    // first one.
     if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
     const cache = this.#storage.cache(configuredBy);
     return cache.loaded && cache.size === 0;
@@ -95,7 +96,7 @@ export class Admission {
       let rejected = 'true';
       try {
         const answer = this.#isIdle(plugin, kind) ? undefined : step(plugin);
-        // Most plugins do nothing for most objects, and each await has its price.
+        // Await only real promises. Most plugins return at once, and each await costs time.
         if ((answer instanceof Promise ? await answer : answer) === 'again') again = true;
         rejected = 'false';
       } finally {
@@ -160,7 +161,10 @@ class Turns {
   }
 }
 
-/** Spans are kept in the history, and the message of a webhook or policy may quote a Secret's values. */
+/**
+ * Hides the error for Secrets: history-0 stores spans, and a webhook's or policy's message may quote secret
+ * values.
+ */
 function errorOfSpan({ kind }: Attributes, error: unknown): unknown {
   return kind === secretKind ? 'the Secret was not admitted' : error;
 }

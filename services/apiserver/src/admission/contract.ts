@@ -53,11 +53,11 @@ export interface AdmissionPlugin {
   readonly name: string;
   /** The plugin is not called for other kinds. Default: all kinds. */
   readonly kinds?: readonly KindInfo[];
-  /** Nor for other operations. Default: all. */
+  /** The plugin is not called for other operations. Default: all. */
   readonly operations?: readonly ReviewedAttributes['operation'][];
   /**
-   * Nor while there is no object of this kind, such as a webhook's configuration. Writes of webhooks and
-   * policies are the exception, because their plugins check them.
+   * The plugin is not called while there is no object of this kind, such as a webhook's configuration. Writes
+   * of webhooks and policies are the exception, because their plugins check them.
    */
   readonly configuredBy?: KindInfo;
   /**
@@ -114,7 +114,7 @@ export interface AdmissionObserver {
   /** The same step of all plugins. */
   readonly phase: Observe<'type' | 'operation' | 'rejected'>;
   readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
-  /** A validation of a policy has failed. */
+  /** Counts the failed validations of policies. */
   readonly policy: Observe<'policy' | 'policy_binding' | 'error_type' | 'enforcement_action'>;
 }
 

@@ -48,7 +48,7 @@ const trustCheckMs = 60_000;
 const registerDelayMs = 200;
 const workers = 4;
 
-/** Keys of the queue besides the names of APIServices, which contain a dot. */
+/** Special queue keys. They cannot collide with names of APIServices, which contain a dot. */
 const trustKey = 'trust';
 const registerKey = 'register';
 
@@ -261,7 +261,7 @@ export class ApiServices {
     const { service } = extension.apiService.spec ?? {};
     const [namespace = '', serviceName = ''] = [service?.namespace, service?.name];
     const { storage } = this.#parts.apiObjects;
-    // After a start, a Service that is not in the cache may exist.
+    // Wait for the caches. Right after the start, an existing Service may still be missing from them.
     for (const kind of [serviceKind, endpointSliceKind]) await storage.cache(kind).waitFor(0);
     const slices = storage
       .cache(endpointSliceKind)

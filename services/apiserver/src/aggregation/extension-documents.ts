@@ -22,8 +22,8 @@ export function extensionDocuments(apiPath: string, v2: unknown, v3: unknown): E
 }
 
 /**
- * The paths below `apiPath`, and the definitions to which they refer. Kubernetes' own
- * types are those of this server.
+ * The paths below `apiPath`, and the definitions to which they refer. For Kubernetes' own types, this
+ * server's definitions are used.
  */
 function partOf(apiPath: string, document: unknown): SwaggerPart {
   const { paths, definitions } = isObject(document) ? document : {};

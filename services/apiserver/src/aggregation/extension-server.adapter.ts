@@ -27,7 +27,7 @@ export interface DialedEndpoint {
 
 export interface ExtensionServerOptions {
   readonly world: World;
-  /** The certificate that tells the server who is asking. */
+  /** The client certificate with which the apiserver authenticates to the extension server. */
   readonly frontProxy: TlsMaterial;
   /** The name that the server's certificate must have. */
   readonly serverName: string;
@@ -84,7 +84,7 @@ export class ExtensionServer {
       try {
         return await attempt.answer;
       } catch (error) {
-        // The server may have closed an idle connection in the moment in which it was used again.
+        // The server may have closed an idle connection just as it was reused.
         const { reusedSocket } = attempt.request;
         const isRepeatable = request.method === 'GET' || request.method === 'HEAD';
         if (!reusedSocket || !isRepeatable || request.signal.aborted) throw error;

@@ -93,7 +93,7 @@ async function textOf({ body }: ExtensionAnswer): Promise<string> {
   return Buffer.from(bytes).toString();
 }
 
-/** Returns undefined for text that is no JSON, such as a page that says "not found". */
+/** Returns undefined for text that is not JSON, such as a page that says "not found". */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

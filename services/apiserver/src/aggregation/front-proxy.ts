@@ -32,8 +32,8 @@ const groupHeader = 'X-Remote-Group';
 const extraPrefix = 'X-Remote-Extra-';
 
 /**
- * Whether an extension server reads the names of the user as they are. Otherwise it could
- * take the user for somebody else.
+ * Whether the user's names survive the transfer in headers unchanged. Otherwise an extension server could
+ * mistake the user for somebody else.
  */
 export function hasPlainNames({ name, uid = '', groups, extra = {} }: UserInfo): boolean {
   const optional = [uid, ...Object.values(extra).flat()].filter((text) => text !== '');
@@ -96,7 +96,7 @@ export function authenticationData(
   };
 }
 
-/** Returns nothing for text that is no JSON list, so that a damaged entry is replaced. */
+/** Returns nothing for text that is not a JSON list, so that a damaged entry is replaced. */
 function listIn(text: string | undefined): string[] {
   try {
     const value: unknown = JSON.parse(text ?? '[]');

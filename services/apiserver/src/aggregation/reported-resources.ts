@@ -7,7 +7,7 @@ const textOf = (value: unknown): string => (typeof value === 'string' ? value : 
 
 /**
  * Converts the APIResourceList of an extension server to the form of aggregated discovery. Returns undefined
- * if the document is no such list.
+ * if the document has another form.
  */
 export function resourcesOf(
   document: unknown,

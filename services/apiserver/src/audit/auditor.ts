@@ -162,7 +162,7 @@ export class RequestAudit {
     };
   }
 
-  /** The object in the request completes the parts that the URL lacks. */
+  /** Takes the parts that the URL lacks, such as the name, from the request's body. */
   #objectRef(sent: unknown): JsonObject | undefined {
     const { info, attributes } = this.#request;
     if (!info.resource || 'path' in attributes) return undefined;

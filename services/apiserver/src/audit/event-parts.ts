@@ -60,7 +60,7 @@ export function responseStatusOf(code: number, response: unknown): JsonObject {
 
 const noFields: JsonObject = {};
 
-/** Returns a copy of an object, a list or a table. */
+/** Returns a copy of an object, a list or a table without managedFields. */
 export function withoutManagedFields(value: unknown): unknown {
   if (!isObject(value) || !isObject(value.metadata)) return value;
   const { items, rows } = value;

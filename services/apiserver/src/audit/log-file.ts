@@ -1,7 +1,7 @@
 import type { World } from '@kubelab/world';
 import type { AuditSink } from './contract.js';
 
-/** While the disk hangs, further events are lost. */
+/** Limit of buffered events. If the disk hangs, events beyond it are dropped. */
 const waitingBytesMax = 64 * 2 ** 20;
 
 export interface Rotation {

@@ -12,7 +12,7 @@ export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRu
   return parseUserFile(path, await disk.readFile(path), rulesIn);
 }
 
-/** `source` names the flag or variable with the text in a UserFileError. */
+/** `source` is the flag or variable that the text came from, for error messages. */
 export function parseAuditPolicy(source: string, text: string): AuditRule[] {
   return parseUserFile(source, new TextEncoder().encode(text), rulesIn);
 }

@@ -56,7 +56,7 @@ const written: readonly ClusterRole[] = [
   ...Object.entries(controllerRoles).map(([name, lines]) =>
     clusterRole(`system:controller:${name}`, lines.map(ruleOf)),
   ),
-  // Everybody who can view objects can view their usage. Elsewhere metrics-server brings such a role.
+  // Everybody who can view objects can view their usage. In Kubernetes, metrics-server brings such a role.
   clusterRole('kubelab:metrics-reader', [ruleOf('read | metrics.k8s.io | nodes pods')], {
     ...aggregateTo('admin'),
     ...aggregateTo('edit'),
@@ -150,7 +150,7 @@ const ours: readonly ClusterRole[] = [
       writesEvents,
     ].map(ruleOf),
   ),
-  // Like `system:coredns` of kubeadm, which a chart of CoreDNS may bring along.
+  // Like `system:coredns` of kubeadm, which a chart of CoreDNS may install.
   clusterRole(
     'kubelab:dns',
     ['list watch | - | namespaces services', 'list watch | discovery.k8s.io | endpointslices'].map(ruleOf),

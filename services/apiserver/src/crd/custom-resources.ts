@@ -316,7 +316,7 @@ export class CustomResources {
   /**
    * Returns the number of objects that remain because of their own finalizers. As in Kubernetes, webhooks and
    * policies are not asked, because their programs may already be deleted. An object that cannot be deleted
-   * does not keep the others.
+   * does not block the deletion of the others.
    */
   async #deleteAll(kind: KindInfo): Promise<number> {
     const { storage } = this.#apiObjects;

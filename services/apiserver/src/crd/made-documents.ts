@@ -10,8 +10,8 @@ interface ServedGroup {
 }
 
 /**
- * The OpenAPI documents of custom resources. Those of large definitions have megabytes, so a group's document
- * is made again only if one of its kinds has changed, and the one of v2 only if a client requests it.
+ * The OpenAPI documents of custom resources. Large definitions produce megabytes, so a group's document is
+ * rebuilt only if one of its kinds has changed, and the v2 document only if a client requests it.
  */
 export class MadeDocuments {
   #v3 = new Map<string, { readonly served: readonly ServedVersion[]; readonly document: Document }>();

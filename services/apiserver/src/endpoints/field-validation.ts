@@ -30,7 +30,9 @@ export function wholeStrictness(
     );
 }
 
-/** The error of a patch whose result is no object of its kind. `wrong` is as in patchStrictness(). */
+/**
+ * The error of a patch whose result is not a valid object of its kind. `wrong` is as in patchStrictness().
+ */
 export function invalidPatch(why: string, wrong: unknown): ApiError {
   const value = typeof wrong === 'string' ? wrong : goText(withoutOrdered(wrong));
   const { reason, field, message } = fieldErrors.invalid('patch', value, why);

@@ -66,7 +66,7 @@ async function* pieces(
   let size = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const pace = new Pace(parts);
-  // Many lists may arrive at the same time.
+  // Yield before the first piece too, because many lists may arrive at the same time.
   await pace.rest();
   for (const [at, stored] of page.entries()) {
     for (const bytes of writer.item(stored, at === 0)) {

@@ -122,7 +122,8 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
     await storage.fresh(kind, call.signal);
     return cachedPage(request, { after: from.after, limit }, selects);
   }
-  // Objects of other namespaces that cannot be converted do not matter, so that this one can be deleted.
+  // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
+  // deletion.
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
     return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.fresh(kind, call.signal);

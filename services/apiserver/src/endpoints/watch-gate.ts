@@ -18,8 +18,8 @@ export interface WatchOutlet {
 }
 
 /**
- * Stands between the cache and a WatchOutlet, so that faults can act on open watches. It keeps the order of
- * all calls. Without faults it passes them on at once.
+ * Sits between the cache and a WatchOutlet, so that faults can act on open watches. It keeps the order of all
+ * calls. Without faults it passes them on at once.
  */
 export interface WatchGate {
   change(change: WatchChange): void;
@@ -27,6 +27,6 @@ export interface WatchGate {
   bookmark(send: () => void): void;
   /** Ends the watch. `last` is only sent if all earlier changes were. */
   end(last: Uint8Array | undefined): void;
-  /** The watch is over. Idempotent. */
+  /** Called when the watch has ended. Idempotent. */
   close(): void;
 }

@@ -91,8 +91,8 @@ async function begin(
   const cache = storage.cache(kind);
   const state = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
   if (resourceVersion === undefined) await storage.fresh(kind, signal);
-  // For changes after a revision that this cache has not reached yet, there is nothing
-  // to wait for: they arrive later.
+  // If the watch starts at a revision that this cache has not reached, it need not wait: the changes arrive
+  // later.
   else await cache.waitFor(state ? resourceVersion : 0, signal);
   const earlier = stale?.staleRevision(cache);
   const past = earlier === undefined ? undefined : cache.pageAt(earlier, '', '');

@@ -11,7 +11,7 @@ interface ActiveFaultOptions extends DesiredFault<ApiFault> {
   readonly telemetry: Telemetry;
   /** The store's revision at the injection. */
   readonly revision: number;
-  /** Undefined: this apiserver counts alone. */
+  /** Undefined: the count is local to this apiserver. */
   readonly shared: SharedCount | undefined;
 }
 
@@ -57,7 +57,10 @@ export class ActiveFault {
       : this.shared.next().then(decide);
   }
 
-  /** Calls `listener` when the fault is healed, or at once if it is. The returned function cancels that. */
+  /**
+   * Calls `listener` when the fault is healed, or at once if it is already healed. The returned function
+   * cancels that.
+   */
   onHeal(listener: () => void): () => void {
     if (this.#isHealed) listener();
     else this.#listeners.add(listener);

@@ -28,7 +28,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   readonly #observers = new Map<string, readonly ClientObserver[]>();
   readonly #watches = new Set<FaultyWatch>();
   readonly #delayed = new Set<FaultyRequest>();
-  /** The faults that set() manages. Those of add() have their handles. */
+  /** The faults that set() manages. Faults from add() are managed through their handles. */
   #desired: readonly ActiveFault[] = [];
   readonly #removals = new Map<string, Timer>();
 

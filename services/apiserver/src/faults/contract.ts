@@ -13,7 +13,7 @@ export interface ObservedRequest {
   readonly name: string;
   /** From the body of a creation. */
   readonly generateName: string;
-  /** The parameter of the query. */
+  /** The query parameter `resourceVersion`. */
   readonly resourceVersion: string;
   /** A list or watch that a `staleList` fault may answer from an earlier revision. */
   readonly allowsStale: boolean;
@@ -26,7 +26,7 @@ export interface ObservedAnswer {
   readonly object: KubeObject | undefined;
 }
 
-/** A change that a watch reports. The initial state and bookmarks are none. */
+/** A change that a watch reports. The initial state and bookmarks do not count as changes. */
 export interface ObservedEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
   /** Shared with the server's cache: it must not be changed. */
@@ -34,7 +34,10 @@ export interface ObservedEvent {
   readonly revision: number;
 }
 
-/** Follows one user. All calls about a request get the same ObservedRequest. The methods must not throw. */
+/**
+ * Observes one user's requests. All calls about a request get the same ObservedRequest. The methods must not
+ * throw.
+ */
 export interface ClientObserver {
   /** Called before faults are chosen, so a fault that is added here can hit this request. */
   request?(request: ObservedRequest): void;
@@ -56,6 +59,6 @@ export interface ApiFaultHandle extends FaultActivity {
 export interface ApiFaultControl {
   /** The fault must be valid. Its `durationMs` is left to the caller. */
   add(id: string, fault: ApiFault): ApiFaultHandle;
-  /** Follows the user's requests and watches until the returned function is called. */
+  /** Observes the user's requests and watches until the returned function is called. */
   observe(user: string, observer: ClientObserver): () => void;
 }

@@ -11,7 +11,7 @@ import type { ClientObserver, ObservedRequest } from './contract.js';
 import { observedAnswer } from './observed.js';
 import { selectsObject, selectsRequest } from './selection.js';
 
-/** Requests that wait because of `delay`. Further ones get 429. */
+/** Limit of requests that wait because of `delay`. Further ones get 429. */
 const delayedMax = 2_000;
 
 export interface FaultyRequestParts {
@@ -35,7 +35,7 @@ export class FaultyRequest {
     this.request = request;
   }
 
-  /** Called before the request is applied. Rejects with an ApiError if it must not be. */
+  /** Called before the request is applied. Rejects with an ApiError if a fault fails the request. */
   async before(): Promise<void> {
     for (const observer of this.#observers) observer.request?.(this.request);
     for (const active of this.#matching('delay'))

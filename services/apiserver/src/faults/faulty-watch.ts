@@ -27,7 +27,9 @@ interface Waiting {
  */
 export class FaultyWatch implements WatchGate {
   readonly #options: FaultyWatchOptions;
-  /** Faults for a part of the watch's objects. They begin with the first change of such an object. */
+  /**
+   * Faults that select only some of the watch's objects. They take effect when such an object first changes.
+   */
   #armed: ActiveFault[] = [];
   readonly #holds: ActiveFault[] = [];
   #lagMs = 0;
@@ -86,7 +88,7 @@ export class FaultyWatch implements WatchGate {
   end(last: Uint8Array | undefined): void {
     const { outlet } = this.#options;
     if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(last));
-    // The client's next watch continues the hold, unless the fault has a limit.
+    // A fault without a limit also holds the client's next watch. With a limit, the watch expires instead.
     else if (this.#holds.some(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
     else outlet.finish(undefined);
   }

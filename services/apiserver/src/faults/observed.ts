@@ -50,7 +50,7 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** The endpoint reads the same input again, and reports its errors to the client. */
+/** Ignores invalid input. The endpoint parses it again, and reports the errors to the client. */
 function ifValid<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -8,7 +8,7 @@ import type {
 import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 
-/** Users whose schemas are remembered. If there are more, all are forgotten. */
+/** Limit of users whose matching schemas are cached. The cache is cleared when it is full. */
 const usersMax = 2_000;
 
 type Rules = Pick<PolicyRulesWithSubjects, 'resourceRules' | 'nonResourceRules'>;

@@ -33,7 +33,7 @@ export function limitsOf(
 export interface Demand extends LevelLimits {
   /** The most seats that running and waiting requests wanted at a time in the last period. */
   readonly peak: number;
-  /** The same, but it falls slowly after a busy time. */
+  /** The peak demand, decaying slowly after a busy period. */
   readonly smoothed: number;
 }
 

@@ -27,7 +27,7 @@ const readingVerbs: ReadonlySet<string> = new Set(['get', 'head', 'list', 'watch
 export interface Flow {
   readonly schema: FlowSchema;
   readonly level: PriorityLevel;
-  /** Headers of the response that name both. */
+  /** Headers of the response that name the schema and the level. */
   readonly headers: Readonly<Record<string, string>>;
   /** Stays the same object when schemas change, because running requests count in it. */
   readonly counts: { executing: number; seats: number; dispatched: number };
@@ -178,7 +178,7 @@ export class FlowControl {
       const level = this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#observer(name));
       this.#levels.set(name, level);
       level.config = config;
-      // If the level has become exempt, nobody waits any longer.
+      // If the level has become exempt, its waiting requests start now.
       level.dispatch();
     }
     const before = new Map(this.#flows.map((flow) => [flow.schema.metadata.name, flow]));
@@ -198,7 +198,7 @@ export class FlowControl {
     this.#borrow();
   }
 
-  /** Objects in the cache, and those of the defaults that every cluster must have. */
+  /** Objects in the cache, and the mandatory default objects. */
   #all<T extends KubeObject>(kind: typeof flowSchemaKind, all: readonly T[]): readonly T[] {
     const cache = this.#storage.cache(kind);
     const found = cache.all().map(({ object }) => object as T);

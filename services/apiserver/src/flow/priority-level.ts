@@ -55,7 +55,7 @@ export class PriorityLevel {
   limit = 1;
   /** The most seats that were wanted at a time since the last reset. */
   peak = 0;
-  /** The same, but it falls slowly after a busy time. */
+  /** The peak demand, decaying slowly after a busy period. */
   smoothed = 0;
   readonly #world: World;
   readonly #observer: LevelObserver;

@@ -4,9 +4,10 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import type { CommandStreamsWanted } from '../request/contract.js';
 
 /**
- * The apiserver's way to one kubelet: kubelab's own protocol (wire-link.ts), or the HTTPS API of Kubernetes'
- * kubelet (https-link.ts). Each method fails with a WireError, also if the kubelet does not answer in time.
- * The first message of each stream is empty, and confirms that the kubelet has accepted the request.
+ * The apiserver's connection to one kubelet: kubelab's own protocol (wire-link.ts), or the HTTPS API of
+ * Kubernetes' kubelet (https-link.ts). Each method fails with a WireError, also if the kubelet does not
+ * answer in time. The first message of each stream is empty, and confirms that the kubelet has accepted the
+ * request.
  */
 export interface KubeletLink {
   /** `options` are the query parameters of pods/NAME/log. */
@@ -53,5 +54,5 @@ export interface KubeletPage {
   readonly body: Uint8Array;
 }
 
-/** Time that a kubelet has for an answer that is no endless stream. */
+/** The timeout for a kubelet's response, except for endless streams. */
 export const answerDeadlineMs = 30_000;

@@ -14,8 +14,8 @@ import { usageOfSummary } from './summary.js';
 const pageBytesMax = 32 * 2 ** 20;
 
 /**
- * Connects to Kubernetes' own kubelet. Commands and ports use SPDY, which every container runtime serves.
- * The apiserver speaks with the client itself, so that may use WebSocket all the same.
+ * Connects to Kubernetes' own kubelet. Commands and ports use SPDY, which every container runtime serves. The
+ * apiserver translates, so clients may still use WebSocket.
  */
 export function httpsLink(options: LinkOptions): KubeletLink {
   const kubelet = new KubeletHttps(options);

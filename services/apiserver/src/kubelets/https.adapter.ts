@@ -8,7 +8,7 @@ import { socketTransport } from '../streaming/upgrade.adapter.js';
 import { answerDeadlineMs, type KubeletPage, type LinkOptions } from './contract.js';
 
 const connectTimeoutMs = 10_000;
-/** After this silence, the system checks whether the node still exists. */
+/** TCP keep-alive probes begin after this idle time. */
 const keepAliveMs = 15_000;
 const refusalBytesMax = 64 * 1024;
 const errorCodes: Readonly<Record<number, WireErrorCode>> = { 400: 'invalidArgument', 404: 'notFound' };
@@ -115,8 +115,8 @@ export class KubeletHttps {
   }
 
   /**
-   * A node reports its own address. If it named that of another component, that would get requests with the
-   * rights of the apiserver. All components have a certificate of the cluster's CA.
+   * Rejects a server that is another component of the cluster, recognized by its certificate. A node reports
+   * its own address, and could otherwise direct requests with the apiserver's rights to that component.
    */
   #requireKubelet(socket: TLSSocket): void {
     const { tls, nodeName } = this.#options;

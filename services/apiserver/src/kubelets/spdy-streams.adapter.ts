@@ -42,7 +42,10 @@ export function commandStream(transport: Promise<ByteTransport>, wanted: Command
   });
 }
 
-/** Forwards one connection with the protocol portforward.k8s.io. A refused one fails after its start. */
+/**
+ * Forwards one connection with the protocol portforward.k8s.io. If the port refuses, the stream opens and
+ * then fails.
+ */
 export function portStream(transport: Promise<ByteTransport>, port: number): WireStream {
   return new SessionStream(transport, async (connection) => {
     const open = (streamtype: string) =>

@@ -358,7 +358,7 @@ export class ApiObjects {
     const findings =
       isTrusted && subresource === 'status' ? [] : await this.#findings(kind, next, old, subresource);
     metadataErrors.unshift(...finalizerErrors(next, old));
-    // Kubernetes checks the metadata of an update twice.
+    // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
     throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
     if (options.attempt === 1) for (const text of warningsFor(kind, next, old, subresource)) scope.warn(text);
     await this.#admission.validate(attributes);

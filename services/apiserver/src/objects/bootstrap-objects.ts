@@ -50,7 +50,7 @@ export const objectsForPods: Wanted = [
   ]),
 ];
 
-/** Describes `--service-cluster-ip-range` to clients. The flag decides, and not this object. */
+/** Describes `--service-cluster-ip-range` to clients. Allocation uses the flag, not this object. */
 export function defaultServiceCidr(cidrs: readonly string[]): Wanted {
   const metadata = { name: 'kubernetes' };
   return [
@@ -242,7 +242,7 @@ export const flowControlObjects: Wanted = [
     subjects: [group('system:nodes')],
     rules: nodesOwn,
   }),
-  // One process stands for many nodes, and belongs to a group of its own.
+  // One hollow kubelet serves many nodes, and has its own group.
   flow({
     name: 'kubelab-hollow-nodes',
     level: 'node-high',

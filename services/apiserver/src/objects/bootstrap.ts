@@ -96,7 +96,7 @@ export class Bootstrap {
   #done = false;
   #storeAnswers = false;
   #refuse: (error: Error) => void = () => undefined;
-  /** Resolves if a newer version of kubelab has written to the store, so that this one must not. */
+  /** Resolves if a newer version of kubelab has written to the store, so this server must stop writing. */
   readonly refused = new Promise<Error>((resolve) => {
     this.#refuse = resolve;
   });
@@ -113,7 +113,7 @@ export class Bootstrap {
     return this.#done;
   }
 
-  /** State of the store at the last request. */
+  /** Whether the store answered the last request. */
   get storeAnswers(): boolean {
     return this.#storeAnswers;
   }
@@ -228,7 +228,8 @@ export class Bootstrap {
       [clusterRoleKind, bootstrapRoles],
       [roleKind, bootstrapNamespaceRoles],
       [roleBindingKind, bootstrapNamespaceBindings],
-      // Last: components start to work when they may read, and then need their rights in namespaces, too.
+      // Cluster bindings come last: components start as soon as they may read, and then need their namespaced
+      // rights too.
       [clusterRoleBindingKind, bootstrapBindings],
     ] as const;
     // In parallel, because one after the other would delay the start of a new cluster by one or two seconds.
@@ -337,7 +338,7 @@ export class Bootstrap {
     if (next === undefined) await this.#ensure(kind, wanted);
   }
 
-  /** Removes subjects from bindings that an earlier release granted by mistake. */
+  /** Removes the binding subjects that an earlier release added by mistake. */
   async #withdraw(): Promise<void> {
     for (const [name, subjects] of Object.entries(withdrawnSubjects)) {
       const found = await this.#found(clusterRoleBindingKind, '', name);

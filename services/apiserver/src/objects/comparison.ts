@@ -8,7 +8,10 @@ import {
 } from '@kubelab/api';
 import { traceAnnotation } from './trace-annotation.js';
 
-/** Takes equal parts from `old`, so that the following comparisons need not look into them again. */
+/**
+ * Replaces unchanged parts of `next` with those of `old`, so that later comparisons can skip them by
+ * identity.
+ */
 export function shareEqual(next: KubeObject, old: KubeObject): void {
   for (const [name, value] of Object.entries(next))
     if (name !== 'metadata' && isObject(value) && deepEqual(value, old[name]))

@@ -22,7 +22,7 @@ export type Patch =
   | {
       readonly type: 'apply';
       readonly intent: KubeObject;
-      /** The intent with its nulls. */
+      /** The applied configuration as it was sent, including its nulls. */
       readonly sent?: KubeObject | undefined;
       readonly force: boolean;
     };

@@ -5,7 +5,7 @@ import type { Companions } from '../storage/storage.js';
 export interface DeleteDecision {
   /** Grace period in seconds. 0 deletes the object at once. */
   readonly graceSeconds: number;
-  /** True if something else than metadata.finalizers delays the removal. */
+  /** True if something other than metadata.finalizers delays the removal. */
   readonly held: boolean;
 }
 
@@ -13,7 +13,7 @@ export interface DeleteDecision {
 export interface Strategy {
   /** The status is kept when an object is created. */
   readonly keepsStatus?: true;
-  /** Sets fields of a new object that its creator owns like defaults, in place. */
+  /** Sets fields of a new object, in place. As with defaults, the creator becomes their field manager. */
   defaultCreate?(object: KubeObject): void;
   /** Completes a status that a client sends, like defaults, in place. */
   defaultStatus?(object: KubeObject): void;

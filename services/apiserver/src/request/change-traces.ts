@@ -1,7 +1,10 @@
 import type { Clock } from '@kubelab/world';
 import type { UserInfo } from './scope.js';
 
-/** Default of --traced-changes-per-second. `kubectl apply` sends fewer, also for a folder of manifests. */
+/**
+ * Default of --traced-changes-per-second. `kubectl apply` stays below this rate, even for a folder of
+ * manifests.
+ */
 export const tracedChangesPerSecondDefault = 20;
 
 const changingMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];

@@ -79,7 +79,10 @@ export interface ApiReply {
    * Transports without streams collect it.
    */
   readonly finite?: true;
-  /** A fault has lost the answer. Transports with a connection break it, or the stream, and send nothing. */
+  /**
+   * Set if a fault drops the response. The transport then breaks the connection or stream without sending
+   * anything.
+   */
   readonly lost?: true;
   /** Set only with code 101, and only for calls that can be upgraded. The receiver must close() it. */
   readonly upgrade?: Upgrade;

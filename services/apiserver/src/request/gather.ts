@@ -20,6 +20,6 @@ export async function discard(body: Uint8Array | AsyncIterable<unknown>): Promis
     // The stream frees its resources only if somebody has begun to read it.
     for await (const _ of body) break;
   } catch {
-    // It has ended.
+    // The stream has already failed, so nothing is left to close.
   }
 }

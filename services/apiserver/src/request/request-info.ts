@@ -30,7 +30,7 @@ const collectionVerbs: Readonly<Record<Method, string>> = {
   PUT: 'update',
   PATCH: 'patch',
   DELETE: 'deletecollection',
-  // Kubernetes has no verb for it, so only rules for all verbs allow it. Proxied programs may serve it.
+  // Kubernetes has no verb for OPTIONS, so only rules for all verbs allow it. Proxied programs may serve it.
   OPTIONS: '',
 };
 const objectVerbs: Readonly<Record<Method, string>> = {

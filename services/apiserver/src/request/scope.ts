@@ -39,7 +39,7 @@ export interface RequestScope {
   readonly sentOptions?: { readonly fieldManager?: string; readonly fieldValidation?: string };
   /**
    * Set for changes that webhooks and policies do not see: those that follow from a request which they have
-   * seen, such as the deletion after an Eviction, and some of the server itself.
+   * seen, such as the deletion after an Eviction, and some of the server's own writes.
    */
   readonly isReviewed?: true;
   readonly signal: AbortSignal | undefined;

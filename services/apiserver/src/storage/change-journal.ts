@@ -54,7 +54,8 @@ export class ChangeJournal {
     if (isRoutine && write.kind === leaseKind) return;
     const change = changeOf(write, instance);
     if (isRoutine) {
-      // The next change names this revision as its previous one, and must not seem to follow a lost write.
+      // Record heartbeats too. The next change refers to this revision, and would otherwise seem to follow a
+      // lost write.
       const record: ChangeRecord = { heartbeats: 1, ...change };
       journal.defer('changes', () => JSON.stringify(record), recordBytes);
       return;

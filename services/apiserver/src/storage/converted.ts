@@ -9,8 +9,8 @@ export interface ConvertedValue extends KeyValue {
 
 /**
  * Converts the values whose version is not that of `kind`, all in one call. Values of kinds without a
- * conversion webhook, and those that are no objects, are returned as they are. Rejects with an
- * ApiError if the webhook fails.
+ * conversion webhook, and those that are not objects, are returned as they are. Rejects with an ApiError if
+ * the webhook fails.
  */
 export async function convertValues(
   kind: KindInfo,

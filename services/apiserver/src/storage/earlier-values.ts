@@ -18,7 +18,8 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
   for (const entry of Array.isArray(managedFields) ? managedFields : []) {
     if (!isObject(entry)) continue;
     if (isObject(entry.fieldsV1)) entry.fieldsV1 = withAtomicItems(entry.fieldsV1, kind.custom === undefined);
-    // Our components wrote built-in kinds under their own names, and never with an apply.
+    // Earlier releases of our components used their own names as field managers, only in updates of built-in
+    // kinds.
     const isOurs = kind.custom === undefined && entry.operation === 'Update';
     if (isOurs && typeof entry.manager === 'string') entry.manager = programName(entry.manager);
   }

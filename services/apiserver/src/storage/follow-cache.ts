@@ -6,7 +6,7 @@ const loadCheckMs = 20;
 
 /**
  * Calls `changed` once the cache is loaded, and then with each object that was created, changed or deleted.
- * After the cache lost events it starts again. Returns a function that ends this.
+ * After the cache lost events it starts again. Returns a function that unsubscribes.
  */
 export function followCache(
   { timers }: Pick<World, 'timers'>,
@@ -23,7 +23,7 @@ export function followCache(
       event: ({ current, previous }) => changed((current ?? previous)?.object),
       gone: () => {
         unsubscribe();
-        // After the cache has finished loading its new state.
+        // Subscribe again in the next turn, when the cache has finished loading its new state.
         timers.setImmediate(() => void follow());
       },
     });

@@ -3,7 +3,7 @@ import type { WrittenValue } from './stored-json.js';
 
 /** Failed writes get no event, so their entries stay until the map is full and is emptied. */
 const writesMax = 256;
-/** For larger values, that would hold too much memory. */
+/** Larger values are not kept, because leftover entries would hold too much memory. */
 const valueBytesMax = 8 * 1024;
 
 /** The values of one kind that this server has sent to the store, and whose events have not arrived yet. */

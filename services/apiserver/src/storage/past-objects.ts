@@ -15,7 +15,7 @@ export function undone(
   const before = new Map<string, StoredObject | undefined>();
   for (const { current, previous } of events) {
     const key = (current ?? previous)?.key ?? '';
-    // The first event of an object has its state before all of them.
+    // An object's state before all events is the previous state in its first event.
     if (key.startsWith(prefix) && key > after && !before.has(key)) before.set(key, previous);
   }
   if (before.size === 0) return objects;

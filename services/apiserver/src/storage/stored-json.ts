@@ -93,12 +93,12 @@ export function rememberValue(object: KubeObject, value: Uint8Array, revision: n
   known.set(object, () => lineOfValue(value, revision));
 }
 
-/** The same for an object that was just written. */
+/** Like rememberValue(), for an object that was just written. */
 export function rememberWritten(object: KubeObject, written: WrittenValue, revision: number): void {
   known.set(object, () => written.line(revision));
 }
 
-/** The same for an object whose JSON others use too. */
+/** Like rememberValue(), for an object whose JSON others use too. */
 export function rememberJson(object: KubeObject, json: () => Uint8Array): void {
   known.set(object, () => Buffer.concat([json(), Buffer.of(lineEnd)]));
 }

@@ -40,15 +40,15 @@ export class StoredObject {
   /** Size of its JSON in the store. */
   readonly bytes: number;
   readonly #kind: KindInfo;
-  /** The object, its JSON or both are set. */
+  /** At least one of the decoded object and its JSON is set. */
   #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
   #value: Uint8Array | undefined;
   #lines: Map<string, Uint8Array> | undefined;
 
   /**
-   * `json` is that of a value which this server has written. Such a value is known to be an object, so it is
-   * decoded only if somebody looks into it. Its JSON needs less memory.
+   * `json` is given if this server wrote the value. The value is then known to be valid, so it is decoded
+   * only on demand, which saves memory.
    */
   constructor(kind: KindInfo, kv: ConvertedValue, json?: Uint8Array) {
     this.key = textOf(kv.key);
@@ -85,7 +85,7 @@ export class StoredObject {
     try {
       work();
     } finally {
-      // Otherwise, the cache would need twice as much memory.
+      // Drop the value. Keeping it would double the cache's memory.
       this.#value = undefined;
     }
   }
@@ -139,7 +139,7 @@ export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
 
 function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
   const undecodable = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
-  // Only schemas of custom resources, and so their definitions, have integers that no number holds.
+  // Only custom resources and their definitions can contain integers beyond a JavaScript number's precision.
   const parse =
     kind.custom !== undefined || kind.schema.includes('CustomResourceDefinition') ? parseExact : JSON.parse;
   let value: unknown;

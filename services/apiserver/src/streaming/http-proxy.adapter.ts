@@ -29,8 +29,8 @@ export interface ProxyTarget {
   /** Path and query for the target server. */
   readonly path: string;
   /**
-   * The part of the client's URL before `path`. Redirects and links in pages get it. Without it, the
-   * response is passed on unchanged.
+   * The part of the client's URL before `path`. Redirects and links in pages are prefixed with it. Without
+   * it, the response is passed on unchanged.
    */
   readonly prefix?: string;
   /** A stream to the target. If absent, the apiserver connects to it directly. */
@@ -112,14 +112,14 @@ function responseHeaders(
   return { headers, repeated };
 }
 
-/** Returns how to decode a page, or undefined if the response is none, or is in an unknown encoding. */
+/** Returns how to decode a page, or undefined if the response is not HTML or has an unknown encoding. */
 function pageDecoder(
   { method }: ApiCall,
   headers: Readonly<Record<string, string>>,
 ): ((response: IncomingMessage) => AsyncIterable<Buffer>) | undefined {
   const type = headers['content-type']?.split(';')[0]?.trim().toLowerCase();
   if (type !== 'text/html' || method === 'HEAD') return undefined;
-  // An error ends the decoder, and so the reader gets it.
+  // pipeline() destroys the decoder with the error, so the reader receives it.
   const through = (decoder: Duplex) => (response: IncomingMessage) => pipeline(response, decoder, () => {});
   switch (headers['content-encoding']?.toLowerCase() ?? '') {
     case '':

@@ -25,8 +25,7 @@ export function proxiedLink(link: string, { prefix, targetHost, clientHost }: Li
   if (!path.startsWith('/') || (host !== '' && host !== targetHost && host !== clientHost)) return link;
   const start = host !== '' && host === clientHost ? (origin?.[0] ?? '') : '';
   if (path === prefix || path.startsWith(`${prefix}/`)) return start + path;
-  // The client chose the prefix. A URL may contain this quote, but it could end the
-  // attribute in which the link is.
+  // Escape single quotes: the client chose the prefix, and a quote could end the link's HTML attribute.
   return start + prefix.replaceAll("'", '%27') + path;
 }
 
@@ -116,7 +115,8 @@ export class PageLinks {
     }
     if (/^<[^a-z/!?]/i.test(page.slice(at, at + 2))) return to(at + 1);
     const end = endOfTag(page, at);
-    // All of it becomes text: to look for a tag again at each `<` in it would take quadratic time.
+    // An overlong tag becomes text as a whole. Looking for a tag again at each `<` in it would take quadratic
+    // time.
     if (end === undefined) return page.length - at > tagLengthMax ? to(page.length) : undefined;
     const tag = page.slice(at, end);
     const name = /^<([a-z][^\s/>]*)/i.exec(tag)?.[1]?.toLowerCase() ?? '';

@@ -41,7 +41,7 @@ export function messagesOverWebSocket(client: UpgradeRequest, answer: StreamedRe
       const send = (bytes: Uint8Array) =>
         new Promise<void>((sent) => ws.send(message(bytes), { binary }, () => sent()));
       const relay = async () => {
-        // An empty message says that the log has begun (apiserver's wsstream.Reader).
+        // An empty message signals that the log has begun (apiserver's wsstream.Reader).
         if (isLog) await send(new Uint8Array(0));
         for await (const { bytes } of answer.body) {
           if (ws.readyState !== ws.OPEN) return;

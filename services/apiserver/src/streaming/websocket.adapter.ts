@@ -9,8 +9,8 @@ import type { Upgrade } from '../request/contract.js';
 /** Larger messages close the connection with code 1009. The limit is that of Go's WebSocket server. */
 const messageBytesMax = 32 * 2 ** 20;
 /**
- * Messages are passed on in pieces of this size. If the kubelet has not accepted as much,
- * reading from the client pauses.
+ * Messages are passed on in pieces of this size. If this much is queued for the kubelet, reading from the
+ * client pauses.
  */
 const pieceBytes = 256 * 1024;
 

@@ -109,13 +109,12 @@ function certificateOf(socket: Duplex): UserInfo | 'invalid' | undefined {
   return user;
 }
 
-/** Splits the target of a request into its path and its query. Throws a TypeError if it is no URL. */
+/** Splits the target of a request into its path and its query. Throws a TypeError if it is not a URL. */
 export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 'search'> {
   // Parsing would not change such a path.
   if (/^(\/[\w-][\w.-]*)+$/.test(target)) return { path: target, query: {}, search: '' };
   const url = requestUrl({ url: target });
-  // A copy, because traces keep the path, and with a part of the URL they would keep all of it: up to a
-  // megabyte.
+  // Copy the path. Traces keep it, and a substring would retain the whole URL, which can have a megabyte.
   const path = Buffer.from(url.pathname).toString('latin1');
   const query: Record<string, string[]> = {};
   for (const key of new Set(url.searchParams.keys())) query[key] = url.searchParams.getAll(key);
@@ -170,7 +169,7 @@ export async function readBody(
     refuse(error);
     throw error;
   }
-  // The listeners last as long as the request. The chunks would become old objects, which are freed late.
+  // Empty `chunks`. The listeners would retain them for the whole request, and V8 frees old objects late.
   const { buffer, byteOffset, byteLength } = Buffer.concat(chunks.splice(0));
   return new Uint8Array(buffer, byteOffset, byteLength);
 }

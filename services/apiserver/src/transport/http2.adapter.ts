@@ -106,7 +106,7 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
   const gone = new AbortController();
   let isAnswered = false;
   stream.on('close', () => isAnswered || gone.abort());
-  // Some clients send their body only after this.
+  // Some clients wait for `100 Continue` before they send the body.
   if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
   const { ':method': method = 'GET', ':path': url = '/' } = received.headers;
   const target = splitTarget(url);
@@ -162,7 +162,7 @@ async function send(
     .map(([name, value]) => [name, joined(name, value)]);
   const isEmpty = method === 'HEAD' || (body instanceof Uint8Array && body.byteLength === 0);
   // Nothing may be written after an empty response, not even an empty body: Node.js would reset the stream,
-  // and Go's clients take a response for failed if that follows its headers.
+  // and Go's clients treat a reset after the headers as a failure.
   stream.respond({ ':status': reply.code, ...Object.fromEntries(allowed) }, { endStream: isEmpty });
   if (isEmpty) void discard(body);
   else {

@@ -2,14 +2,18 @@ import type { ApiReply } from '../request/contract.js';
 import { type Query, readBoolean } from '../request/request-info.js';
 
 /**
- * The watches and followed logs of a server. When the server stops, it ends them like after their timeout, so
- * their clients continue with another instance without an error. Other responses would look complete.
+ * The watches and followed logs of a server. When the server stops, it ends them as if they had timed out, so
+ * their clients continue with another instance without an error. Other responses are not cut off, because
+ * clients would take them for complete.
  */
 export class OpenStreams {
   readonly #open = new Set<AbortController>();
   #isStopping = false;
 
-  /** Aborts `request` when the server stops, if the response is endless. Returns a function for its end. */
+  /**
+   * Aborts `request` when the server stops, if the response is endless. Returns a function to call when the
+   * response ends.
+   */
   add(request: AbortController, { body, messages }: ApiReply, query: Query): () => void {
     const isEndless = messages === 'events' || (messages === 'bytes' && readBoolean(query, 'follow'));
     if (body instanceof Uint8Array || !isEndless) return () => {};

@@ -68,7 +68,7 @@ async function targetOf(
   };
 }
 
-/** The messages of client-go for responses that are no success. */
+/** The messages of client-go for error responses. */
 const failures: Readonly<Record<number, string>> = {
   400: 'the server rejected our request for an unknown reason',
   401: 'the server has asked for the client to provide credentials',

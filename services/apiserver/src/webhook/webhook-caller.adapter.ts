@@ -29,7 +29,7 @@ export const callWebhook: WebhookCaller = ({ url, connectTo, caPem, timeoutMs },
           host,
         },
         ...(isIp ? {} : { servername: hostname }),
-        // As in Go, any certificate of the bundle ends the chain, also the webhook's own.
+        // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
         ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
         agent: false,
         signal,

@@ -3,10 +3,10 @@ import { Client } from '@kubelab/client';
 import { type ScenarioParts, StepFailure, StepRunner } from '../scenario/steps.js';
 import { faultReason, type Goal } from './exercise.js';
 
-/** A check has to answer also while the cluster does not. */
+/** A check must finish even while the cluster is unresponsive. */
 const requestMsMax = 3_000;
 
-/** Looks at all goals at the same time. It changes no object. */
+/** Evaluates all goals at the same time. It changes no object. */
 export async function checkGoals(parts: ScenarioParts, goals: readonly Goal[]): Promise<ExerciseCheck> {
   const runner = new StepRunner({ ...parts, client: impatient(parts.client) }, faultReason);
   const { signal } = new AbortController();

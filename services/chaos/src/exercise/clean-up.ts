@@ -16,7 +16,7 @@ import { stoppedBy } from './set-up.js';
 const deletionMsMax = 90_000;
 const lookEveryMs = 250;
 
-/** Undoes an exercise, however far its set-up and its repair have come. It can be repeated. */
+/** Undoes an exercise at any stage of its set-up or repair. Idempotent. */
 export async function cleanUp(
   { world, engine, processes, calls }: ExerciseParts,
   cluster: ScenarioParts,

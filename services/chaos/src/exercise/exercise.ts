@@ -22,7 +22,7 @@ export interface Exercise {
 
 export type SetUpStep =
   | Step
-  /** Unlike the fault `stop`, it does not hold the component down, so the learner can start it. */
+  /** Unlike the fault `stop`, this step does not hold the component down, so the learner can start it. */
   | { readonly line: number; readonly do: 'stop'; readonly target: string; readonly wholeNode: boolean }
   | { readonly line: number; readonly do: 'patchNodes'; readonly merge: unknown }
   | { readonly line: number; readonly do: 'backup' };

@@ -20,7 +20,7 @@ export function settingsOf({ metadata, spec }: Node): NodeSettings {
   };
 }
 
-/** These taints follow from the node's state. */
+/** Whether a controller sets the taint from the node's state. */
 function isFromController({ key }: Taint): boolean {
   return /^node\.(cloudprovider\.)?kubernetes\.io\/(?!out-of-service$)/.test(key);
 }

@@ -12,7 +12,7 @@ import { missingComponents, type Starter, setUp } from './set-up.js';
 
 /** Beyond this number, the earliest solved exercises are forgotten. */
 const solvedMax = 1_000;
-/** Further calls are refused while so many wait for their turn. */
+/** Limit of queued calls. Further ones are refused. */
 const waitingMax = 20;
 
 /** The open exercise and the learner's progress. Changes happen one after the other. */
@@ -38,7 +38,7 @@ export class ExerciseSession {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Rejects with WireError, or with ScenarioError if the text is no exercise. */
+  /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
   async start(source: Required<ExerciseSource>, starter: Starter): Promise<OpenExercise> {
     const exercise = exerciseOf(source);
     const missing = missingComponents(exercise, this.#parts.calls.names).join(' and ');
@@ -112,7 +112,7 @@ export class ExerciseSession {
   async #change(
     changeOf: (attempt: Attempt, cluster: ScenarioParts) => Promise<Partial<Attempt>>,
   ): Promise<OpenExercise> {
-    // During a set-up, the caller would otherwise wait for a long time.
+    // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
     openAttemptOf(await this.#file.read());
     return this.#inTurn(async (cluster) => {
       const progress = await this.#file.read();

@@ -115,7 +115,10 @@ function reviewedNamespaces({ goals, namespaces }: Exercise): string[] {
   );
 }
 
-/** The user lets chaos-0 ask what accounts may do in this namespace. That ends with the namespace. */
+/**
+ * Returns RBAC objects that let chaos-0 review accounts' permissions in this namespace. The user creates
+ * them, and they are deleted with the namespace.
+ */
 function permissionToReview(namespace: string) {
   const apiGroup = 'rbac.authorization.k8s.io';
   const name = 'kubelab-check';

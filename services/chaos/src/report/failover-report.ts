@@ -7,7 +7,7 @@ import type { OperationLog } from './operation-log.js';
 import type { RaftLog } from './raft-log.js';
 import type { ReadinessLog } from './readiness-log.js';
 
-/** A fault that causes more elections than this has the rest only in its incident. */
+/** Limit of elections in a report. Further ones appear only in the fault's incident. */
 const successionsMax = 5;
 
 /** All measurements. Times are monotonic. */
@@ -34,7 +34,10 @@ export interface ReportSpan {
   readonly wanted: ReadonlyMap<string, number>;
 }
 
-/** Computes the effects of a fault on the cluster's clients. Its incident tells who took over. Pure. */
+/**
+ * Computes the effects of a fault on the cluster's clients. The new leaders are taken from its incident.
+ * Pure.
+ */
 export function failoverReport(
   record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
   measured: Measurements,

@@ -44,7 +44,7 @@ export class OperationLog {
     if (this.#answers.length % trimEvery < 50) this.#trim();
   }
 
-  /** Adds the fates of a judged window's writes. */
+  /** Adds the outcomes of a judged window's writes. */
   judged({ lost, unseen }: WriteFates): void {
     this.#lost.push(...lost);
     this.#unseen.push(...unseen);
@@ -64,7 +64,7 @@ export class OperationLog {
     return count(this.#ambiguous, fromMs, toMs);
   }
 
-  /** Returns undefined if no write is known to be lost, but the fate of some is unknown. */
+  /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
   lostWrites(fromMs: Moment, toMs: Moment): number | undefined {
     const lost = count(this.#lost, fromMs, toMs);
     return lost === 0 && count(this.#unseen, fromMs, toMs) > 0 ? undefined : lost;
@@ -98,11 +98,11 @@ function unknownWrites<Operation>(
 
 /** Acknowledged writes that no watch has reported. */
 export interface WriteFates {
-  /** Writes at a revision up to which a watch of all keys is complete, so they are lost. */
+  /** Writes that are lost: a watch of all keys has passed their revision without reporting them. */
   readonly lost: readonly Moment[];
   /**
-   * Writes at a later revision. The store was unavailable when its watches should have reported
-   * them, so their fate is unknown.
+   * Writes at a later revision. The store was unavailable when its watches should have reported them, so
+   * their outcome is unknown.
    */
   readonly unseen: readonly Moment[];
 }

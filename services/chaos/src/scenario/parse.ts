@@ -26,7 +26,7 @@ import {
 import { faultOf, objectOf, plainValue } from './values.js';
 
 export const stepsMax = 500;
-/** 24 days: the timers of Node.js end at 2^31 ms, and fire at once for longer times. */
+/** 24 days: the timers of Node.js are limited to 2^31 ms, and fire at once for longer times. */
 const timeMsMax = 24 * 24 * 3_600_000;
 const waitMsDefault = 60_000;
 /**
@@ -78,8 +78,8 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
 }
 
 /**
- * Returns the files that a scenario refers to, in order. They must be sent together with the scenario.
- * Throws ScenarioError if the text is no YAML map.
+ * Returns the files that a scenario refers to, in order. They must be sent together with the scenario. Throws
+ * ScenarioError if the text is not a YAML map.
  */
 export function filesOf(text: string): string[] {
   const steps = fieldOf(topOf(text), 'steps');

@@ -5,7 +5,10 @@ import type { ScenarioFiles } from './parse.js';
 
 const scenarioBytesMax = 2 ** 20;
 
-/** Returns the files that a caller has sent with a scenario. Throws WireError if all that is too long. */
+/**
+ * Returns the files that a caller has sent with a scenario. Throws WireError if the scenario and its files
+ * are too large.
+ */
 export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles {
   const texts = Object.entries(isRecord(files) ? files : {}).map(
     ([name, text]) => [name, String(text)] as const,

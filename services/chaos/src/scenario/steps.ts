@@ -46,7 +46,7 @@ export function isStepError(error: unknown): error is Error {
   return error instanceof StepFailure || error instanceof ApiError || error instanceof WireError;
 }
 
-/** Takes the steps of a scenario or an exercise, and remembers what they have changed. */
+/** Runs the steps of a scenario or an exercise, and remembers what they have changed. */
 export class StepRunner {
   readonly #parts: ScenarioParts;
   readonly #reason: string;

@@ -42,7 +42,7 @@ const lookEveryMs = 100;
 /** If controllers have not converged this long after the last fault, the verdict becomes undecided. */
 const convergenceMaxMs = 120_000;
 
-/** Without one of these, the verdict's Service gets no pods or no address that works. */
+/** Without any one of these components, the verdict's Service gets no pods or no address that works. */
 const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictParts {
@@ -52,7 +52,7 @@ export interface LiveVerdictParts {
   readonly tls: TlsMaterial;
   /** All components of the cluster. */
   readonly components: Addresses;
-  /** The apiservers that serve. Those that join or leave are only among the components. */
+  /** The apiservers in service. One that is joining or leaving is listed only in `components`. */
   readonly apiservers: MayChange<readonly Address[]>;
 }
 
@@ -189,7 +189,7 @@ export class LiveVerdict {
     }
   }
 
-  /** Must be called before a fault begins, because its report names the leader before it. */
+  /** Must be called before a fault begins, because its report names the leader from before the fault. */
   async faultComes(): Promise<void> {
     if (this.#polling === undefined) await this.#sample();
   }
@@ -354,7 +354,7 @@ function membersOf(components: ByName): ByName {
   return Object.fromEntries(Object.entries(components).filter(([name]) => kindOf(name) === 'etcd-raft'));
 }
 
-/** An address that no component has is its own name. */
+/** Names each address after its component, or else `HOST:PORT`. */
 function named(addresses: readonly Address[], components: ByName): ByName {
   const textOf = ({ host, port }: Address) => `${host}:${port}`;
   const names = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));

@@ -7,8 +7,8 @@ export const outageMaxMs = 10_000;
 const failuresMin = 100;
 
 /**
- * Finds out whether a Service was down although the cluster said that it has ready endpoints. The loss of a
- * node or of a kube-proxy does not count as long as requests through another node succeed.
+ * Finds out whether a Service was down although the API listed ready endpoints. The loss of a node or of a
+ * kube-proxy does not count as long as requests through another node succeed.
  */
 export class Outage {
   /** Monotonic time of the first failed request after the last success. */

@@ -101,7 +101,7 @@ export class ServiceVerdict {
     this.#stopping.abort();
     const { client, namespace } = this.#parts;
     await this.#deploying;
-    // Nobody would finish the deletion, and the next verdict would wait for it.
+    // Without a controller-manager the namespace would stay Terminating, and block the next verdict.
     if (this.#missing().includes('controller-manager')) return;
     try {
       await client.for<Namespace>(namespaceKind).delete({ name: namespace });

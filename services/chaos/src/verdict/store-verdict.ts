@@ -52,7 +52,7 @@ export interface StoreStatus {
   readonly unknown: number;
   /** All operations that completed before this moment (milliseconds since the epoch) have been judged. */
   readonly checkedTo: number;
-  /** null: no window has been judged yet. */
+  /** Null if no window has been judged yet. */
   readonly linearizable: boolean | null;
   /** Keys for which the search reached its limit. */
   readonly undecided: readonly string[];

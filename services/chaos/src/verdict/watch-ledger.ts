@@ -39,7 +39,7 @@ interface Position {
 
 /** Limit of stored events: half an hour of the verdict's writes. */
 const knownMax = 20_000;
-/** The distance in versions before events are judged. A busy store creates this many within some seconds. */
+/** Events are judged once they are this many versions old. A busy store advances that far within seconds. */
 const settledBehind = 1_000;
 const settleEvery = 50;
 
@@ -97,7 +97,7 @@ export class WatchLedger {
     const { resourceVersion } = event;
     const delivery = `${watch} told ${describe(event)}`;
     if (resourceVersion <= this.#settledTo) {
-      // The stored events up to here are gone, so only the order can be checked.
+      // The events up to this version have been judged and dropped, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#backwards += 1;
         this.#note(`${delivery} after it had told everything up to ${position.completeTo}`);

@@ -11,7 +11,7 @@ export interface Claim<T extends KubeObject> {
   readonly candidates: readonly T[];
   /** A condition besides the selector. */
   readonly isMember?: (object: T) => boolean;
-  /** It is added to adopted objects and removed from released ones. */
+  /** A finalizer that is added to adopted objects and removed from released ones. */
   readonly finalizer?: string;
 }
 

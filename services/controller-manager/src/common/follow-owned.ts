@@ -23,7 +23,9 @@ export function ownerKeys<T extends KubeObject>(
     .map(keyOf);
 }
 
-/** Reconciles an owner when an object of `kind` changes that it controls, has controlled or may adopt. */
+/**
+ * Reconciles an owner after a change of an object of `kind` that it controls, has controlled or may adopt.
+ */
 export function followOwned<T extends KubeObject>(
   context: ControllerContext,
   owners: Owners<T>,

@@ -43,7 +43,7 @@ export function followPods<T extends KubeObject>(
     changed: (pod, old, trace) => {
       seen(pod, old === undefined ? 'created' : 'changed', trace);
       const before = old === undefined ? undefined : controllerOf(old);
-      // The previous owner released the pod, so it lacks one.
+      // The previous owner has lost this pod, and may need a replacement.
       if (before?.kind === kind.kind && before.uid !== controllerOf(pod)?.uid)
         queue.add(`${pod.metadata.namespace}/${before.name}`, trace);
     },

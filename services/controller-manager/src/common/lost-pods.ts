@@ -5,7 +5,10 @@ import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import { isActive } from '../pods.js';
 
-/** A pod that is created later than this after a loss is no replacement. A Job may wait 10 minutes. */
+/**
+ * A pod that is created later than this after a loss does not count as its replacement. A Job may wait 10
+ * minutes.
+ */
 const replacedWithinMs = 660_000;
 /** The oldest losses are forgotten beyond this. */
 const lostMax = 1_000;
@@ -20,7 +23,7 @@ interface Loss {
   readonly pod: Pick<Pod, 'metadata'>;
   readonly owner: string | undefined;
   readonly atMs: number;
-  /** It was lost before this controller-manager became active, so it may have been replaced already. */
+  /** The pod was lost before this controller-manager became active, so it may have been replaced already. */
   readonly isOld: boolean;
 }
 
@@ -104,7 +107,7 @@ export class LostPods {
   #lose(pod: Pod, isOld: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
     const owner = controllerOf(pod)?.uid;
-    // Pods that failed long ago stay around, and have been replaced.
+    // Ignore pods that failed long ago. They still exist, but have already been replaced.
     const isDone = (pod.status?.phase === 'Succeeded' || isOld) && deletionTimestamp === undefined;
     if (owner === undefined || isDone || this.#unwanted.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();

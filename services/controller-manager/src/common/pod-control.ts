@@ -101,7 +101,7 @@ async function deletePod(
   }
 }
 
-/** Deletes pods side by side. Calls `notDeleted` for each failure, and returns the first. */
+/** Deletes pods concurrently. Calls `notDeleted` for each failure, and returns the first. */
 export async function deletePods(
   context: ControllerContext,
   owner: KubeObject,

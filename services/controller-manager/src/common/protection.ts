@@ -6,7 +6,9 @@ import { unlessGone } from './claim.js';
 interface Protection<T> {
   readonly kind: KindInfo;
   readonly finalizer: string;
-  /** Asked for deleted objects. The caller queues an object again when its use may have ended. */
+  /**
+   * Called for objects that are being deleted. The caller queues an object again when its use may have ended.
+   */
   isInUse(object: T, call: CallContext): boolean | Promise<boolean>;
 }
 

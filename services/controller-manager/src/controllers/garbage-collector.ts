@@ -173,8 +173,7 @@ async function collect(
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
   const isChain = has('waiting') && dependents.length > 0;
   const blocks = owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
-  // Owners that refer to each other in a circle would wait forever. The patch
-  // triggers another reconciliation.
+  // Owners that refer to each other in a cycle would wait forever. The patch triggers another reconciliation.
   if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
     const free = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, free, call);

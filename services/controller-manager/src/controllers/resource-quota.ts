@@ -19,7 +19,7 @@ import { followCustomKinds } from '../custom-kinds.js';
 
 /** Several deletions within this time cause a single count. */
 const settleMs = 100;
-/** The interval of complete counts, which find changes without an event. */
+/** The interval of complete counts, which find changes that caused no watch event. */
 const resyncMs = 300_000;
 
 /** Kinds that are always watched, because most quotas depend on them. */

@@ -46,19 +46,19 @@ export class OutOfBudgetError extends ExpressionError {
   }
 }
 
-/** Returns the error of a single expression. Throws all others again. */
+/** Returns the error if it concerns a single expression, and rethrows all others. */
 export function errorOfOne(error: unknown): ExpressionError {
   if (error instanceof ExpressionError && !(error instanceof OutOfBudgetError)) return error;
   throw error;
 }
 
-/** The names of authorizerValues. */
+/** The types of the variables that authorizerValues() returns. */
 export const authorizerTypes: Readonly<Record<string, Type>> = {
   authorizer: opaque('kubernetes.authorization.Authorizer'),
   'authorizer.requestResource': opaque('kubernetes.authorization.ResourceCheck'),
 };
 
-/** The names with which all expressions check the rights of the user who sent the request. */
+/** Returns the CEL variables with which expressions check the rights of the user who sent the request. */
 export function authorizerValues(
   authorizer: Authorizer,
   { scope, subresource, object, kind }: ReviewedAttributes,
@@ -86,7 +86,7 @@ export class Expressions {
   /** Throws ExpressionError if the text does not compile or has another result type than `wanted`. */
   check(text: string, wanted: ResultType): void {
     const given = formatType(this.#compile(text).type);
-    // Fields and variables have the type dyn, and may contain texts and truth values, but no patches.
+    // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
     const mayFit = given === 'dyn' && (wanted === 'bool' || wanted === 'string');
     if (wanted === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
       return;

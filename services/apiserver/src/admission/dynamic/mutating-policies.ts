@@ -153,7 +153,7 @@ async function invoke(
   return true;
 }
 
-/** Like in Kubernetes, the code is that of a Forbidden error. */
+/** As in Kubernetes, the HTTP status is 403, whatever the reason. */
 function refusal(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
   const [first] = failures;
   const causes = failures.map(({ message }) => ({ message }));

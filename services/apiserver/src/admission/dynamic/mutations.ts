@@ -21,7 +21,7 @@ import { evaluateNamed, mutationExpressions, type NamesWithin, policyBudget } fr
 /**
  * Returns an object after one mutation of a MutatingAdmissionPolicy. `kind` is the version in which the
  * policy sees the object. Throws ExpressionError if the mutation fails, so that the failurePolicy decides,
- * and ApiError if the result is no object of the kind. The messages are those of Kubernetes.
+ * and ApiError if the result is not a valid object of the kind. The messages are those of Kubernetes.
  */
 export function mutated(
   { patchType, applyConfiguration, jsonPatch: patch }: Mutation,

@@ -37,7 +37,7 @@ interface Denial {
   readonly expressionIndex?: number;
 }
 
-/** Gets the value of one of a policy's auditAnnotations. */
+/** Receives the value of one of a policy's auditAnnotations. */
 type Publish = (key: string, value: string) => void;
 
 const failureAnnotation = 'validation.policy.admission.k8s.io/validation_failure';

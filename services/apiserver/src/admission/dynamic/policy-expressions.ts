@@ -18,7 +18,9 @@ const policyCostMax = 10_000_000;
 
 export const policyBudget = (): Budget => budgetOf(policyCostMax);
 
-/** Returns the names for expressions that share a budget, which variables reduce as well. */
+/**
+ * Returns the CEL variables for expressions that share a budget. Evaluating `variables` uses that budget too.
+ */
 export type NamesWithin = (budget: Budget) => Names;
 
 /**

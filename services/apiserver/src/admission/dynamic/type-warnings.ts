@@ -22,7 +22,7 @@ import {
 import type { AdmissionOptions } from '../contract.js';
 import { authorizerTypes } from './expressions.js';
 
-/** Of each rule, Kubernetes checks at most this many kinds. */
+/** Kubernetes checks at most this many kinds per rule. */
 const kindsMax = 10;
 
 type Served = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;

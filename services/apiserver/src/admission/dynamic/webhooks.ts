@@ -42,7 +42,7 @@ interface Concerned {
   readonly hook: Webhook;
   readonly as: KindInfo;
   readonly configuration: string;
-  /** The end of the keys of its audit annotations, with the round and its position. */
+  /** The suffix of the webhook's audit annotation keys, with the round and the webhook's index. */
   readonly auditKey: string;
 }
 

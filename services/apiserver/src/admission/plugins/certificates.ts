@@ -71,10 +71,10 @@ export function certificateSigning(parts: PluginParts): AdmissionPlugin {
 const isReserved = (group: string) => group === masters || group.startsWith('kubelab:');
 
 /**
- * Users of kubelab's own components, whose roles are those of an administrator in effect: `dashboard-0`
- * impersonates every user, and extension servers believe `apiserver-N` who a user is if that apiserver has no
- * --proxy-client-cert-file. As in Kubernetes, names such as `system:kube-scheduler` are not reserved: whoever
- * approves a request has to look at them.
+ * Users of kubelab's components that are administrators in effect. `dashboard-0` can impersonate every user.
+ * Without --proxy-client-cert-file, extension servers trust the identity headers of `apiserver-N`. As in
+ * Kubernetes, names such as `system:kube-scheduler` are not reserved: the approver of a request has to check
+ * for them.
  */
 const isReservedUser = (name: string) => /^(dashboard-0|apiserver-\d+|kubelab:.*)$/s.test(name);
 

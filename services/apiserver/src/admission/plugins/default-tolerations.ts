@@ -1,7 +1,10 @@
 import { type Pod, podKind, type Toleration } from '@kubelab/api';
 import type { AdmissionPlugin, PluginParts } from '../contract.js';
 
-/** Also runs for updates, because an applied list of tolerations replaces the list that contains these. */
+/**
+ * Also runs for updates, because an applied list of tolerations replaces the stored list, including the
+ * default tolerations.
+ */
 export function defaultTolerationSeconds(parts: PluginParts): AdmissionPlugin {
   const defaults = new Map([
     ['node.kubernetes.io/not-ready', parts.defaultTolerationSeconds],

@@ -2,9 +2,9 @@ import { deepEqual, type OwnerReference, podKind, statusErrors } from '@kubelab/
 import type { AdmissionPlugin, Attributes, PluginParts } from '../contract.js';
 
 /**
- * An owner reference makes the garbage collector delete an object, and `blockOwnerDeletion` holds its owner
- * back. So changing the references needs the right to delete the object, and blocking needs the right to
- * update the owner's finalizers.
+ * An owner reference makes the garbage collector delete an object, and `blockOwnerDeletion` delays its
+ * owner's deletion. So changing the references needs the right to delete the object, and blocking needs the
+ * right to update the owner's finalizers.
  */
 export function ownerReferencesPermissionEnforcement(parts: PluginParts): AdmissionPlugin {
   return {

@@ -9,8 +9,8 @@ const finalizers = new Map([
 ]);
 
 /**
- * Adds finalizers that keep claims while pods use them, and volumes and their attributes while claims do.
- * Controllers remove the finalizers.
+ * Adds finalizers that protect claims, volumes and VolumeAttributesClasses while they are in use. Controllers
+ * remove the finalizers.
  */
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',

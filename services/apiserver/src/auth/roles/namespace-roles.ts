@@ -28,7 +28,7 @@ export const namespaceRoles: Readonly<Record<string, RoleTable>> = {
       'get update | - | configmaps | kube-scheduler',
       'create read update | coordination.k8s.io | leases leasecandidates',
     ],
-    // DNS servers create their Service, and keep its endpoints.
+    // DNS servers create their Service, and maintain its endpoints.
     'kubelab:dns': ['create | - | services', 'create update | discovery.k8s.io | endpointslices'],
   },
   'kube-public': {

@@ -106,7 +106,8 @@ async function faultOf(
     { what: 'service account', kind: serviceAccountKind, namespace, bound: serviceAccount },
     { what: 'secret', kind: secretKind, namespace, bound: secret },
     { what: 'pod', kind: podKind, namespace, bound: pod },
-    // A token with a pod also contains its node, which is not checked: such a token ends with the pod.
+    // A token with a pod also contains its node, which is not checked: such a token is valid as long as the
+    // pod exists.
     { what: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
   ] as const;
   for (const { what, kind, namespace: inside, bound } of checks) {

@@ -305,7 +305,7 @@ class Run {
   #stopped = false;
 
   node(node: Node, value: unknown, old: unknown, path: string): void {
-    // Rules of nullable fields apply only to other values than null.
+    // Rules of nullable fields apply only to non-null values.
     if (value === null || value === undefined || this.#stopped) return;
     this.#rules(node, value, old ?? undefined, path);
     const comparable = node.schema['x-kubernetes-map-type'] !== 'atomic';

@@ -24,10 +24,10 @@ export interface SchemaType {
   readonly bytesMin: number;
 }
 
-/** Objects in requests are no larger than this, so neither are their texts and lists. */
+/** Objects in requests are no larger than this, so neither are their strings and lists. */
 export const requestBytesMax = 3 * 2 ** 20;
 
-/** Formats of texts with a type of their own, and the shortest and longest value as JSON. */
+/** String formats that have their own CEL type, and the shortest and longest value as JSON. */
 const formats: Readonly<Record<string, readonly [Type, bytesMin: number, sizeMax: number]>> = {
   byte: [types.bytes, 2, requestBytesMax - 2],
   duration: [types.duration, 3, 32],

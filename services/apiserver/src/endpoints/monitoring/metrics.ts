@@ -191,7 +191,7 @@ function verbOf({ call, info, long }: MeasuredRequest): string {
   return verbs[info.verb] ?? info.verb.toUpperCase();
 }
 
-/** Each property is written out, because spreading objects took a fiftieth of a request's time. */
+/** Each property is written out, because spreading objects took 2% of a request's time. */
 function labelsOf(request: MeasuredRequest) {
   const { call, info, kind } = request;
   const verb = verbOf(request);

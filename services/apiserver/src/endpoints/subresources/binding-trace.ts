@@ -4,15 +4,15 @@ import { objectKeyText } from '../../storage/keys.js';
 import type { ObjectCall } from '../objects.js';
 
 /**
- * Schedulers of users send no trace context, so the trace of a pod would end before its binding. Begins a
- * span for such a request in the trace of the pod's latest write. Returns undefined if that is not sampled.
+ * Custom schedulers send no trace context, so the trace of a pod would end before its binding. Begins a span
+ * for such a request in the trace of the pod's latest write. Returns undefined if that trace is not sampled.
  */
 export async function continuePodTrace(request: ObjectCall, name: string): Promise<Span | undefined> {
   const { call, scope, namespace, apiObjects } = request;
   if (call.parent !== undefined) return undefined;
   const key = objectKeyText(podKind, namespace, name);
   const { storage } = apiObjects;
-  // The scheduler may have heard of the pod from another apiserver.
+  // The scheduler may have received the pod from another apiserver.
   const pod = storage.cache(podKind).get(key) ?? (await storage.fresh(podKind, call.signal)).get(key);
   const span = scope.tracer?.start('POST pods/binding', 'server', pod?.trace);
   if (span === undefined) return undefined;

@@ -100,8 +100,8 @@ async function announce(
 }
 
 /**
- * Throws if the eviction is forbidden. Returns the pod's budget if it was spared, which is only right while
- * the pod is not ready.
+ * Throws if the eviction is forbidden. Returns the pod's budget if the eviction was not charged to it. Such
+ * an eviction is valid only while the pod stays unready.
  */
 async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
   const phase = pod.status?.phase;

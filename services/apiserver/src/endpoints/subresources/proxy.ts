@@ -97,7 +97,7 @@ async function throughKubelet(
 }
 
 /**
- * Connects to a random ready endpoint of a Service. With `podsOnly`, endpoints that are no pods of its
+ * Connects to a random ready endpoint of a Service. With `podsOnly`, endpoints that are not pods of its
  * namespace are left out, like in Kubernetes: otherwise, whoever writes EndpointSlices could reach every
  * address that the apiserver reaches.
  */

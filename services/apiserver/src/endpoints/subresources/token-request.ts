@@ -26,7 +26,7 @@ const defaultSeconds = 3_600;
 const secondsMin = 600;
 const secondsMax = 2 ** 32;
 /**
- * Lifetime that the volumes added by admission request. Old clients read such a token only once, so it stays
+ * The token lifetime in the volumes that admission adds. Old clients read such a token only once, so it stays
  * valid for a year. Its claim `warnafter` names the time by which it should have been renewed (KEP-1205,
  * `--service-account-extend-token-expiration`).
  */

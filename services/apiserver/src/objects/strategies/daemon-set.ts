@@ -12,7 +12,7 @@ function setGeneration({ metadata }: KubeObject, generation: number): void {
   metadata.annotations = { ...metadata.annotations, [templateGenerationAnnotation]: String(generation) };
 }
 
-/** Counts the changes of the template. A DaemonSet stored without the count gets it with the next. */
+/** Maintains the template generation. A DaemonSet stored without one gets it at the next template change. */
 export const daemonSetStrategy: Strategy = {
   defaultCreate: (object) => setGeneration(object, Math.max(1, generationOf(object))),
   prepareUpdate: (object, old) => {

@@ -26,21 +26,24 @@ export const limitRangeStrategy: Strategy = {
   },
 };
 
-/** Charts render an empty policy, which earlier releases stored as `Delete`. */
+/**
+ * Keeps `Delete` if an update has an empty reclaimPolicy. Charts render empty ones, which earlier releases
+ * stored as `Delete`.
+ */
 export const storageClassStrategy: Strategy = {
   prepareUpdate: (object: StorageClass, old: StorageClass) => {
     if (object.reclaimPolicy === '' && old.reclaimPolicy === 'Delete') object.reclaimPolicy = 'Delete';
   },
 };
 
-/** A new CSIDriver has no generation, but changes of its spec count. */
+/** A new CSIDriver has no generation, but each change of its spec increments it. */
 export const csiDriverStrategy: Strategy = {
   prepareUpdate: ({ metadata, spec }, old) => {
     if (!deepEqual(spec, old.spec)) metadata.generation = (old.metadata.generation ?? 0) + 1;
   },
 };
 
-/** The default metric of the stored version shows in `autoscaling/v1`. */
+/** Makes the stored version's default metric visible in `autoscaling/v1`. */
 function showDefaultMetric(object: KubeObject): void {
   if (object.apiVersion !== 'autoscaling/v1') return;
   const kind = knownKind('autoscaling', 'v1', object.kind);

@@ -25,7 +25,7 @@ export function completeFamilies(spec: ServiceSpec, { before, families }: Family
   ];
   if (errors.length > 0) return errors;
   const chosen = spec.ipFamilies ?? [];
-  // Users write the endpoints of such a Service, so the cluster's own families do not limit it.
+  // A headless Service without a selector may have any family, because users write its endpoints.
   if (!isFree) {
     errors.push(...missingFamilies(spec, families));
     if (errors.length > 0) return errors;
@@ -49,7 +49,7 @@ const isSame = (list: readonly string[], other: readonly string[]) => list.join(
 const isReduced = (now: readonly string[], before: readonly string[]) =>
   now.length > 0 && now.length < before.length;
 
-/** With the policy SingleStack alone, a client releases the second address and family. */
+/** Setting the policy to SingleStack is enough to release the second address and family. */
 function release(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
   const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy: policy } = spec;
   const { clusterIPs: oldAddresses = [], ipFamilies: oldFamilies = [] } = before;

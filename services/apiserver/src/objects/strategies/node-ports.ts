@@ -7,11 +7,14 @@ export const nodePortRangeDefault = { first: nodePortMin, last: nodePortMax };
 
 /** Applies to Services that name no NodePort. A Service can ask for any free one by its number. */
 export interface NodePortPolicy {
-  /** TCP ports get the first of these that is free. Others get them only when nothing else is left. */
+  /**
+   * TCP ports get the first of these that is free. Ports of other protocols get them only when nothing else
+   * is left.
+   */
   readonly preferred: readonly number[];
   /** These are never chosen. */
   readonly reserved: readonly number[];
-  /** All NodePorts, also those that a Service names. Default: 30000 to 32767. */
+  /** The allowed range of all NodePorts, including explicit ones. Default: 30000 to 32767. */
   readonly range?: { readonly first: number; readonly last: number };
 }
 

@@ -10,7 +10,10 @@ import {
   type PodSpec,
 } from '@kubelab/api';
 
-/* Changes of a new pod's spec, in place. They are no defaults, because the spec of a stored pod is fixed. */
+/*
+ * Changes of a new pod's spec, in place. They cannot be ordinary defaults, because the spec of a stored pod
+ * is immutable.
+ */
 
 /** A pod with limits of its own requests as much as its containers do, or else its limits (KEP-2837). */
 export function defaultPodRequests(spec: PodSpec): void {

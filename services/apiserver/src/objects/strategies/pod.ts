@@ -26,7 +26,9 @@ export const podStrategy: Strategy = {
       ...(spec === undefined ? {} : { qosClass: qosClass(spec) }),
     };
   },
-  /** Clients that stand in for a kubelet often set only `podIP`. If both fields disagree, that one wins. */
+  /**
+   * Clients that stand in for a kubelet often set only `podIP`. If it disagrees with `podIPs`, `podIP` wins.
+   */
   defaultStatus: ({ status = {} }: Pod) => {
     const first = status.podIPs?.[0]?.ip;
     if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];

@@ -37,7 +37,8 @@ const portPrefix = `${internalPrefix}/nodeports/`;
 /**
  * Allocates ClusterIPs and NodePorts. Each allocation is a key in the store. The transaction that writes the
  * Service also creates this key, so two apiservers cannot allocate the same address. The transaction that
- * deletes the Service deletes the key. Addresses also get an IPAddress, with which clients reserve others.
+ * deletes the Service deletes the key. Each address also gets an IPAddress object. Clients can reserve
+ * addresses by creating such objects.
  */
 export class ServiceAllocator {
   readonly #world: World;
@@ -154,7 +155,8 @@ export class ServiceAllocator {
     for (const [at, family] of (spec.ipFamilies ?? []).entries()) {
       const range = this.#ranges.find((candidate) => candidate.family === family);
       if (addresses[at] !== undefined) errors.push(...(await this.#addressErrors(addresses, at, held)));
-      // A Service keeps the second family of a cluster that no longer has it, without an address.
+      // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
+      // address.
       else if (range !== undefined) addresses[at] = await this.#freeAddress(range);
     }
     spec.clusterIPs = addresses;
@@ -193,7 +195,7 @@ export class ServiceAllocator {
     return errors;
   }
 
-  /** Load balancers ask at this port of each node whether it has endpoints. */
+  /** Allocates the port at which load balancers check whether a node has endpoints. */
   async #allocateHealthCheckPort(
     spec: ServiceSpec,
     { held, chosen }: { readonly held: ReadonlySet<string>; readonly chosen: ReadonlySet<number> },
@@ -232,7 +234,9 @@ export class ServiceAllocator {
     return this.#ranges.some(serves) || (await this.#addedRanges()).some(serves);
   }
 
-  /** The ranges of ServiceCIDRs beside the default one, for which the server's flag counts. */
+  /**
+   * Returns the ranges of all ServiceCIDRs except the default one, whose range comes from the server's flag.
+   */
   async #addedRanges(): Promise<ServiceRange[]> {
     const all = (await this.#storage.fresh(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
     return all
@@ -326,7 +330,7 @@ export class ServiceAllocator {
   }
 }
 
-/** Preferred NodePorts are few, and only lead to TCP. */
+/** Only TCP ports get the few preferred NodePorts, because those are published for TCP only. */
 function isPreferable(ports: readonly ServicePort[], number: number): boolean {
   return ports.some(({ port, protocol = 'TCP' }) => port === number && protocol === 'TCP');
 }

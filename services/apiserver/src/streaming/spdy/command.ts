@@ -7,7 +7,7 @@ import { SpdyConnection, type SpdyStream } from './connection.js';
 
 /** Time in which a client must open the streams that it requested. */
 const openTimeoutMs = 30_000;
-/** If the kubelet has not accepted this much data, reading from the client pauses. */
+/** If this much data is queued for the kubelet, reading from the client pauses. */
 export const queuedBytesMax = 256 * 1024;
 
 const channelOf: Readonly<Record<string, number>> = channels;

@@ -27,7 +27,8 @@ export const clusterRoleAggregationController: Controller = {
         kind,
         metadata: { uid, managedFields = [] },
       } = role;
-      // Leaving the rules out only removes them if this manager has written them.
+      // An apply without `rules` removes them only if this field manager owns them. Otherwise send an empty
+      // list.
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
       const applied = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
       const options = { fieldManager, force: true, ...call };

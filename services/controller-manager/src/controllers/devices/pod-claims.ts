@@ -103,7 +103,7 @@ async function makeClaim(context: ControllerContext, pod: Pod, entry: PodResourc
   }
 }
 
-/** If the names are too long together, each keeps the same share of its length. */
+/** If the joined names are too long, all are shortened in the same proportion. */
 function prefixOf(names: readonly string[]): string {
   const whole = `${names.join('-')}-`;
   if (whole.length <= prefixLengthMax) return whole;

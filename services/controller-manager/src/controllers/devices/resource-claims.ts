@@ -77,7 +77,7 @@ async function release(context: ControllerContext, claim: ResourceClaim, call: C
     await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: others } }, call);
   } else if (hasShrunk)
     await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, call);
-  // A pod that is done may stay for long. The garbage collector would wait until it is gone.
+  // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.
   const owner = controllerOf(claim);
   const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
   if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isDone(pod))
@@ -92,7 +92,7 @@ async function stillNeeds(
 ): Promise<boolean> {
   if (apiGroup !== '' || resource !== 'pods') return true;
   const known = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
-  // The scheduler may have seen a new pod before this informer.
+  // Ask the apiserver about an unknown pod: the scheduler may have seen it before this informer did.
   const pod =
     known?.metadata.uid === uid
       ? known

@@ -31,7 +31,7 @@ const macros: Readonly<Record<string, string>> = {
 
 interface Field {
   readonly values: ReadonlySet<number>;
-  /** True for `*` or `?`. If one of the two day fields is like this, only the other one applies. */
+  /** True for `*` or `?`. If one of the two day fields is a wildcard, only the other one applies. */
   readonly isAny: boolean;
 }
 

@@ -157,7 +157,7 @@ function observe(
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
     const listed = before.active?.find((reference) => reference.uid === uid);
-    // If a controller ended before it wrote the status, its run can be recognized by this annotation.
+    // If a controller exited before it wrote the status, its run can be recognized by this annotation.
     const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isRun) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);

@@ -18,9 +18,11 @@ export interface Counted {
   readonly status: JobStatus;
   /** The pods whose finalizer may be removed after this status was written. */
   readonly release: readonly Pod[];
-  /** The pods whose end is new. */
+  /** The pods that have newly finished. */
   readonly ended: readonly Pod[];
-  /** Failed pods by index. They are counted when their successor has taken over their number of failures. */
+  /**
+   * Failed pods by index. Each is counted only after its replacement has inherited the index's failure count.
+   */
   readonly retried: ReadonlyMap<number, Pod>;
 }
 
@@ -48,7 +50,7 @@ export function countPods(job: Job, pods: readonly Pod[], ending?: Ending): Coun
   };
   const known = new Set([...succeeded, ...failed]);
   const isNew = (pod: Pod) => !known.has(uidOf(pod)) && hasValidIndex(job, pod);
-  // The pods that a successful job deletes have not failed.
+  // Pods that a successful job deletes do not count as failed.
   const isOver = (pod: Pod) =>
     isSucceeded(pod) || (isFailed(job, pod) && !(ending === 'SuccessCriteriaMet' && isTerminating(pod)));
   const ended = tracked.filter((pod) => isNew(pod) && isOver(pod));

@@ -55,7 +55,9 @@ export function indexBackoffEndMs(failed: Pod | undefined): number {
   return failed === undefined ? 0 : finishedAtMs(failed) + delayMsAfter(earlierFailures(failed).all + 1);
 }
 
-/** Returns these annotations for the first pod of an index, or for the successor of a failed one. */
+/**
+ * Returns the failure count annotations for the first pod of an index, or for the successor of a failed one.
+ */
 export function failureAnnotations(job: Job, failed: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (failed === undefined) return { [indexFailureKey]: '0' };

@@ -22,7 +22,7 @@ export function finishedType({ status }: Job): 'Complete' | 'Failed' | undefined
   return (['Complete', 'Failed'] as const).find((type) => isTrue(status?.conditions, type));
 }
 
-/** Returns the time until activeDeadlineSeconds are over, or undefined if they are not running. */
+/** Returns the time until activeDeadlineSeconds expires, or undefined if no deadline applies. */
 export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: number): number | undefined {
   if (spec?.activeDeadlineSeconds === undefined || spec.suspend === true || startTime === undefined)
     return undefined;

@@ -58,7 +58,10 @@ class JobManager {
   readonly #pods: Informer<Pod>;
   readonly #expectations = new Expectations();
   readonly #backoffs = new Map<string, Backoff>();
-  /** Cached Jobs whose status was written since. With their counts, finished pods would run again. */
+  /**
+   * Cached Jobs that are older than this controller's last status write. Their stale counts would rerun
+   * finished pods.
+   */
   readonly #outdated = new WeakSet<Job>();
 
   constructor(context: ControllerContext, queue: WorkQueue) {
@@ -167,7 +170,10 @@ class JobManager {
     return failure;
   }
 
-  /** Writes the verdict before it deletes the remaining pods, whose end could lead to another one. */
+  /**
+   * Writes the verdict before it deletes the remaining pods, whose termination could lead to a different
+   * verdict.
+   */
   async #end(seen: Seen, verdict: Verdict, call: CallContext): Promise<ApiError | undefined> {
     const { job, pods, active, settled, nowMs } = seen;
     const { status, release } = countPods(job, pods, verdict.type);
@@ -192,7 +198,7 @@ class JobManager {
     const key = keyOf(job);
     let created = create.length;
     if (created + remove.length === 0) return { created };
-    // The watch does not confirm a deletion that it has reported since the pods were read.
+    // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
     const doomed = remove
       .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
       .filter((pod) => !isTerminating(pod));

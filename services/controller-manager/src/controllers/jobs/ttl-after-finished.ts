@@ -17,7 +17,7 @@ function expiresAtMs(job: Job | undefined): number | undefined {
   return Date.parse(done.lastTransitionTime) + ttl * 1000;
 }
 
-/** Deletes finished jobs and their pods when their time is over. */
+/** Deletes finished jobs and their pods when their TTL expires. */
 export const ttlAfterFinishedController: Controller = {
   name: 'ttl-after-finished',
   workers: 1,

@@ -18,7 +18,7 @@ import { customKinds } from '../../custom-kinds.js';
 import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
 const againMinMs = 500;
-/** The time after which Kubernetes looks again if finalizers remain. */
+/** The longest delay before the next check while finalizers remain, as in Kubernetes. */
 const againMaxMs = 8_000;
 /** Limit of concurrent deletions in one namespace. */
 const deletionsAtOnce = 32;
@@ -70,7 +70,7 @@ async function reconcile(
   const [failure] = left.failures;
   if (failure !== undefined) throw failure;
   if (!isEmpty(left)) {
-    // Namespaces that have waited for long must not keep the workers from the others.
+    // Back off, so that namespaces that are stuck do not starve the others of workers.
     return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
@@ -109,7 +109,7 @@ async function emptyAll(
   return deleted;
 }
 
-/** Does the same for one kind. Errors are recorded, so that the other kinds are still deleted. */
+/** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
 async function empty(
   context: ControllerContext,
   namespace: string,

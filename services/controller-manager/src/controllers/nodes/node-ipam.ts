@@ -16,7 +16,7 @@ import type { Controller } from '../../controller.js';
 
 const nodePrefix = 24;
 const nodeSize = 2 ** (32 - nodePrefix);
-/** The search ends after this many parts of a range. */
+/** Limit of subnets of a range that are tried. */
 const partsMax = 4_096;
 const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 
@@ -47,7 +47,9 @@ export const nodeIpamController: Controller = {
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
     const maps = context.informer<ConfigMap>(configMapKind);
-    /** The choices of this controller by the node's name. The informer may not have reported them yet. */
+    /**
+     * The CIDRs that this controller has assigned, by node name. The informer may not have reported them yet.
+     */
     const chosen = new Map<string, string>();
     const retryAll = () => {
       if (maps.get(configKey) === undefined) return;

@@ -160,7 +160,7 @@ function statusOf(node: Node, type: string): string | undefined {
   return node.status?.conditions?.find((condition) => condition.type === type)?.status;
 }
 
-/** Returns the older labels for system and architecture that differ from the current ones. */
+/** Returns the beta labels for OS and architecture that differ from the current ones. */
 function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][] {
   return ['kubernetes.io/os', 'kubernetes.io/arch'].flatMap((key) => {
     const value = labels[key];
@@ -178,7 +178,7 @@ async function syncNode(
   const before = node.spec?.taints ?? [];
   const isBad = (statusOf(node, 'Ready') ?? 'True') !== 'True';
   const nodes = isBad ? context.informer<Node>(nodeKind).list() : [];
-  // If no node is ready, the fault is probably in the control plane, so pending evictions end too.
+  // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
   const mayEvict = hasReadyNode && (before.some(evictsForReadiness) || rates.take(node, nodes));
   if (isBad && !mayEvict) context.steps.spared(node.metadata.name);

@@ -18,7 +18,7 @@ const watchesMax = 256;
 export interface NodeLimits {
   /** The longest time without a heartbeat. */
   readonly silenceMs: number;
-  /** The time for a kubelet that has ended to start again. */
+  /** The time for a kubelet that has exited to start again. */
   readonly restartMs: number;
 }
 
@@ -65,7 +65,7 @@ export class NodeSilence {
     options: {
       readonly limits: NodeLimits;
       readonly lookEveryMs: number;
-      /** Called at once for each node whose kubelet ends. */
+      /** Called at once for each node whose kubelet exits. */
       readonly ended?: (node: string) => void;
     },
   ) {

@@ -84,7 +84,7 @@ export class NodeSteps {
     this.#tracer?.step({ kind: 'node.notReady', subject, text, causes, timeMs, trace });
   }
 
-  /** The rate of evictions does not allow the taint yet. */
+  /** Records that the eviction rate limit delays the node's taint. */
   spared(node: string): void {
     const loss = this.#losses.get(node);
     if (loss === undefined || loss.isSpared) return;

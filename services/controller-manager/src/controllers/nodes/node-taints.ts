@@ -19,7 +19,7 @@ export function evictsForReadiness({ key, effect }: Taint): boolean {
   return effect === 'NoExecute' && (key === notReady || key === unreachable);
 }
 
-/** Returns the taints that follow from a node's conditions, after those that it keeps. Pure. */
+/** Returns the taints that a node keeps, followed by those derived from its conditions. Pure. */
 export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: string): Taint[] {
   const keys = (status?.conditions ?? []).flatMap(
     ({ type, status: state }) => conditionTaints.get(`${type}=${state}`) ?? [],

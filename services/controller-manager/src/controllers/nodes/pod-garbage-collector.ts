@@ -15,8 +15,8 @@ export const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
 const sweepKey = '';
 
 /**
- * Removes pods that no kubelet will end: pods of deleted nodes, and terminating pods on nodes that are out of
- * service. Also removes surplus terminated pods.
+ * Removes pods that no kubelet will terminate: pods of deleted nodes, and terminating pods on nodes that are
+ * out of service. Also removes surplus terminated pods.
  */
 export const podGarbageCollector: Controller = {
   name: 'pod-garbage-collector',
@@ -39,7 +39,7 @@ export const podGarbageCollector: Controller = {
     pods.handle({
       changed: (pod) => {
         if ((pod.spec?.nodeName ?? '') === '') return;
-        // The node may only be missing in the informer. After the delay it is known.
+        // The informer may just be behind, so check again after a delay.
         if (nodeOf(pod) === undefined) queue.addAfter(keyOf(pod), orphanGraceMs);
         else if (isAbandoned(pod)) queue.add(keyOf(pod));
       },
@@ -58,7 +58,10 @@ export const podGarbageCollector: Controller = {
   },
 };
 
-/** A finalizer holds the pod. Without a node, no kubelet gives it the final phase that a Job waits for. */
+/**
+ * Whether a finalizer holds the deleted pod. Without a node, no kubelet gives it the final phase that a Job
+ * waits for.
+ */
 function isStranded({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && status?.phase === 'Pending';
 }

@@ -141,14 +141,14 @@ async function evict(
   context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: call.trace });
 }
 
-/** By the kind of the pod's controller. */
+/** The end of the step's text, by the kind of the pod's controller. */
 const outlooks: Readonly<Record<string, string>> = {
   none: '. It has no controller, so nothing replaces it',
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
 };
 
 function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
-  // For taints that were added at 0, the time of the eviction is the length of the toleration.
+  // Pretend that all taints were added at time 0. The eviction time then equals the toleration's length.
   const toleratedMs = evictAtMs(pod, taints, () => 0) ?? 0;
   const node = pod.spec?.nodeName;
   const owner = controllerOf(pod)?.kind;

@@ -65,7 +65,7 @@ export interface Proposal {
 export interface Question {
   readonly spec: MetricSpec;
   readonly pods: readonly Pod[];
-  /** Selects the same pods. */
+  /** The label selector that matches `pods`. */
   readonly podSelector: string;
   readonly usage: ReadonlyMap<string, PodUsage>;
   readonly currentReplicas: number;
@@ -84,7 +84,7 @@ export const isWithin = (ratio: number, { up, down }: Tolerance): boolean =>
 
 /**
  * Computes the number of replicas that a Resource, ContainerResource or Pods metric recommends
- * (replica_calculator). Returns a text if that is not possible.
+ * (replica_calculator). Returns an error message if that is not possible.
  */
 export function proposeReplicas(question: Question): Proposal | string {
   const { spec, usage } = question;
@@ -138,7 +138,7 @@ export function proposeReplicas(question: Question): Proposal | string {
   return { replicas, status, what: `${source.name} ${scope} utilization (percentage of request)` };
 }
 
-/** A metric of pods has no resource, such as cpu, to which special rules apply. */
+/** A metric of type Pods has no resource, so special rules such as those for cpu do not apply. */
 function sourceOf({ type, resource, containerResource, pods }: MetricSpec) {
   if (pods !== undefined) return { name: '', target: pods.target };
   return type === 'Resource' ? resource : containerResource;
@@ -254,7 +254,10 @@ function replicasFor(
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Kubernetes calculates with whole thousandths. A rounding error, as in 3.0000000000000004, adds none. */
+/**
+ * Kubernetes calculates with whole thousandths. A rounding error, as in 3.0000000000000004, must not round
+ * up.
+ */
 const milli = (value: number): number => Math.ceil(Number((value * 1000).toPrecision(15)));
 
 /** Rounds up to thousandths: `1500m`, `2`. */

@@ -41,7 +41,7 @@ interface MetricValue {
   readonly value: number;
 }
 
-/** Reads a metric and returns the size that it recommends, or a text if that is not possible. */
+/** Reads a metric and returns the size that it recommends, or an error message if that is not possible. */
 export async function proposeByMetric(
   reader: MetricsReader,
   question: Omit<Question, 'usage'>,
@@ -53,7 +53,7 @@ export async function proposeByMetric(
   return typeof proposal === 'string' ? `failed to get ${source.name} ${measure}: ${proposal}` : proposal;
 }
 
-/** Returns the words that precede such a text in the Event about all metrics. */
+/** Returns the prefix of a metric's error message in the Event about all metrics. */
 export function failurePrefix({ resource, containerResource, object, external }: MetricSpec): string {
   if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
   if (containerResource !== undefined)

@@ -84,7 +84,7 @@ class Reconciliation {
     this.#status = { desiredReplicas: 0, ...autoscaler.status };
   }
 
-  /** `selectors` are those of all autoscalers' targets, by key. It adds its own. */
+  /** `selectors` has the pod selectors of all autoscalers, by key. This call adds that of its own target. */
   async run(spec: Spec, selectors: Selectors): Promise<void> {
     const target = await this.#readTarget(spec);
     if (target !== undefined) {
@@ -163,7 +163,7 @@ class Reconciliation {
     };
   }
 
-  /** Returns a text if the target selects no pods, or pods of another autoscaler. */
+  /** Returns an error message if the target selects no pods, or pods of another autoscaler. */
   #podsOf({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
     if (selector === undefined) {
       this.#record('Warning', 'SelectorRequired', 'selector is required');
@@ -191,7 +191,9 @@ class Reconciliation {
     return message;
   }
 
-  /** Returns a text if too many metrics are missing: the known ones may scale up, but never down. */
+  /**
+   * Returns an error message if too many metrics are missing: the known ones may scale up, but never down.
+   */
   async #highestProposal(
     { metrics = [], behavior }: Spec,
     target: ScaleTarget,

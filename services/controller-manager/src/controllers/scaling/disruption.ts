@@ -146,8 +146,8 @@ function countsPods({ spec }: Budget): boolean {
 }
 
 /**
- * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns a text if it cannot be
- * determined.
+ * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns an error message if it
+ * cannot be determined.
  */
 async function expectedPods(
   context: ControllerContext,

@@ -9,7 +9,7 @@ const staleAfterMs = 120_000;
 
 export function staleAtMs(pod: Pod): number | undefined {
   const condition = pod.status?.conditions?.find((candidate) => candidate.type === type);
-  // A kubelet ends pods without deleting them.
+  // Keep a condition that the kubelet has set, because it terminates pods without deleting them.
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod))
     return undefined;
   return Date.parse(condition.lastTransitionTime ?? '1970') + staleAfterMs;

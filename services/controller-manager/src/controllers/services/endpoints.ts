@@ -73,7 +73,10 @@ function selects(service: Service, pod: Pod): boolean {
   );
 }
 
-/** The controllers leave the endpoints of other Services as they are, also those that they wrote earlier. */
+/**
+ * Whether the Service's endpoints are derived from pods. If not, the controllers leave them alone, even those
+ * that they wrote earlier.
+ */
 export function followsPods({ spec }: Service): boolean {
   return Object.keys(spec?.selector ?? {}).length > 0 && spec?.type !== 'ExternalName';
 }
@@ -168,8 +171,8 @@ export const endpointsController: Controller = {
     all.handle({
       changed: (endpoints, old) => {
         const hasService = services.get(keyOf(endpoints)) !== undefined;
-        // This includes the controller's own writes. If the watch was behind, the previous comparison used an
-        // old state and must be repeated.
+        // React to changed subsets, even after the controller's own writes. If the watch was behind, the
+        // previous comparison used an old state and must be repeated.
         const isOther = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
         // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
         // write. Endpoints of other owners are kept, because they may be waiting for their Service.
@@ -273,7 +276,10 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
   return { subsets, isTruncated: all.length > addressesMax };
 }
 
-/** Groups the ports that the same pods have. So each port is in one subset, and a pod may be in several. */
+/**
+ * Groups ports by the set of pods that serve them. So each port is in one subset, and a pod may be in
+ * several.
+ */
 function byPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
   const groups = byPorts(service, all);
   // A headless Service needs no ports.

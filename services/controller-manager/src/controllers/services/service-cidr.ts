@@ -8,7 +8,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 const kind = knownKind('networking.k8s.io', 'v1', 'ServiceCIDR');
 const addressKind = knownKind('networking.k8s.io', 'v1', 'IPAddress');
 const finalizer = 'networking.k8s.io/service-cidr-finalizer';
-/** Within this time, all apiservers have stopped to allocate from a deleted range. */
+/** Within this time, all apiservers have stopped allocating from a deleted range. */
 const deletionGraceMs = 10_000;
 
 const ready = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };

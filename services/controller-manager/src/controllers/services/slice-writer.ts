@@ -40,7 +40,7 @@ interface Wanted {
   readonly owner: KubeObject;
   readonly groups: readonly EndpointGroup[];
   readonly labels: Marks;
-  /** Absent: slices keep theirs. */
+  /** Absent: slices keep their annotations. */
   readonly annotations?: Marks;
   readonly triggerTime?: string | undefined;
 }
@@ -51,7 +51,9 @@ export class SliceWriter {
   readonly #queue: WorkQueue;
   readonly #options: WriterOptions;
   readonly #slices: Index<EndpointSlice>;
-  /** The last write for each key. `trace` belongs to a change that waits for it. */
+  /**
+   * The last write for each key. `trace` belongs to a change that waits until the informer has this write.
+   */
   readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
   #seenVersion = 0;
 
@@ -80,7 +82,10 @@ export class SliceWriter {
     return this.#slices.get(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   }
 
-  /** Whether the informer lacks the last write, which a plan would repeat. The key is then queued again. */
+  /**
+   * Whether the informer lacks the last write, so that a new plan would repeat it. The key is then queued
+   * again.
+   */
   isBehind(key: string, { trace }: CallContext): boolean {
     const written = this.#written.get(key);
     if (written === undefined) return false;
@@ -152,7 +157,7 @@ export class SliceWriter {
   }
 }
 
-/** Call it before a write. The result records the pods that the write has added or removed. */
+/** Call it before a write. The returned function records the pods that the write has added or removed. */
 function prepareSteps({ tracer }: ControllerContext, key: string, { trace }: CallContext) {
   const timeMs = tracer?.nowMs();
   const { namespace, name: service } = splitKey(key);

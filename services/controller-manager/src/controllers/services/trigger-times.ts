@@ -2,7 +2,7 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { readyCondition } from '../../pods.js';
 
-/** With this time, Kubernetes' kube-proxy measures how long a change takes to reach it. */
+/** Kubernetes' kube-proxy uses this annotation to measure how long a change takes to reach it. */
 export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time';
 
 /** Finds the time of the earliest change that a Service's endpoints do not show yet. */

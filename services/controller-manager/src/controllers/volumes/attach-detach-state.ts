@@ -31,7 +31,7 @@ export function needsVolumes({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp === undefined || containers.some(mayRun);
 }
 
-/** Attachments with other names were made by people. */
+/** Whether this controller created the attachment, judging by its name. */
 export function isManaged({ metadata }: VolumeAttachment): boolean {
   return /^csi-[0-9a-f]{64}$/.test(metadata.name);
 }
@@ -40,13 +40,15 @@ export function allowsSeveralNodes({ spec }: PersistentVolume): boolean {
   return (spec?.accessModes ?? []).some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');
 }
 
-/** Returns the name of the attachment of a volume in a Node's status, or undefined if it is no CSI volume. */
+/**
+ * Returns the name of the attachment of a volume in a Node's status, or undefined if it is not a CSI volume.
+ */
 export function attachmentOf(uniqueName: string, nodeName: string): string | undefined {
   const id = parseUniqueVolumeName(uniqueName);
   return id && attachmentName(id, nodeName);
 }
 
-/** Whether an attachment may be removed that no pod has needed for `unwantedMs`. Pure. */
+/** Whether an attachment that no pod has needed for `unwantedMs` may be removed. Pure. */
 export function mayDetach(attachment: string, node: Node | undefined, unwantedMs: number): boolean {
   if (node === undefined) return true;
   const inUse = node.status?.volumesInUse ?? [];

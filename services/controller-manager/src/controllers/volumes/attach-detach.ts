@@ -54,7 +54,10 @@ export const attachDetachController: Controller = {
   },
 };
 
-/** Lost with the leadership: the next leader repeats Events, and begins the wait for unmounts anew. */
+/**
+ * State per node. It is lost on failover, so the next leader repeats Events and restarts the wait for
+ * unmounts.
+ */
 interface NodeMemory {
   /** By the name of the attachment. */
   readonly unwantedSinceMs: Map<string, number>;
@@ -213,7 +216,9 @@ class AttachDetach {
     }
   }
 
-  /** Creates the missing attachments, and tells pods why they wait. Returns the times until timeouts. */
+  /**
+   * Creates the missing attachments, and records Events for pods that wait. Returns the times until timeouts.
+   */
   async #attachAll(
     nodeName: string,
     wanted: ReadonlyMap<string, WantedVolume>,
@@ -256,7 +261,7 @@ class AttachDetach {
     return timeoutsMs;
   }
 
-  /** Creates the attachment, unless other nodes hold the volume for themselves. Returns these. */
+  /** Creates the attachment, unless other nodes have the volume attached exclusively. Returns those nodes. */
   async #attach(
     { name, nodeName, driver }: { readonly name: string; readonly nodeName: string; readonly driver: string },
     volume: PersistentVolume,

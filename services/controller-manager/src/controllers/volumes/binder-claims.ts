@@ -48,7 +48,7 @@ function annotated<T extends KubeObject>(object: T, added: Readonly<Record<strin
 class ClaimBinder {
   readonly #context: ControllerContext;
   readonly #call: CallContext;
-  /** The latest version, also after an own write. */
+  /** The latest version of the claim, including this reconciliation's own writes. */
   #claim: Claim;
 
   constructor(context: ControllerContext, claim: Claim, call: CallContext) {

@@ -12,7 +12,7 @@ import { claimKeyOf } from './volume-match.js';
 import { deletionObstacle, hasExternalDeleter } from './volume-plugins.js';
 import { removeData } from './volume-provisioner.js';
 
-/** The binder or the scheduler has made the reference, and not a user. */
+/** Marks a claimRef that the binder or the scheduler has set, as opposed to a user. */
 export const boundByController = 'pv.kubernetes.io/bound-by-controller';
 
 /** Keeps a volume's phase in line with its claim, and reclaims the volume when the claim is gone. */

@@ -18,7 +18,7 @@ import { provision, removeData } from './volume-provisioner.js';
 const retryMs = 15_000;
 
 /**
- * Creates and deletes local volumes while the binder of another controller-manager works. For that one,
+ * Creates and deletes local volumes while the binder of another controller-manager works. For that binder,
  * kubelab.dev/local is an external provisioner. kubelab's own binder does both itself.
  */
 export const externalLocalProvisioner: Controller = {

@@ -23,7 +23,7 @@ const refused = {
 const requestOf = (claim: PersistentVolumeClaim | undefined) =>
   quantityValue(claim?.spec?.resources?.requests?.storage);
 
-/** Tells the owner of a claim that has grown what it waits for. The volume's driver does the expansion. */
+/** Records an Event that an enlarged claim waits for its volume's driver, which does the expansion. */
 export const volumeExpander: Controller = {
   name: 'persistentvolume-expander',
   eventSource: 'volume_expand',

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 
 export const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
-/** A binder sets it when it has found no volume for a claim. */
+/** A binder sets this annotation when it has found no volume for a claim. */
 export const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner';
 const legacyClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 

@@ -71,7 +71,10 @@ export function withProgress(deployment: Deployment, finding: Finding, nowMs: nu
   return { ...deployment, status: ensure(deployment.status ?? {}, { type: progressing, ...finding }, nowMs) };
 }
 
-/** Notes a pause, its end, or an adopted set. The time until the deadline counts from the last two. */
+/**
+ * Records in the conditions that the Deployment was paused, was resumed, or adopted a set. Resuming and
+ * adopting restart the progress deadline.
+ */
 export function withPauseAndStart(
   deployment: Deployment,
   current: ReplicaSet | undefined,

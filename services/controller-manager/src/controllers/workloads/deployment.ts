@@ -74,7 +74,8 @@ async function reconcile(
         metadata: revisedMetadata(deployment, sets.current),
         status: countedStatus(deployment, sets, nowMs),
       };
-  // The revision is written with the status, where a changed annotation makes no new generation.
+  // The revision is written with the status, because an annotation that changes there does not increase the
+  // generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, call);
   const leftMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
@@ -136,7 +137,7 @@ async function roll(
   }
   for (const step of planRollout(deployment, current, old, isDraining))
     await scale(context, deployment, step, call);
-  // During a rollout, an undo may need the previous set.
+  // Delete old sets only after the rollout, because an undo may need the previous set.
   if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, call);
   const status = rolloutStatus(deployment, { current, old }, nowMs);
   return { ...deployment, metadata: revisedMetadata(deployment, current), status };

@@ -38,7 +38,7 @@ export const statefulSetController: Controller = {
     const sets = context.informer<StatefulSet>(statefulSetKind);
     context.informer<ControllerRevision>(controllerRevisionKind);
     context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
-      // A pod may wait for the end of its former claim.
+      // A pod may be waiting for the deletion of its former claim.
       deleted: ({ metadata }, trace) => {
         for (const set of sets.inNamespace(metadata.namespace))
           if (metadata.name.includes(`-${set.metadata.name}-`)) queue.add(keyOf(set), trace);
@@ -149,7 +149,7 @@ async function carryOut(
 ): Promise<void> {
   const { key, set, pods, current, update } = about;
   const informer = context.informer<Pod>(podKind);
-  // The watch does not confirm a deletion that it has reported since the pods were read.
+  // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
   const steps = planned.filter((step) =>
     step.do === 'create'
       ? !hasStaleClaim(context, set, step.ordinal)

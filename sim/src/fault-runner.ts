@@ -4,7 +4,7 @@ import { describeFault, type Fault, type Strike, type Target } from './faults.js
 import type { Operator } from './operator.js';
 import type { SimulationRecorder } from './recording.js';
 
-/** Longest duration of a hunt (a series of leader crashes), in case no leader is elected. */
+/** Longest duration of a hunt, in case no leader is elected. */
 const huntMsMax = 6_000;
 const lookEveryMs = 5;
 const rotDownMs = 120;

@@ -13,7 +13,7 @@ interface Lasting {
   readonly durationMs?: number;
 }
 
-/** kill and restart end when the process is back. stop and pause last until they are healed. */
+/** kill and restart are over when the process is back. stop and pause last until they are healed. */
 export interface ProcessFault extends Lasting {
   readonly kind: 'kill' | 'stop' | 'pause' | 'restart';
   readonly target: string;
@@ -93,8 +93,8 @@ export interface DnsFault extends Lasting {
   readonly target: string;
   readonly delayMs?: number;
   /**
-   * `none`: queries get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an address at which
-   * nobody listens.
+   * `none`: questions get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an
+   * address at which nobody listens.
    */
   readonly answer?: (typeof dnsAnswers)[number];
   /** Affects only these names, and those that begin with them: `db` is also `db.shop.svc.cluster.local`. */

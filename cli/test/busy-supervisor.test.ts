@@ -14,7 +14,7 @@ function contextOf(simulation: Simulation, host: string) {
   return { world, telemetry: silentTelemetry(world, 'test', host), links: createLinks() };
 }
 
-/** Returns the status or the error that a command has got within this time. */
+/** Returns the status or the error that a command receives within this time. */
 async function outcomeWithin(simulation: Simulation, untilMs: number): Promise<unknown> {
   let outcome: unknown;
   const keep = (result: unknown) => {

@@ -107,7 +107,7 @@ t.teardown(async () => {
 });
 
 async function act(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
-  // Short lives would make each restart slower.
+  // Resets the backoff, which would otherwise slow down each restart.
   for (const managed of docker.values()) managed.exitsInARow = 0;
   const all = await client.control({ action, name, wholeNode });
   return all.map((target) => `${target.name} ${target.before}`);

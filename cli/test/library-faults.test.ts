@@ -97,7 +97,7 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port }));
   const body = { metadata: { name: 'server' }, spec: { selector: { app: 'server' }, ports } };
   const host = (await core.createNamespacedService({ namespace, body })).spec?.clusterIP ?? '';
-  // Clients that are no selected pods pass.
+  // Clients outside of the selected pods are not affected.
   await eventually(() =>
     buffer(connect({ host, port }).end('ping')).then(
       ({ length }) => length > 0,

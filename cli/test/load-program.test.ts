@@ -19,7 +19,7 @@ t.test('a program keeps its compiled code for the next start', async (t) => {
   const cache = `${main}.cache`;
   writeFileSync(main, program);
   const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
-  // The second line tells whether V8 accepts the code that was kept.
+  // The second line shows whether V8 accepts the cached code.
   const reporting = quick.replace(
     '  return script;',
     '  console.log(script.cachedDataRejected);\n  return script;',

@@ -133,7 +133,7 @@ export class SimulatedStore {
     this.simulation.crash(name);
   }
 
-  /** Returns the store's own list, with `?` behind learners. */
+  /** Returns the store's own list, with `?` after learners. */
   async members(): Promise<string[]> {
     const known = this.names.map((name) => ({ name, listen: addressOf(name) }));
     const client = connectMembers(this.#contextOf('reader'), operator, known);

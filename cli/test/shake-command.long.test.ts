@@ -16,7 +16,7 @@ const folder = t.testdir({
   clusters: {},
   'fault.yaml': 'steps:\n  - fault: { kind: kill, target: leader }\n',
   'typo.yaml': 'steps:\n  - delete: shoop/books\n',
-  // It exits if another process has the Lease.
+  // This operator exits if another process has the Lease.
   "it's elected.mjs": `
     if (process.argv.pop() !== '--kubeconfig=' + process.env.KUBECONFIG) process.exit(1);
     const { Resource } = await import('${pathToFileURL(examples)}/dist/kube.js');

@@ -40,7 +40,7 @@ if (system === 'win32') {
     if (isOpen) throw errorOf('EPERM', 'rename');
     return rename(...paths);
   });
-  // Nor has it user ids, signals or the programs of POSIX.
+  // Windows also lacks user ids, signals and the POSIX programs.
   for (const name of ['getuid', 'getgid', 'geteuid', 'getegid']) Reflect.deleteProperty(process, name);
   for (const [owner, name] of [
     [process, 'kill'],

@@ -51,7 +51,7 @@ const images = {
     links: { 'usr/bin/wget': '/bin/busybox', 'usr/bin/sh': '/bin/busybox' },
     config: { Cmd: ['sh'], Env: ['PATH=/bin:/usr/bin'] },
   },
-  // The server is the same program as its tool for checks: its name decides.
+  // redis-server and its check tools are one binary, which selects its mode by its name.
   'docker.io/library/redis:latest': {
     programs: ['/usr/bin/redis-check-rdb'],
     files: accounts,

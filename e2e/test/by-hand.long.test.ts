@@ -21,7 +21,7 @@ import { findKubectls } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/turns.js';
 
-/** The guide's own. */
+/** The port that the guide uses. */
 const port = 10_443;
 const nobody = 65_534;
 const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
@@ -74,7 +74,7 @@ const detours = new Map<string, (t: Test) => Promise<void>>([
   [
     'kubelab by-hand certificates --port 10443',
     async (t) => {
-      // No supervisor tells the clusters of other tests that these addresses are taken.
+      // A by-hand cluster has no supervisor to claim its subnet, so the test claims it.
       await listen(subnetClaimAddress(subnetOf(port)));
       await refuses(t, 'kubelab by-hand start apiserver-0', /needs the store.*by-hand start etcd-raft-0/);
       await refuses(t, 'kubelab up', /built by hand/);
@@ -92,7 +92,7 @@ const detours = new Map<string, (t: Test) => Promise<void>>([
 t.test('docs/by-hand.md works as written, for an ordinary user with either kubectl', async (t) => {
   await mustRun('cp', ['-L', findKubectls().at(-1) ?? 'kubectl', join(stock, 'kubectl')]);
   await untilSubnetIsFree(port);
-  // Also if this test is killed.
+  // Cleans up even if this test is killed.
   await shell.type("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
   for (const step of guideSteps()) {
     const startedMs = performance.now();

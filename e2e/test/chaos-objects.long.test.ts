@@ -15,7 +15,7 @@ t.teardown(async () => {
   await cluster.remove();
 });
 
-/** Checks that a fault is in effect. Faults without a check are over immediately. */
+/** Checks that a fault is in effect. Faults without a check end immediately. */
 const effects: Readonly<Record<string, () => Promise<boolean>>> = {
   stop: () => patient.isInState('scheduler-1', 'stopped'),
   pause: () => patient.isInState('node-2', 'paused'),

@@ -296,7 +296,7 @@ t.test('faults of every kind are injected on the page, shown and healed, with a 
   }
   await page.getByText('No fault is active.').waitFor();
   await page.locator('.verdict').getByText('Clean', { exact: true }).waitFor();
-  // The answer arrives after the news that the verdict is off, which comes within half a second.
+  // Delays the response until the page has learned that the verdict is off, which takes up to 0.5 s.
   await page.route('**/dashboard/call', async (route) => {
     if (route.request().postData()?.includes('verdict.stop') !== true) return route.fallback();
     const response = await route.fetch();

@@ -2,7 +2,9 @@ import t from 'tap';
 import { tryExercises } from '../src/course.js';
 import { learnerShell } from '../src/learner-shell.js';
 
-/** Repeats course.test.ts with processes and a real kubectl. One file for all levels would take too long. */
+/**
+ * Repeats course.long.test.ts with processes and a real kubectl. One file for all levels would take too long.
+ */
 const type = await learnerShell(t, 18_643);
 
 t.test('each exercise needs its repair', (t) =>

@@ -13,7 +13,7 @@ import { type Background, runInBackground, until } from '../src/run.js';
 const cluster = testCluster({ port: 7_243, nodes: 1 });
 const patience = { timeoutMs: 90_000, everyMs: 300 };
 const prometheusAddress = '127.0.0.1:7240';
-/** More than one answer of history-0 holds. */
+/** More lines than fit into one answer of history-0. */
 const manyLines = 10_500;
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-logs-'));

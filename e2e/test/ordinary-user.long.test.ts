@@ -100,7 +100,7 @@ async function answerTo(text: string, host: string, port: number): Promise<strin
   }
 }
 
-/** A server that starts as root and becomes another user, like those of many images. Repeats datagrams. */
+/** A server that starts as root and becomes another user, like those of many images. Echoes datagrams. */
 const program = `const echo = require('dgram').createSocket('udp4').bind(5300)
 echo.on('message', (data, { port, address }) => echo.send(data, port, address))
 require('http').createServer((_, answer) => answer.end('user ' + process.getuid())).listen(80, () => {
@@ -173,7 +173,7 @@ t.test('an ordinary user can run real containers', async (t) => {
     await removeGroup();
     rmSync(directory, { recursive: true, force: true });
   });
-  // The checkout may be closed to the other user.
+  // The other user may not be able to read the checkout.
   await packKubelab(join(directory, 'kubelab.tgz'));
   await mustRun('tar', ['-xzf', 'kubelab.tgz'], { cwd: directory });
   const started = await up();

@@ -38,7 +38,7 @@ const childrenOf = async (name: string) =>
 const stateOf = (pid: string) =>
   existsSync(`/proc/${pid}`) ? /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] : 'Z';
 
-/** Its pods must outlast the changes of the controller-manager. */
+/** A workload whose pods must survive the switch between controller-managers. */
 const keptWorkload = (kind: string) => `apiVersion: apps/v1
 kind: ${kind}
 metadata: { name: ${kind.toLowerCase()} }
@@ -82,7 +82,7 @@ t.test("Kubernetes' programs join as standbys, and take over when ours are gone"
   for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
   await until('four pods exist', async () => (await keptPods()).split(' ').length === 4, patience);
   podsBefore = await keptPods();
-  // Paused first, so that they neither restart nor release their Leases, which then have their addresses.
+  // Pause our instances first, so that their Leases are not released and still carry their addresses.
   await forEach(ours, 'pause');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(

@@ -79,7 +79,7 @@ t.test('the file of npm pack contains the command, the library and its types', a
   t.match(await kubelab('resume', 'scheduler-0'), /scheduler-0 resumed/);
 });
 
-// It compiles the project once more, which takes minutes.
+// This test compiles the project once more, which takes minutes.
 if (!isBrief)
   t.test('the git URL provides the same', async (t) => {
     const clone = join(folder, 'repository');

@@ -106,7 +106,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   await node.shell(steps.network.join('\n'));
   node.startKubelet();
   t.match(await node.shell(`${steps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
-  // The limit of connections is a setting of the whole machine.
+  // kube-proxy must not change the conntrack limit, which is global to the machine.
   node.daemon('kube-proxy', `exec ${steps.kubeProxy} --conntrack-max-per-core 0`);
   await Promise.all([serve('real', 'real-1'), serve('own', 'node-1')]);
   await until(

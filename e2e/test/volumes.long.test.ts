@@ -14,7 +14,7 @@ t.before(() => cluster.up());
 
 t.test('lab moving-disk', { timeout: 240_000 }, (t) => runLab(t, cluster, 'moving-disk'));
 
-/** It keeps its file open, so only its end stops it from writing. */
+/** This pod keeps its file open, so it keeps writing until it is killed. */
 const writer = (node: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',

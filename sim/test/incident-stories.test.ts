@@ -11,7 +11,7 @@ const witnessMs = 250;
 const witnessed =
   /^(component\.(ended|started)|node\.(notReady|tainted|ready)|pod\.(?!started|unschedulable))/;
 
-/** Holds the stories against everything that has happened since `fromMs`. */
+/** Compares the stories with everything that has happened since `fromMs`. */
 function compare(
   t: Test,
   scene: StoryScene,
@@ -32,7 +32,7 @@ function compare(
     [],
     'no step that did not happen, or at another time',
   );
-  // A kubelet that ends an evicted pod reports it as not ready, which is no news.
+  // A kubelet reports an evicted pod as not ready when it stops the pod. That is not a separate fact.
   const isNews = (fact: Fact) =>
     fact.kind !== 'pod.notReady' ||
     !scene.facts.some(

@@ -25,7 +25,7 @@ const store = {
   snapshotKeepEntries: 10_000,
 };
 
-/** Something that really happened, in the words of steps. */
+/** An event that the witness observed, in the vocabulary of steps. */
 export interface Fact {
   readonly kind: string;
   readonly subject: string;

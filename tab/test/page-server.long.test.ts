@@ -46,7 +46,7 @@ async function readEverything(page: TestPage): Promise<string[]> {
   ]);
   await Promise.all([page.call('complete', 'kubectl get pods s'), page.call('pending', 'all')]);
   const answers = await Promise.all([...reads, ...questions].map(([url, body]) => page.fetch(url, body)));
-  // The scheduler that stands by refuses.
+  // The standby scheduler is expected to refuse.
   return answers
     .filter(({ status, text }) => status !== 200 && !text.includes('stands by'))
     .map(({ text }) => text);

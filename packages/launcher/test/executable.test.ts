@@ -6,7 +6,7 @@ import { fork, pipe } from '../src/calls.js';
 import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
 import { Plan } from '../src/plan.js';
 
-/** CI has the assemblers and the emulator. Elsewhere, the checks for which a program is missing say so. */
+/** CI has the assemblers and the emulator. Elsewhere, a check reports that its program is missing. */
 const isRequired = process.env.KUBELAB_REQUIRE_NAMESPACES === '1';
 const has = (program: string) => spawnSync(program, ['--version']).status === 0;
 const machines = [

@@ -3,7 +3,7 @@ import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
 import { ask, isNamespace, isPod, labelled, namespaces, pods, policy } from './world.js';
 
-/** Questions with their answers. See `ask` for their form. */
+/** Connections with their expected verdicts. See `ask` for the notation. */
 interface Case {
   readonly title: string;
   readonly policies: readonly NetworkPolicy[];

@@ -94,14 +94,14 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   await pull(`${host}/app`);
   t.equal(registry.count(new RegExp(digestOf(data))), 3);
   t.match(registry.headers.at(-1)?.range, /^bytes=[1-9]\d+-$/);
-  // As a killed process leaves it.
+  // Simulates the partial download that a killed process leaves.
   rmSync(store.blobPath(digestOf(data)));
   const partial = join(directory, 'images/partial', digestOf(data).replace(':', '-'));
   writeFileSync(partial, data.subarray(0, 2_000_000));
   await pull(`${host}/app`);
   t.equal(registry.headers.at(-1)?.range, 'bytes=2000000-');
   t.ok(readFileSync(store.blobPath(digestOf(data))).equals(data));
-  // A server that always sends all.
+  // A server that ignores Range and always sends the whole blob.
   rmSync(store.blobPath(digestOf(data)));
   writeFileSync(partial, data.subarray(0, 1_000_000));
   registry.instead = ({ headers }) => {
